@@ -238,11 +238,11 @@ test('a silence lowers what is expected, and nothing else', () => {
 
 test('the table of limits in docs/health.md is that of the rules', () => {
   const page = readFileSync(join(ROOT, 'docs/health.md'), 'utf8')
-  const table = /<!-- limits -->\n([\s\S]*)\n<!-- end -->/.exec(page)?.[1]
+  const table = /<!-- limits -->\n\n([\s\S]*)\n\n<!-- end -->/.exec(page)?.[1]
   const rows = RULES.flatMap(({ code, limits: own }) => {
     if (own === undefined) return []
     const text = (value: number | null) => (value === null ? 'never' : `${value}${unitText(own.unit)}`)
     return [`| \`${code.slice('health.'.length)}\` | ${text(own.warn)} | ${text(own.critical)} |`]
   })
-  expect(table?.split('\n')).toEqual(rows.sort())
+  expect(table?.split('\n').slice(2)).toEqual(rows.sort())
 })
