@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Row } from './main.ts'
 import { type Command, median, runOnce } from './measure.ts'
+import type { Row } from './rows.ts'
 
 const FILES = 1000
 const ROUNDS = 7

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { generateTree } from './generate-tree.ts'
-import type { BenchOptions, Row } from './main.ts'
+import type { BenchOptions } from './main.ts'
 import { type Command, median, type Run, ratio, runInTurn } from './measure.ts'
-import { atMost } from './rows.ts'
+import { atMost, type Row } from './rows.ts'
 
 const ROUNDS = 3
 const START_ROUNDS = 9

@@ -2,8 +2,8 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { generateLog } from './generate-log.ts'
-import type { Row } from './main.ts'
 import { type Command, median, runInTurn } from './measure.ts'
+import type { Row } from './rows.ts'
 
 const BYTES = 256 << 20
 const ROUNDS = 7

@@ -1,8 +1,8 @@
 import { join } from 'node:path'
 import { statLogs } from '../src/operations/stat-log.ts'
 import { noProgress } from '../src/support/progress.ts'
-import type { Row } from './main.ts'
 import { type Command, median, ratio, runInTurn } from './measure.ts'
+import type { Row } from './rows.ts'
 
 /**
  * `log stat` of a large log, by default and exact. `reader`: a program in Java that reads the same log with ZooKeeper's

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { checkOutputs } from './log-checks.ts'
 import { type BenchLog, makeGarbage, makeLog } from './log-files.ts'
 import { findPeers, type Peer } from './log-peers.ts'
-import type { BenchOptions, Row } from './main.ts'
+import type { BenchOptions } from './main.ts'
 import { type Command, median, type Run, runInTurn } from './measure.ts'
-import { atMost, faster, peak, type Runs, rate, slower, slowerThan } from './rows.ts'
+import { atMost, faster, peak, type Row, type Runs, rate, slower, slowerThan } from './rows.ts'
 
 /** Fewer where a round takes minutes. */
 const ROUNDS = 7

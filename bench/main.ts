@@ -1,5 +1,8 @@
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
+import { fillIn } from '../scripts/docs/fill-in.ts'
+import { table } from '../scripts/docs/reference.ts'
+import { changes } from './changes.ts'
 import { config } from './config.ts'
 import { doctor } from './doctor.ts'
 import { health } from './health.ts'
@@ -7,18 +10,10 @@ import { log } from './log.ts'
 import { logDiff } from './log-diff.ts'
 import { quorum } from './quorum.ts'
 import { restoring } from './restore.ts'
+import type { Row } from './rows.ts'
 import { snapshot } from './snapshot.ts'
 import { snapshotDiff } from './snapshot-diff.ts'
 import { startup } from './startup.ts'
-
-/** One line of the results table. */
-export interface Row {
-  readonly job: string
-  readonly value: string
-  readonly target: string
-  /** Null: not measured, or there is no target. */
-  readonly ok: boolean | null
-}
 
 export interface BenchOptions {
   /** Size of the generated files. */
@@ -38,26 +33,49 @@ const SUITES: Readonly<Record<string, Suite>> = {
   config,
   quorum,
   health,
+  changes,
 }
 
-// npm run bench [-- SUITE… --size MB]: every suite pairs zkops with its yardstick in one run; exit 1 when a target is missed
+// npm run bench [-- SUITE… --size MB]: every suite pairs zkops with its yardstick in one run; exit 1 when a target is missed.
+// A run of all suites at the size that the targets are stated for writes its tables into docs/performance.md.
+const TARGET_MEGABYTES = 1000
 const root = process.cwd()
 const { positionals: names, values } = parseArgs({
   allowPositionals: true,
-  options: { size: { type: 'string', default: process.env.ZKOPS_BENCH_MB ?? '1000' } },
+  options: { size: { type: 'string', default: process.env.ZKOPS_BENCH_MB ?? String(TARGET_MEGABYTES) } },
 })
 const megabytes = Number(values.size)
 if (!(megabytes >= 10)) throw new Error(`--size ${values.size}: a number of megabytes from 10 on`)
-let missed = 0
-console.log(`${cpus()[0]?.model ?? 'unknown processor'}, ${cpus().length} cores, node ${process.version}`)
-for (const name of names.length === 0 ? Object.keys(SUITES) : names) {
-  const suite = SUITES[name]
-  if (suite === undefined) throw new Error(`no suite ${name}; there are ${Object.keys(SUITES).join(', ')}`)
+const unknown = names.find((name) => !Object.hasOwn(SUITES, name))
+if (unknown !== undefined) throw new Error(`no suite ${unknown}; there are ${Object.keys(SUITES).join(', ')}`)
+
+const machine = `${cpus()[0]?.model ?? 'unknown processor'}, ${cpus().length} cores, Node ${process.version}`
+console.log(machine)
+const results = new Map<string, readonly Row[]>()
+for (const name of names.length === 0 ? Object.keys(SUITES) : names) results.set(name, await run(name))
+const judged = [...results.values()].flat().filter(({ ok }) => ok !== null)
+const met = judged.filter(({ ok }) => ok).length
+const verdict = `${met} of ${judged.length} targets met`
+console.log(`\n${verdict}`)
+if (names.length === 0 && megabytes === TARGET_MEGABYTES) {
+  const head = `${machine}, ${new Date().toISOString().slice(0, 10)}: ${verdict}.`
+  fillIn('docs/performance.md', 'whole run', [head, ...[...results].map(section)].join('\n\n'))
+}
+process.exitCode = met === judged.length ? 0 : 1
+
+/** Prints each row as soon as it is measured. */
+async function run(name: string): Promise<readonly Row[]> {
   console.log(`\n${name}, load average ${loadavg()[0]!.toFixed(1)}`)
-  for await (const row of await suite(root, { megabytes })) {
-    if (row.ok === false) missed++
+  const rows: Row[] = []
+  for await (const row of await SUITES[name]!(root, { megabytes })) {
+    rows.push(row)
     const mark = row.ok === null ? '' : row.ok ? 'ok' : 'MISSED'
     console.log(`  ${mark.padEnd(6)} ${row.job.padEnd(52)} ${row.value.padStart(46)}   ${row.target}`.trimEnd())
   }
+  return rows
 }
-process.exitCode = missed === 0 ? 0 : 1
+
+function section([name, rows]: [string, readonly Row[]]): string {
+  const cells = rows.map(({ job, value, target, ok }) => [job, value, ok === false ? `${target}: **missed**` : target])
+  return `### ${name}\n\n${table(['job', 'measured', 'target'], cells)}`
+}

@@ -1,9 +1,8 @@
 import { checkPlan, type QuorumPlan, type Step } from '../src/cluster/quorum/check-plan.ts'
 import { parseMembership } from '../src/cluster/quorum/membership.ts'
 import { type Present, planReconfig } from '../src/operations/reconfig/plan.ts'
-import type { Row } from './main.ts'
 import { median } from './measure.ts'
-import { atMost } from './rows.ts'
+import { atMost, type Row } from './rows.ts'
 
 const ROUNDS = 21
 

@@ -7,8 +7,8 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findJava } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { generateTree } from './generate-tree.ts'
-import type { Row } from './main.ts'
 import { type Command, median, ratio, runInTurn } from './measure.ts'
+import { atLeast, atMost, type Row, told } from './rows.ts'
 
 const ROUNDS = 5
 const ZNODES = 1_000_000
@@ -69,19 +69,14 @@ export async function restoring(root: string): Promise<Row[]> {
     const peakMiB = Math.max(...ours!.map((run) => run.peakMiB))
     return [
       { job: 'the same tree as ZooKeeper, no digest wrong', value: agreed ? 'yes' : 'no', target: 'yes', ok: agreed },
-      least('load 1 M znodes, against ZooKeeper', ratio(theirLoad!, ourLoad!), 5, 'x'),
-      least('load', ((load.nodes / load.loadMs) * 1000) / 1e6, 1.5, 'M znodes/s'),
-      most('memory of the tree', found.bytesPerNode, 160, 'B per znode'),
-      least('load + replay 3.2 M txns, against ZooKeeper', ratio(theirs!, ours!), 3.5, 'x'),
-      least('replay', ((found.txns / found.replayMs) * 1000) / 1e6, 1, 'M txns/s'),
-      most('peak', peakMiB, 300, 'MiB'),
-      least('build: write, sync and verify', ((built.nodes / built.writeMs) * 1000) / 1e6, 0.4, 'M znodes/s'),
-      {
-        job: 'peak of ZooKeeper',
-        value: `${median(theirs!.map((run) => run.peakMiB)).toFixed(0)} MiB`,
-        target: '',
-        ok: true,
-      },
+      atLeast('load 1 M znodes, against ZooKeeper', ratio(theirLoad!, ourLoad!), 5, 'x'),
+      atLeast('load', ((load.nodes / load.loadMs) * 1000) / 1e6, 1.5, 'M znodes/s'),
+      atMost('memory of the tree', found.bytesPerNode, 160, 'B per znode'),
+      atLeast('load + replay 3.2 M txns, against ZooKeeper', ratio(theirs!, ours!), 3.5, 'x'),
+      atLeast('replay', ((found.txns / found.replayMs) * 1000) / 1e6, 1, 'M txns/s'),
+      atMost('peak', peakMiB, 300, 'MiB'),
+      atLeast('build: write, sync and verify', ((built.nodes / built.writeMs) * 1000) / 1e6, 0.4, 'M znodes/s'),
+      told('peak of ZooKeeper', median(theirs!.map((run) => run.peakMiB)), 'MiB'),
     ]
   } finally {
     rmSync(folder, { recursive: true })
@@ -92,12 +87,4 @@ function report<T = Report>([program, ...args]: Command): T {
   const { stdout, status } = spawnSync(program, args, { encoding: 'utf8' })
   if (status !== 0) throw new Error(`${program} exited with ${status}`)
   return JSON.parse(stdout.trim().split('\n').at(-1)!) as T
-}
-
-function least(job: string, value: number, least: number, unit: string): Row {
-  return { job, value: `${value.toFixed(2)} ${unit}`, target: `>= ${least} ${unit}`, ok: value >= least }
-}
-
-function most(job: string, value: number, most: number, unit: string): Row {
-  return { job, value: `${value.toFixed(2)} ${unit}`, target: `<= ${most} ${unit}`, ok: value <= most }
 }

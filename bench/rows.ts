@@ -1,5 +1,13 @@
-import type { Row } from './main.ts'
 import { median, type Run, ratio } from './measure.ts'
+
+/** One line of the results table. */
+export interface Row {
+  readonly job: string
+  readonly value: string
+  readonly target: string
+  /** Null: not measured, or there is no target. */
+  readonly ok: boolean | null
+}
 
 /** Runs of one program; or why there are none. */
 export type Runs = readonly Run[] | string
@@ -67,6 +75,15 @@ export function peak(job: string, large: readonly Run[], small: readonly Run[], 
 
 export function atMost(job: string, value: number, most: number, unit: string): Row {
   return { job, value: `${value.toFixed(2)} ${unit}`, target: `<= ${most} ${unit}`, ok: value <= most }
+}
+
+export function atLeast(job: string, value: number, least: number, unit: string): Row {
+  return { job, value: `${value.toFixed(2)} ${unit}`, target: `>= ${least} ${unit}`, ok: value >= least }
+}
+
+/** A figure without a target. */
+export function told(job: string, value: number, unit: string): Row {
+  return { job, value: `${value.toFixed(2)} ${unit}`, target: '', ok: null }
 }
 
 function notMeasured(job: string, ours: Runs, theirs: Runs): Row {

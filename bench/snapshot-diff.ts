@@ -5,9 +5,8 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findJava } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { generateSnapshot } from './generate-snapshot.ts'
-import type { Row } from './main.ts'
 import { type Command, median, runInTurn } from './measure.ts'
-import { faster } from './rows.ts'
+import { faster, type Row } from './rows.ts'
 
 const NODES = 1_000_000
 const ROUNDS = 3

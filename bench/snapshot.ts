@@ -7,9 +7,8 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findJava } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { generateSnapshot, SNAPSHOT_NAME } from './generate-snapshot.ts'
-import type { Row } from './main.ts'
 import { type Command, median, type Run, runInTurn } from './measure.ts'
-import { faster, peak } from './rows.ts'
+import { faster, peak, type Row } from './rows.ts'
 
 const NODES = 1_000_000
 /** Enough for every buffer to be in use and the young generation of the heap to be full. */

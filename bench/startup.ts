@@ -1,7 +1,6 @@
 import { join } from 'node:path'
-import type { Row } from './main.ts'
 import { type Command, median, ratio, runInTurn } from './measure.ts'
-import { atMost } from './rows.ts'
+import { atMost, type Row } from './rows.ts'
 
 const ROUNDS = 21
 

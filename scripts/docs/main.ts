@@ -9,6 +9,7 @@ import { ENVIRONMENT } from '../../src/cli/environment.ts'
 import { EXIT_CODE_TABLE } from '../../src/cli/exit-codes.ts'
 import { helpPages, readPage } from '../../src/support/help-pages.ts'
 import { thirdPartyLicenses } from '../package/third-party.ts'
+import { fillIn } from './fill-in.ts'
 import { findingsPage } from './findings.ts'
 import { manPage } from './man.ts'
 import { readCommands } from './manifest.ts'
@@ -92,15 +93,4 @@ function topicOf(topic: string): string {
 function writeFolder(folder: string, wanted: ReadonlyMap<string, string>): void {
   mkdirSync(folder, { recursive: true })
   for (const [file, text] of wanted) writeFileSync(join(folder, file), `${text.trimEnd()}\n`)
-}
-
-/** Between `<!-- NAME -->` and the next `<!-- end -->`. */
-function fillIn(file: string, name: string, text: string): void {
-  const page = readFileSync(file, 'utf8')
-  const [before, rest] = page.split(`<!-- ${name} -->`) as [string, string?]
-  if (rest === undefined) throw new Error(`${file} has no place for the table of ${name}`)
-  const after = rest.slice(rest.indexOf('<!-- end -->'))
-  const filled = `${before}<!-- ${name} -->\n\n${text}\n\n${after}`
-  // a page that is touched makes the next build do all of it again
-  if (filled !== page) writeFileSync(file, filled)
 }
