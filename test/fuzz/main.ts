@@ -3,10 +3,11 @@
  * as V8's own coverage tells. A reader ends in a value or in a ZkopsError. Anything else, an input that takes long, and one
  * that ends the process are faults: such an input is left in the folder that is told.
  *
- * Each target has a process of its own, which writes every input down before it is read.
+ * Each target has a process of its own, which writes every input down before it is read. Times are processor time, so that a
+ * busy machine neither shortens a run nor makes an input look slow.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, ftruncateSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs'
 import { Session } from 'node:inspector'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,12 +37,18 @@ function fileOf(name: string): string {
   return join(FOLDER, name)
 }
 
+function cpuMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1000
+}
+
 function runAll(names: readonly string[]): void {
   mkdirSync(FOLDER, { recursive: true, mode: 0o700 })
   for (const name of names.length === 0 ? Object.keys(TARGETS) : names) {
     const args = [fileURLToPath(import.meta.url), '--seconds', values.seconds, '--seed', values.seed]
-    const { status, stderr, stdout } = spawnSync(process.execPath, ['--max-old-space-size=1024', ...args], {
-      timeout: seconds * 1000 + 30_000,
+    // the kernel ends a reader that runs in a circle
+    const bounded = ['-c', `ulimit -t ${Math.ceil(seconds) + 60} && exec "$@"`, 'sh', process.execPath]
+    const { status, stderr, stdout } = spawnSync('sh', [...bounded, '--max-old-space-size=1024', ...args], {
       env: { ...process.env, ZKOPS_FUZZ: name },
       encoding: 'utf8',
     })
@@ -58,27 +65,28 @@ async function fuzz({ seeds, repair, read }: Target, file: string): Promise<void
   const random = seeded(Number(values.seed))
   const coverage = newCoverage()
   const corpus: Uint8Array[] = []
+  const fd = openSync(file, 'w')
   const tryOne = async (input: Uint8Array) => {
-    writeFileSync(file, input)
-    const startedAt = performance.now()
+    ftruncateSync(fd, writeSync(fd, input, 0, input.length, 0))
+    const startedAt = cpuMs()
     try {
       await read(input)
     } catch (error) {
       if (!(error instanceof ZkopsError) || error.code === 'bug') throw error
     }
-    const tookMs = performance.now() - startedAt
+    const tookMs = cpuMs() - startedAt
     if (tookMs > LONGEST_MS) throw new Error(`it took ${Math.round(tookMs)} ms`)
   }
   for (const seed of seeds()) {
     await tryOne(seed)
     if (coverage.grew()) corpus.push(seed)
   }
-  const until = performance.now() + seconds * 1000
+  const until = cpuMs() + seconds * 1000
   const first = corpus.length
   let inputs = 0
-  while (performance.now() < until) {
+  while (cpuMs() < until) {
     let some: Uint8Array[] = []
-    for (const lookAt = performance.now() + LOOK_EVERY_MS; performance.now() < lookAt; inputs++) {
+    for (const lookAt = cpuMs() + LOOK_EVERY_MS; cpuMs() < lookAt; inputs++) {
       const input = damaged(corpus, random)
       some.push(repair !== undefined && random() < 0.7 ? repair(input) : input)
       await tryOne(some.at(-1)!)

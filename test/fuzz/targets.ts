@@ -1,5 +1,6 @@
 /* What is fuzzed: readers of bytes and text that somebody else wrote, with inputs to begin with. */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -55,6 +56,7 @@ import { openStore } from '../../src/operations/zoo-cfg/open-store.ts'
 import { schema } from '../../src/schemas/inventory.ts'
 import { schemaProblems } from '../../src/support/check-schema.ts'
 import { sealsOf } from '../helpers/damages.ts'
+import { javaAuthority, STORE_PASSWORD } from '../helpers/keytool.ts'
 import { readBytes, usedBytes } from '../helpers/log-builder.ts'
 import { snappy } from '../helpers/snapshot-builder.ts'
 
@@ -196,15 +198,18 @@ export const TARGETS: Readonly<Record<string, Target>> = {
     },
   },
   store: {
-    seeds: () => [
-      Buffer.from(
-        `feedfeed0000000200000001000000020001610000000000000000000558${'2e353039'}00000002aabb${'00'.repeat(20)}`,
-        'hex',
-      ),
-      Buffer.from('3080020103302406092a864886f70d010701a017041530133011', 'hex'),
-      ...texts('-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n'),
-    ],
-    read: (input) => openStore(input, 'changeit'),
+    seeds() {
+      const authority = javaAuthority(folder)
+      const own = authority.issue('zk')
+      // without a MAC and encryption damage reaches the bags
+      const bare = ['pkcs12', '-export', '-in', own.pem, '-nomac', '-passout', `pass:${STORE_PASSWORD}`]
+      const ciphers = ['NONE', 'AES-256-CBC', 'PBE-SHA1-3DES']
+      return [
+        ...[own, authority.trust].flatMap(Object.values).map((file) => readFileSync(file)),
+        ...ciphers.map((cipher) => execFileSync('openssl', [...bare, '-noiter', '-certpbe', cipher])),
+      ]
+    },
+    read: (input) => openStore(input, STORE_PASSWORD),
   },
   config: {
     seeds: () =>
