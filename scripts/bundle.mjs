@@ -1,6 +1,6 @@
 // Bundles the commands into dist/ so that each starts quickly; see docs/decisions/2026-11-24-start-up.md.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { build } from 'esbuild'
 
 /** Of all commands, that load a module at their start. Less brings no fewer files, only larger ones. */
@@ -9,6 +9,14 @@ const SHARE = 0.1
 const HEAVY = ['child_process', 'crypto', 'dns/promises', 'http', 'https', 'net', 'tls', 'zlib'].map(
   (name) => `node:${name}`,
 )
+/** Large parts, of 20 to 100 KB each. Node takes a millisecond to parse 20 to 40 KB, so who needs none of a part gets none. */
+const PARTS = [
+  /^src\/formats\/(kernel|txnlog)\//,
+  /^src\/formats\/snapshot\//,
+  /^src\/tree\/kernel\//,
+  /^src\/config\/(keys|rules)\//,
+  /^src\/cluster\//,
+]
 
 // oclif's modules require each other at their top, help, plugins and all; behind a proxy each is evaluated when a
 // property of it is first looked at, so that a command pays for the parser only.
@@ -72,8 +80,7 @@ const OPTIONS = {
 export async function bundle(root, commands) {
   const options = { ...OPTIONS, entryPoints: ['src/cli/main.ts', ...commands] }
   const { metafile } = await build({ ...options, metafile: true })
-  const shared = sharedModules(metafile).map((file) => join(root, file))
-  const { outputFiles } = await build({ ...options, plugins: [...options.plugins, together(shared, root)] })
+  const { outputFiles } = await build({ ...options, plugins: [...options.plugins, together(metafile, root)] })
   for (const { path, text } of outputFiles) {
     mkdirSync(dirname(path), { recursive: true })
     const code = requiredBuiltins(text)
@@ -83,25 +90,33 @@ export async function bundle(root, commands) {
 
 /**
  * esbuild makes a file for each set of entry points that share something: many small ones, and Node takes longer to find a
- * file than to read it. What many commands load is therefore imported by every entry point, and so is one file.
+ * file than to read it. What many commands load is therefore imported by every entry point that needs the same large parts
+ * anyway, and so comes to a few files.
  */
-function together(modules, root) {
-  const all = modules.map((one) => `import ${JSON.stringify(one)}`).join('\n')
+function together(metafile, root) {
+  const partsOf = (file) => {
+    const loaded = [...loadedWith(metafile, file)]
+    return PARTS.filter((part) => loaded.some((one) => part.test(one)))
+  }
+  const shared = sharedModules(metafile).map((file) => ({ file, parts: partsOf(file) }))
+  const importsOf = (entry) => {
+    const own = partsOf(relative(root, entry))
+    const fitting = shared.filter(({ parts }) => parts.every((part) => own.includes(part)))
+    return fitting.map(({ file }) => `import ${JSON.stringify(join(root, file))}\n`).join('')
+  }
   return {
     name: 'together',
     setup({ onResolve, onLoad }) {
       onResolve({ filter: /^\.\.?\/.*\.ts$/ }, ({ path, kind, resolveDir }) =>
         kind === 'dynamic-import' ? { path: join(resolveDir, path), namespace: 'entry' } : undefined,
       )
-      onResolve({ filter: /^together$/ }, ({ path }) => ({ path, namespace: 'together' }))
-      onLoad({ filter: /.*/, namespace: 'together' }, () => ({ contents: all, resolveDir: root }))
       onLoad({ filter: /.*/, namespace: 'entry' }, ({ path }) => ({
-        contents: `import 'together'\nexport * from ${JSON.stringify(path)}`,
+        contents: `${importsOf(path)}export * from ${JSON.stringify(path)}`,
         resolveDir: root,
       }))
       onLoad({ filter: /\/src\/commands\/.*\.ts$/ }, ({ path }) => ({
         loader: 'ts',
-        contents: `import 'together'\n${readFileSync(path, 'utf8')}`,
+        contents: `${importsOf(path)}${readFileSync(path, 'utf8')}`,
       }))
     },
   }
@@ -119,7 +134,8 @@ function requiredBuiltins(text) {
 }
 
 /** Modules of ours that a share of all commands load at their start, and that load nothing heavy. */
-function sharedModules({ outputs, inputs }) {
+function sharedModules(metafile) {
+  const { outputs } = metafile
   const commands = Object.keys(outputs).filter((file) => outputs[file].entryPoint?.startsWith('src/commands/'))
   const loads = new Map()
   for (const command of commands) {
@@ -130,13 +146,17 @@ function sharedModules({ outputs, inputs }) {
       for (const input of Object.keys(outputs[file].inputs)) loads.set(input, (loads.get(input) ?? 0) + 1)
     }
   }
-  const imported = (file) => inputs[file]?.imports.filter(({ kind }) => kind === 'import-statement') ?? []
-  const isLight = (file) => {
-    const seen = new Set([file])
-    for (const one of seen) for (const { path } of imported(one)) seen.add(path)
-    return !HEAVY.some((builtin) => seen.has(builtin))
-  }
+  const isLight = (file) => ![...loadedWith(metafile, file)].some((one) => HEAVY.includes(one))
   return [...loads.keys()].filter(
     (file) => file.startsWith('src/') && loads.get(file) >= SHARE * commands.length && isLight(file),
   )
+}
+
+/** A module and all that it imports at its start. */
+function loadedWith({ inputs }, file) {
+  const seen = new Set([file])
+  for (const one of seen) {
+    for (const { path, kind } of inputs[one]?.imports ?? []) if (kind === 'import-statement') seen.add(path)
+  }
+  return seen
 }

@@ -6,7 +6,7 @@ import { createStyle } from '../render/style.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { describeError } from './error-text.ts'
 import { findCommand } from './find-command.ts'
-import { QuickConfig } from './quick-config.ts'
+import { type QuickConfig, quickConfig } from './quick-config.ts'
 import { writeAll } from './stdout.ts'
 import { usesColor, usesUnicode } from './terminal.ts'
 
@@ -34,7 +34,7 @@ export async function main(argv: readonly string[], root: string): Promise<void>
     const module = await import(moduleOf(id))
     const Command = module.default as Command.Class
     Command.id = id
-    const config = new QuickConfig(root, readJson(join(root, 'package.json')))
+    const config = quickConfig(root, readJson(join(root, 'package.json')))
     // Command.run would load the full configuration once more
     const command = new (Command as unknown as new (argv: string[], config: QuickConfig) => Runnable)(
       [...globals, ...rest],
