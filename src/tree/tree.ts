@@ -109,24 +109,26 @@ export function createTree(options: TreeOptions): Tree {
 /** Children by parent: rows sorted by their parents', eight bytes each, looked up by bisection. */
 export function childIndex(kernel: TreeKernel): { push(parent: number, into: number[]): void } {
   const rows = kernel.rows()
-  const keys = new BigUint64Array(rows.length)
+  const count = rows.length
+  const keys = new BigUint64Array(count)
   // little-endian halves: the row below, its parent above, so that sorting groups by parent
   const halves = new Uint32Array(keys.buffer)
-  for (const [i, row] of rows.entries()) {
-    halves[2 * i] = row
-    halves[2 * i + 1] = kernel.parentOf(row)
+  for (let i = 0; i < count; i++) {
+    halves[2 * i] = rows[i]!
+    halves[2 * i + 1] = kernel.parentOf(rows[i]!)
   }
   keys.sort()
   return {
     push(parent, into) {
+      if (kernel.isLeaf(parent)) return
       let low = 0
-      let high = rows.length
+      let high = count
       while (low < high) {
         const middle = (low + high) >>> 1
         if (halves[2 * middle + 1]! < parent) low = middle + 1
         else high = middle
       }
-      for (let i = low; i < rows.length && halves[2 * i + 1] === parent; i++) into.push(halves[2 * i]!)
+      for (let i = low; i < count && halves[2 * i + 1] === parent; i++) into.push(halves[2 * i]!)
     },
   }
 }

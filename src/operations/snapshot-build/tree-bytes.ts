@@ -8,7 +8,7 @@ import { snapshotWriter } from '../../formats/snapshot/writer.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { ValueList } from './values.ts'
+import { nodePieces } from './node-pieces.ts'
 
 export interface SnapshotContent {
   readonly tree: Tree
@@ -20,12 +20,6 @@ export interface SnapshotContent {
   /** References of access lists that are lost, to be defined as closed. */
   readonly closedLists?: Iterable<bigint>
 }
-
-/** Of values that are in memory at a time. */
-const MOST_VALUE_BYTES = 32 << 20
-const PIECE_BYTES = 1 << 20
-/** Lengths of path and value, access list, stat. */
-const FIXED_BYTES = 4 + 4 + 8 + 60
 
 /** The snapshot in pieces, each of use until the next is asked for; `nodes` gets how many were written. Throws `input.*`, `stopped.*`. */
 export async function* treeBytes(
@@ -68,73 +62,4 @@ export async function* treeBytes(
   writer.end({ digest: blocks.digest ? { zxid, version: 2, value } : null, lastZxid: blocks.lastZxid ? zxid : null })
   yield* take()
   nodes(count)
-}
-
-interface NodePiece {
-  readonly bytes: Uint8Array
-  readonly nodes: number
-}
-
-/** These rows as they lie in a snapshot; `aclOf` gives the reference of each, that of the tree when not given. */
-export async function* nodePieces(
-  tree: Tree,
-  wanted: Iterable<number>,
-  sources: readonly string[],
-  signal: AbortSignal,
-  aclOf: (row: number) => bigint = (row) => tree.kernel.aclId(row),
-): AsyncGenerator<NodePiece> {
-  const values = new ValueList()
-  let rows: number[] = []
-  for (const row of wanted) {
-    const place = tree.kernel.value(row)
-    if (!values.add(place, MOST_VALUE_BYTES)) {
-      yield* written(tree, rows, aclOf, await values.read(sources, signal))
-      values.clear()
-      rows = []
-      values.add(place, MOST_VALUE_BYTES)
-    }
-    rows.push(row)
-  }
-  yield* written(tree, rows, aclOf, await values.read(sources, signal))
-}
-
-/** `values` holds those of the rows, one behind the other. */
-function* written(
-  { kernel }: Tree,
-  rows: readonly number[],
-  aclOf: (row: number) => bigint,
-  values: Uint8Array,
-): Generator<NodePiece> {
-  let output = new Uint8Array(PIECE_BYTES)
-  let view = new DataView(output.buffer)
-  let at = 0
-  let nodes = 0
-  let valueAt = 0
-  for (const row of rows) {
-    const path = kernel.pathOf(row)
-    const { length } = kernel.value(row)
-    const bytes = Math.max(0, length)
-    const size = FIXED_BYTES + path.length + bytes
-    if (at + size > output.length) {
-      if (nodes > 0) yield { bytes: output.subarray(0, at), nodes }
-      if (size > output.length) {
-        output = new Uint8Array(size)
-        view = new DataView(output.buffer)
-      }
-      at = 0
-      nodes = 0
-    }
-    view.setInt32(at, path.length)
-    output.set(path, at + 4)
-    at += 4 + path.length
-    view.setInt32(at, length)
-    if (bytes > 0) output.set(values.subarray(valueAt, valueAt + bytes), at + 4)
-    valueAt += bytes
-    at += 4 + bytes
-    view.setBigInt64(at, aclOf(row))
-    output.set(kernel.statBytes(row), at + 8)
-    at += 68
-    nodes++
-  }
-  if (nodes > 0) yield { bytes: output.subarray(0, at), nodes }
 }

@@ -8,123 +8,135 @@ import { openRanges } from '../../datadir/range-reader.ts'
 import { fileError, interrupted, ZkopsError } from '../../support/errors.ts'
 import type { ValuePlace } from '../../tree/kernel/tree-kernel.ts'
 
-/** How many fit one list; the index of one fits the lower part of a sort key. */
-const MOST_VALUES = 1 << 19
+/** How many fit one batch; the index of one fits the lower part of a sort key. */
+const MOST_VALUES = 1 << 18
 const INDEX_BITS = 20
 const WINDOW_BYTES = 64 << 10
+/** Between two values: more take longer to copy than a read of its own does. */
+const MOST_SKIPPED_BYTES = 8 << 10
 const ABORT_CHECK = 1 << 12
 
-/** Values that are wanted, in the order of the result; there is no object for each of them. */
-export class ValueList {
-  /** Bytes of all values. */
-  bytes = 0
+/** A buffer, and the values that are wanted at places in it; there is no object for each of them. */
+export class ValueBatch {
+  readonly bytes: Uint8Array
+  readonly view: DataView
+  /** `bytes` and a window behind them: a copy within one array needs no view of what is copied. */
+  private readonly memory: Uint8Array
   private count = 0
   private readonly offsets = new Float64Array(MOST_VALUES)
   private readonly lengths = new Int32Array(MOST_VALUES)
-  /** Where each begins in the result. */
-  private readonly starts = new Float64Array(MOST_VALUES)
-  private bySource = new Map<number, number[]>()
-  private result = new Uint8Array()
+  /** Where each begins in `bytes`. */
+  private readonly starts = new Uint32Array(MOST_VALUES)
+  private readonly bySource = new Map<number, number[]>()
 
-  clear(): void {
-    this.bytes = 0
-    this.count = 0
-    this.bySource = new Map()
+  constructor(sizeBytes: number) {
+    this.memory = new Uint8Array(sizeBytes + WINDOW_BYTES)
+    this.bytes = this.memory.subarray(0, sizeBytes)
+    this.view = new DataView(this.memory.buffer)
   }
 
-  /** False when the list is full. */
-  add({ length, source, offset }: ValuePlace, mostBytes: number): boolean {
-    if (this.count === MOST_VALUES || (this.bytes > 0 && this.bytes + Math.max(0, length) > mostBytes)) return false
+  isFull(): boolean {
+    return this.count === MOST_VALUES
+  }
+
+  want({ length, source, offset }: ValuePlace, at: number): void {
+    if (length <= 0) return
     const i = this.count++
-    if (length <= 0) return true
     this.offsets[i] = offset
     this.lengths[i] = length
-    this.starts[i] = this.bytes
+    this.starts[i] = at
     const indices = this.bySource.get(source)
     if (indices === undefined) this.bySource.set(source, [i])
     else indices.push(i)
-    this.bytes += length
-    return true
   }
 
-  /** All values, one behind the other, until the next call. Throws `input.*`, `stopped.input-changed`. */
-  async read(sources: readonly string[], signal: AbortSignal): Promise<Uint8Array> {
-    if (this.result.length < this.bytes) this.result = new Uint8Array(this.bytes)
-    const { result } = this
-    for (const [source, indices] of [...this.bySource].sort(([a], [b]) => a - b)) {
-      await readFrom(sources[source]!, this.ascending(indices), result, signal)
+  /** Reads what was wanted since the last call to its places. Throws `input.*`, `stopped.input-changed`. */
+  async fill(sources: readonly string[], signal: AbortSignal): Promise<void> {
+    for (const [number, indices] of [...this.bySource].sort(([a], [b]) => a - b)) {
+      const file = sources[number]!
+      const source = await openSource(file, signal)
+      await source.close()
+      this.sortByOffset(indices)
+      if (source.compression === 'none') this.readPlain(file, indices, signal)
+      else await this.readPacked(file, indices, signal)
     }
-    return result
+    this.count = 0
+    this.bySource.clear()
   }
 
-  /** By offset; sorting numbers is several times faster than comparing. */
-  private *ascending(indices: readonly number[]): Generator<Wanted> {
+  /** Sorting numbers is several times faster than comparing. */
+  private sortByOffset(indices: number[]): void {
     const keys = new BigUint64Array(indices.length)
     // little-endian halves of offset << INDEX_BITS | index
     const halves = new Uint32Array(keys.buffer)
-    for (const [i, index] of indices.entries()) {
-      const offset = this.offsets[index]!
-      halves[2 * i] = ((offset % 4096) << INDEX_BITS) | index
-      halves[2 * i + 1] = Math.floor(offset / 4096)
+    for (let i = 0; i < indices.length; i++) {
+      const offset = this.offsets[indices[i]!]!
+      halves[2 * i] = (offset << INDEX_BITS) | indices[i]!
+      halves[2 * i + 1] = Math.floor(offset / 2 ** (32 - INDEX_BITS))
     }
     keys.sort()
-    for (let i = 0; i < keys.length; i++) {
-      const index = halves[2 * i]! & ((1 << INDEX_BITS) - 1)
-      yield { offset: this.offsets[index]!, length: this.lengths[index]!, at: this.starts[index]! }
+    for (let i = 0; i < indices.length; i++) indices[i] = halves[2 * i]! & ((1 << INDEX_BITS) - 1)
+  }
+
+  private async readPacked(file: string, indices: readonly number[], signal: AbortSignal): Promise<void> {
+    const ranges = await openRanges(file, signal)
+    try {
+      for (const index of indices) {
+        const offset = this.offsets[index]!
+        let to = this.starts[index]!
+        await ranges.copy(offset, offset + this.lengths[index]!, async (bytes) => {
+          this.bytes.set(bytes, to)
+          to += bytes.length
+        })
+      }
+    } finally {
+      await ranges.close()
     }
   }
-}
 
-/** A range of a file, and where in the result it goes. */
-interface Wanted {
-  readonly offset: number
-  readonly length: number
-  readonly at: number
-}
-
-async function readFrom(file: string, wanted: Iterable<Wanted>, result: Uint8Array, signal: AbortSignal) {
-  const source = await openSource(file, signal)
-  await source.close()
-  if (source.compression === 'none') return readPlain(file, wanted, result, signal)
-  const ranges = await openRanges(file, signal)
-  try {
-    for (const { offset, length, at } of wanted) {
-      let to = at
-      await ranges.copy(offset, offset + length, async (bytes) => {
-        result.set(bytes, to)
-        to += bytes.length
-      })
-    }
-  } finally {
-    await ranges.close()
-  }
-}
-
-function readPlain(file: string, wanted: Iterable<Wanted>, result: Uint8Array, signal: AbortSignal): void {
-  const window = new Uint8Array(WINDOW_BYTES)
-  let start = 0
-  let end = 0
-  let fd: number | undefined
-  try {
-    fd = openSync(keptFile(file), 'r')
-    let done = 0
-    for (const { offset, length, at } of wanted) {
-      if (done++ % ABORT_CHECK === 0 && signal.aborted) throw interrupted()
-      if (offset + length > end) {
+  private readPlain(file: string, indices: readonly number[], signal: AbortSignal): void {
+    const { memory, offsets, lengths, starts } = this
+    const windowAt = this.bytes.length
+    let start = 0
+    let end = 0
+    let fd: number | undefined
+    try {
+      fd = openSync(keptFile(file), 'r')
+      for (let i = 0; i < indices.length; i++) {
+        if (i % ABORT_CHECK === 0 && signal.aborted) throw interrupted()
+        const index = indices[i]!
+        const offset = offsets[index]!
+        const length = lengths[index]!
         if (length > WINDOW_BYTES) {
-          if (readSync(fd, result, at, length, offset) !== length) throw changed(file, offset)
+          if (readSync(fd, memory, starts[index]!, length, offset) !== length) throw changed(file, offset)
           continue
         }
-        start = offset
-        end = start + readSync(fd, window, 0, WINDOW_BYTES, start)
-        if (offset + length > end) throw changed(file, offset)
+        if (offset + length > end) {
+          start = offset
+          end = start + readSync(fd, memory, windowAt, this.closeTogether(indices, i), start)
+          if (offset + length > end) throw changed(file, offset)
+        }
+        const from = windowAt + offset - start
+        memory.copyWithin(starts[index]!, from, from + length)
       }
-      result.set(window.subarray(offset - start, offset - start + length), at)
+    } catch (error) {
+      throw fileError(error, file)
+    } finally {
+      if (fd !== undefined) closeSync(fd)
     }
-  } catch (error) {
-    throw fileError(error, file)
-  } finally {
-    if (fd !== undefined) closeSync(fd)
+  }
+
+  /** How many bytes to read for this value and those that follow it closely. */
+  private closeTogether(indices: readonly number[], first: number): number {
+    const start = this.offsets[indices[first]!]!
+    let bytes = 0
+    for (let i = first; i < indices.length; i++) {
+      const from = this.offsets[indices[i]!]! - start
+      const to = from + this.lengths[indices[i]!]!
+      if (to > WINDOW_BYTES || from - bytes > MOST_SKIPPED_BYTES) break
+      bytes = Math.max(bytes, to)
+    }
+    return bytes
   }
 }
 

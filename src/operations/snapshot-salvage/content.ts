@@ -12,7 +12,7 @@ import type { Session } from '../../formats/snapshot/sessions.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../formats/snapshot/writer.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { nodePieces } from '../snapshot-build/tree-bytes.ts'
+import { nodePieces } from '../snapshot-build/node-pieces.ts'
 
 export interface Range {
   readonly from: number

@@ -174,7 +174,9 @@ export function createPlainTree(): TreeKernel {
       const listed = path !== '' && parent?.children.has(path.slice(path.lastIndexOf('/') + 1))
       return listed ? parent!.row : 0
     },
+    isLeaf: (handle) => row(handle).children.size === 0,
     pathOf: (handle) => bytesOf(row(handle).path),
+    pathView: (handle) => bytesOf(row(handle).path),
     nameOf: (handle) => bytesOf(row(handle).path.slice(row(handle).path.lastIndexOf('/') + 1)),
     stat: (handle) => ({ ...row(handle).stat }),
     statBytes: (handle) => statBytesOf(row(handle).stat, false),

@@ -130,10 +130,14 @@ export interface TreeKernel {
   rows(): Uint32Array
   /** 0 for the root. */
   parentOf(row: number): number
+  /** True: it has no children. False: it may have some. */
+  isLeaf(row: number): boolean
   pathOf(row: number): Uint8Array
+  /** The same without a copy: of use until the next path is asked for or the tree changes. */
+  pathView(row: number): Uint8Array
   nameOf(row: number): Uint8Array
   stat(row: number): Stat
-  /** The 60 bytes of StatPersisted in file order. */
+  /** The 60 bytes of StatPersisted in file order; of use until the next call. */
   statBytes(row: number): Uint8Array
   value(row: number): ValuePlace
   aclId(row: number): bigint

@@ -8,8 +8,10 @@ import { CHARSET, type Charset, type Stat, type TreeKernel } from './tree-kernel
 import { WASM_BASE64 } from './wasm.ts'
 import type { Exports } from './wasm-exports.ts'
 
-/** Offsets in a row; assembly/rows.ts has the layout. */
-const ROW = { parent: 0, name: 8, length: 16, offset: 20, place: 24, digest: 32, stat: 48, nameBytes: 108 } as const
+/** Offsets in a row; assembly/layout.ts has the same list. */
+const ROW = { parent: 0, name: 8, length: 16, offset: 20, place: 24, digest: 32, refs: 36, stat: 48, nameBytes: 108 } as const
+/** Where the words of a stat, in the order of the file, lie in that of a row: pzxid is last there and third here. */
+const STAT_WORDS = [0, 4, 8, 12, 24, 28, 32, 36, 40, 44, 48, 52, 56, 16, 20]
 const NAME_MASK = 0x1fffffff
 const SESSION = { bytes: 24, timeout: 8, head: 12, inTable: 16, used: 20 } as const
 const ACL = { id: 0, list: 8, length: 12, nextById: 28 } as const
@@ -21,16 +23,18 @@ export function createWasmTree(): TreeKernel | undefined {
 }
 
 function wrap(kernel: Exports): TreeKernel {
-  let bytes = new Uint8Array(kernel.memory.buffer)
-  let view = new DataView(kernel.memory.buffer)
+  let { buffer } = kernel.memory
+  let bytes = new Uint8Array(buffer)
+  let view = new DataView(buffer)
   let table = new Uint32Array(0)
   let bufferEnd = 0
-  /** Views of memory are lost when it grows. */
+  /** Views of memory become empty when it grows. */
   const refresh = (): void => {
-    if (bytes.length === kernel.memory.buffer.byteLength && table.length > 0) return
-    bytes = new Uint8Array(kernel.memory.buffer)
-    view = new DataView(kernel.memory.buffer)
-    table = new Uint32Array(kernel.memory.buffer, TABLE_AT, TABLE_ROWS * 2)
+    if (table.length > 0) return
+    buffer = kernel.memory.buffer
+    bytes = new Uint8Array(buffer)
+    view = new DataView(buffer)
+    table = new Uint32Array(buffer, TABLE_AT, TABLE_ROWS * 2)
   }
   /** Calls that may need memory. */
   const guarded = <T>(work: () => T): T => {
@@ -59,10 +63,12 @@ function wrap(kernel: Exports): TreeKernel {
     memory: undefined,
   }
   const copy = (at: number, length: number): Uint8Array => bytes.slice(at, at + length)
-  const pathOf = (row: number): Uint8Array => {
+  const pathView = (row: number): Uint8Array => {
     const length = guarded(() => kernel.writePath(row))
-    return copy(kernel.pathAt() >>> 0, length)
+    return new Uint8Array(buffer, kernel.pathAt() >>> 0, length)
   }
+  const statBytes = new Uint8Array(4 * STAT_WORDS.length)
+  const statView = new DataView(statBytes.buffer)
   return {
     log,
     open(rules, extendedTypes, bufferBytes) {
@@ -143,16 +149,14 @@ function wrap(kernel: Exports): TreeKernel {
       return rows
     },
     parentOf: (row) => u32(row + ROW.parent),
-    pathOf,
+    isLeaf: (row) => u32(row + ROW.refs) === 0,
+    pathOf: (row) => pathView(row).slice(),
+    pathView,
     nameOf: (row) => copy(row + ROW.nameBytes, u32(row + ROW.name) & NAME_MASK),
     stat: (row) => statAt(view, row + ROW.stat),
     statBytes(row) {
-      const stat = new Uint8Array(60)
-      const at = row + ROW.stat
-      stat.set(bytes.subarray(at, at + 16))
-      stat.set(bytes.subarray(at + 24, at + 60), 16)
-      stat.set(bytes.subarray(at + 16, at + 24), 52)
-      return stat
+      for (let i = 0; i < STAT_WORDS.length; i++) statView.setUint32(4 * i, u32(row + ROW.stat + STAT_WORDS[i]!), true)
+      return statBytes
     },
     value(row) {
       const place = u32(row + ROW.place)

@@ -11,11 +11,17 @@ const ITEMS: u32 = 256
 /** Steps up from a row: the path is compared up to the root, whose next rows are always warm. */
 const STEPS: u32 = 3
 
+/** Nodes of a snapshot at a time: they are to be still in the first cache when they are loaded. */
+const NODES: u32 = 32
+/** Behind the value of a node: acl and stat. */
+export const NODE_REST: u32 = 68
+
 const hashes = memory.data(256 * 8, 16)
 const rows = memory.data(256 * 4, 16)
 
 let items: u32 = 0
-let warm: u32 = 0
+/** Exported, or the optimizer drops the loads that only add to it. */
+export let warm: u32 = 0
 
 // @ts-ignore: decorator
 @inline
@@ -78,4 +84,22 @@ export function lookAhead(table: u32, from: u32, to: u32): void {
     }
   }
   warm += sum
+}
+
+/** The same for the slots of the next whole nodes of a snapshot in [at, to); returns the address behind them. */
+export function lookAheadNodes(at: u32, to: u32): u32 {
+  let count: u32 = 0
+  for (; count < NODES && to - at >= 4; count++) {
+    const length = int(at)
+    const value = <u64>at + 8 + length
+    if (value > <u64>to) break
+    const end = value + max<i32>(int(<u32>value - 4), 0) + NODE_REST
+    if (end > <u64>to) break
+    store<u64>(<u32>hashes + (count << 3), hash(at + 4, length))
+    at = <u32>end
+  }
+  let sum: u32 = 0
+  for (let i: u32 = 0; i < count; i++) sum += slotRow(load<u64>(<u32>hashes + (i << 3)))
+  warm += sum
+  return at
 }

@@ -7,7 +7,7 @@
  */
 const SMALL: u32 = 1024
 const SMALL_CLASSES: u32 = 129
-const GROW_PAGES: u32 = 64
+const MOST_GROW_PAGES: u32 = 1024
 
 /** The first free block of each size: by eight bytes up to SMALL, then by powers of two. */
 const free = memory.data((129 + 32) * 4, 8)
@@ -38,7 +38,8 @@ function grow(bytes: u32): u32 {
   if (need > 0xffff0000) return fail()
   const have = <u64>memory.size() << 16
   if (need > have) {
-    const pages = max<u32>(<u32>((need - have + 0xffff) >> 16), GROW_PAGES)
+    // every growth makes the runtime collect garbage; pages that nobody touches cost nothing
+    const pages = max<u32>(<u32>((need - have + 0xffff) >> 16), min<u32>(memory.size(), MOST_GROW_PAGES))
     if (memory.grow(pages) < 0 && memory.grow(<u32>((need - have + 0xffff) >> 16)) < 0) return fail()
   }
   top = at + bytes
@@ -92,4 +93,16 @@ export function give(at: u32, bytes: u32): void {
   const slot = slotOf(size)
   store<u32>(at, load<u32>(slot))
   store<u32>(slot, at)
+}
+
+/** For names and paths, between blocks that do not overlap: memory.copy calls out of WebAssembly, which takes longer than they are. */
+export function copyShort(to: u32, from: u32, length: u32): void {
+  if (length < 8) {
+    for (let i: u32 = 0; i < length; i++) store<u8>(to + i, load<u8>(from + i))
+    return
+  }
+  // the last step reaches back over the one before
+  const last = length - 8
+  for (let i: u32 = 0; i < last; i += 8) store<u64>(to + i, load<u64>(from + i))
+  store<u64>(to + last, load<u64>(from + last))
 }

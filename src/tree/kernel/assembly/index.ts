@@ -7,11 +7,11 @@
  *
  * ../plain-tree.ts is the same in JavaScript: for runtimes without SIMD, and the tests' second opinion.
  */
+import { makeCrcTables } from '../../../formats/kernel/assembly/crc32'
 import { frame, stopAt, stopKind } from '../../../formats/kernel/assembly/index'
 import { adler32, endOfNonZero, search } from '../../../formats/kernel/assembly/scan'
 import { aclId, openAcls } from './acls'
 import { openApply } from './apply'
-import { makeTables } from './crc'
 import { openHeap } from './heap'
 import { ACL } from './layout'
 import { openLoad } from './load'
@@ -21,6 +21,7 @@ import { openSessions } from './sessions'
 
 export { adler32, endOfNonZero, frame, search, stopAt, stopKind }
 export { aclBucketCount, aclBuckets, addAcl, purgeAcls } from './acls'
+export { warm } from './ahead'
 export { deleteRow, ignoredBad, ignoredNodeExists, ignoredNoNode, ignoredRest } from './apply'
 export { full, heapEnd } from './heap'
 export { highestTime, highestZxid, loadNodes, loadStop } from './load'
@@ -64,7 +65,7 @@ export { putSession, sessionCapacity, sessionCount, sessionTable } from './sessi
 export function open(heap: u32): bool {
   const pages = <i32>((<u64>heap + 0xffff + 0x10000) >> 16) - memory.size()
   if (pages > 0 && memory.grow(pages) < 0) return false
-  makeTables()
+  makeCrcTables()
   openHeap(heap)
   openRows()
   openAcls()

@@ -7,9 +7,10 @@
  */
 import { isConfig } from '../../../formats/kernel/assembly/config-path'
 import { aclOfId, keepAclId, useAcl } from './acls'
-import { give, take } from './heap'
+import { lookAheadNodes, NODE_REST } from './ahead'
+import { copyShort, give, take } from './heap'
 import { hash, same } from './hash'
-import { ACL, AVERSION, CTIME, CVERSION, CZXID, LONGEST_NAME, MTIME, MZXID, OWNER, PZXID, VERSION } from './layout'
+import { ACL, CTIME, CZXID, LONGEST_NAME, MTIME, MZXID, OWNER, PZXID, VERSION } from './layout'
 import { find, findPath } from './lookup'
 import { OWN_LIST_IDS, rules } from './nodes'
 import { insert, owned, remove, valued } from './rows'
@@ -20,9 +21,6 @@ const END: u32 = 1
 const BAD_LENGTH: u32 = 2
 const NO_PARENT: u32 = 3
 const BAD_PATH: u32 = 4
-
-/** Behind the value: acl and stat. */
-const REST: u32 = 68
 
 export let loadStop: u32 = 0
 /** The highest zxid in any stat but that of /zookeeper/config: above the snapshot's own it shows how far a fuzzy one reached. */
@@ -49,7 +47,9 @@ export function openLoad(): void {
  */
 export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32): u32 {
   let at = from
+  let warmTo = from
   while (true) {
+    if (at >= warmTo) warmTo = lookAheadNodes(at, to)
     loadStop = NEED_MORE
     if (to - at < 4) return at
     const length = bswap<u32>(load<u32>(at))
@@ -63,7 +63,7 @@ export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32
     data += 4
     if (dataLength != -1 && <u32>dataLength > limit) return stop(BAD_LENGTH, data - 4)
     const rest = data + max<i32>(dataLength, 0)
-    if (<u64>data + max<i32>(dataLength, 0) + REST > <u64>to) return at
+    if (<u64>data + max<i32>(dataLength, 0) + NODE_REST > <u64>to) return at
 
     const above = parentOf(path, length)
     if (above == 0 && length > 0) return stop(loadStop, at)
@@ -81,12 +81,14 @@ export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32
     }
     const row = insert(above, path, length, h, acl)
     const stat = rest + 8
-    memory.copy(row + CZXID, stat, 16)
-    memory.copy(row + CTIME, stat + 16, 36)
+    v128.store(row + CZXID, v128.load(stat))
+    v128.store(row + CTIME, v128.load(stat, 16))
+    v128.store(row + VERSION, v128.load(stat, 32))
+    store<i64>(row + OWNER, load<i64>(stat, 44))
     store<i64>(row + PZXID, load<i64>(stat, 52))
     owned(row)
     valued(row, path, length, data, dataLength, base + data, source)
-    at = rest + REST
+    at = rest + NODE_REST
     if (isConfig(path, length)) continue
     highestZxid = higher(row + CZXID, highestZxid)
     highestZxid = higher(row + MZXID, highestZxid)
@@ -129,7 +131,7 @@ function parentOf(path: u32, length: u32): u32 {
     parentBytes = size << 1
     parentPath = take(parentBytes)
   }
-  memory.copy(parentPath, path, size)
+  copyShort(parentPath, path, size)
   parentLength = size
   parent = found
   return found

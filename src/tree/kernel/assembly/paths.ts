@@ -1,9 +1,7 @@
 /* Paths: put together from a row, and made bytes for the digest. */
-import { crc, CRC_START } from './crc'
-import { give, take } from './heap'
+import { CRC_START, crc32, crc32Byte } from '../../../formats/kernel/assembly/crc32'
+import { copyShort, give, take } from './heap'
 import { NAME_BYTES, nameLength, NOT_ASCII, PARENT } from './layout'
-
-const oneByte = memory.data(1)
 
 /** Room to put a path together. */
 let scratch: u32 = 0
@@ -27,7 +25,7 @@ export function writePath(row: u32): u32 {
   for (let one = row; load<u32>(one + PARENT) != 0; one = load<u32>(one + PARENT)) {
     const size = nameLength(one)
     end -= size
-    memory.copy(end, one + NAME_BYTES, size)
+    copyShort(end, one + NAME_BYTES, size)
     store<u8>(--end, 0x2f)
   }
   return length
@@ -39,9 +37,8 @@ export function pathAt(): u32 {
 
 /** The register behind a path as a JVM with that charset makes bytes of it: what it cannot say is a question mark. */
 export function pathState(path: u32, length: u32, flags: u32, set: u32): u32 {
-  if (set == 0 || !(flags & NOT_ASCII)) return crc(CRC_START, path, length)
+  if (set == 0 || !(flags & NOT_ASCII)) return crc32(CRC_START, path, length)
   let state = CRC_START
-  const byteAt = <u32>oneByte
   for (let at = path; at < path + length; ) {
     const lead = load<u8>(at)
     let code: u32 = lead
@@ -53,8 +50,7 @@ export function pathState(path: u32, length: u32, flags: u32, set: u32): u32 {
       code = ((lead & 0x1f) << 6) | (load<u8>(at, 1) & 0x3f)
     } else if (lead >= 0x80) code = 0x100
     if (size > 2) code = 0x100
-    store<u8>(byteAt, code < 0x80 || (set == 2 && code < 0x100) ? code : 0x3f)
-    state = crc(state, byteAt, 1)
+    state = crc32Byte(state, code < 0x80 || (set == 2 && code < 0x100) ? code : 0x3f)
     at += size
   }
   return state

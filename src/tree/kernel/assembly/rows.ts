@@ -1,7 +1,7 @@
 /* Rows: made, changed and removed, with everything that is counted from them: kinds, sizes, the tree digest. */
+import { carried, crc32 } from '../../../formats/kernel/assembly/crc32'
 import { aclMissing, leaveAcl, pointAtAcl, releaseAcl } from './acls'
-import { carried, crc } from './crc'
-import { give, take } from './heap'
+import { copyShort, give, take } from './heap'
 import { notAscii } from './hash'
 import {
   ACL,
@@ -70,7 +70,7 @@ export function insert(parent: u32, path: u32, length: u32, h: u64, acl: u32): u
   // the root has no name
   if (parent != 0) while (size < length && load<u8>(path + length - size - 1) != 0x2f) size++
   const row = take(NAME_BYTES + size)
-  memory.copy(row + NAME_BYTES, path + length - size, size)
+  copyShort(row + NAME_BYTES, path + length - size, size)
   let flags = size
   if (notAscii(path, length)) {
     flags |= NOT_ASCII
@@ -101,7 +101,7 @@ export function valued(row: u32, path: u32, length: u32, data: u32, dataLength: 
   if (dataLength > 0) valueBytes += dataLength
   if (load<u32>(row + NAME) & EXCLUDED) return
   let state = pathState(path, length, load<u32>(row + NAME), charset)
-  if (dataLength > 0) state = crc(state, data, dataLength)
+  if (dataLength > 0) state = crc32(state, data, dataLength)
   store<u32>(row + STATE, state)
   changed(row)
 }
@@ -117,7 +117,7 @@ export function unvalued(row: u32): void {
 /** The stat of a row was changed: its digest and the tree's follow. */
 export function changed(row: u32): void {
   if (load<u32>(row + NAME) & EXCLUDED) return
-  const digest = ~crc(load<u32>(row + STATE), row + STAT, STAT_BYTES)
+  const digest = ~crc32(load<u32>(row + STATE), row + STAT, STAT_BYTES)
   treeDigest += <u64>digest - <u64>load<u32>(row + DIGEST)
   store<u32>(row + DIGEST, digest)
 }
@@ -229,7 +229,7 @@ export function digestIn(set: u32, keep: bool): u64 {
     const after = pathState(pathAt(), length, flags, set)
     const value = load<i32>(row + LENGTH)
     const state = load<u32>(row + STATE) ^ carried(before ^ after, value > 0 ? <u32>value : 0)
-    const digest = ~crc(state, row + STAT, STAT_BYTES)
+    const digest = ~crc32(state, row + STAT, STAT_BYTES)
     sum += <u64>digest - <u64>load<u32>(row + DIGEST)
     if (keep) {
       store<u32>(row + STATE, state)
@@ -248,7 +248,7 @@ export function digestWithPzxid(row: u32, pzxid: i64): u32 {
   if (load<u32>(row + NAME) & EXCLUDED) return 0
   const kept = load<i64>(row + PZXID)
   store<i64>(row + PZXID, bswap<i64>(pzxid))
-  const digest = ~crc(load<u32>(row + STATE), row + STAT, STAT_BYTES)
+  const digest = ~crc32(load<u32>(row + STATE), row + STAT, STAT_BYTES)
   store<i64>(row + PZXID, kept)
   return digest
 }

@@ -7,12 +7,14 @@
  *
  * A server in a locale without UTF-8 puts `?` for each character of a path that is not ASCII; that sum is kept as well.
  */
-import { crc32, crc32Byte } from './crc32'
+import { CRC_START, crc32, crc32Byte, makeCrcTables } from '../../../kernel/assembly/crc32'
 
 export let digestSum: u64 = 0
 export let asciiDigestSum: u64 = 0
 
 const stat: usize = memory.data(64, 16)
+
+makeCrcTables()
 
 export function resetDigest(): void {
   digestSum = 0
@@ -29,7 +31,7 @@ export function addToDigest(path: u32, pathLength: u32, data: u32, dataLength: u
   v128.store(to + 24, v128.load(statAt + 16))
   v128.store(to + 40, v128.load(statAt + 32))
   store<u32>(to, load<u32>(statAt, 48), 56)
-  const value = nodeDigest(crc32(0xffffffff, path, pathLength), data, dataLength, to)
+  const value = nodeDigest(crc32(CRC_START, path, pathLength), data, dataLength, to)
   digestSum += value
   asciiDigestSum += isAscii(path, pathLength)
     ? value
@@ -65,7 +67,7 @@ function isAscii(at: u32, length: u32): bool {
 
 function asciiPath(at: u32, length: u32): u32 {
   const end = at + length
-  let running: u32 = 0xffffffff
+  let running: u32 = CRC_START
   for (; at < end; at++) {
     const value = <u32>load<u8>(at)
     if (value < 0x80) running = crc32Byte(running, value)
