@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { id64, moment, size } from './flags.ts'
+import { SECRETS } from './secrets-flag.ts'
 
 /** What all commands that read logs take. */
 export const LOG_PLACES = Args.string({
@@ -56,6 +57,7 @@ export const STORY = {
     min: 0,
   }),
   'no-data': Flags.boolean({ summary: 'Leave data out, print its size.' }),
+  ...SECRETS,
   'data-width': Flags.integer({ summary: 'Characters of data in a line of text.', min: 0, default: 72 }),
   'jute-maxbuffer': juteMaxbuffer,
 }
@@ -91,5 +93,6 @@ export const TXN_DATA = {
     exclusive: ['no-data'],
   }),
   'no-data': Flags.boolean({ summary: 'Leave data out, print its size.' }),
+  ...SECRETS,
   'data-width': Flags.integer({ summary: 'Characters of data in text.', min: 0, default: 40 }),
 }

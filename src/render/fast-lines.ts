@@ -1,6 +1,7 @@
 import { type LINE_FORMAT, LINE_STOP } from '../formats/kernel/lines.ts'
 import { FIELD } from '../formats/txnlog/scan.ts'
 import type { DumpBatch } from '../operations/dump-log.ts'
+import { nextSecretRecord } from './redaction.ts'
 
 /** Where the lines go; must be done with them when it returns. */
 export type WriteBytes = (text: string | Uint8Array) => void
@@ -24,8 +25,11 @@ export function isoSecond(seconds: number): string {
   return new Date(seconds * 1000).toISOString().slice(0, 20)
 }
 
-/** Writes batches as lines: the ordinary record from bytes to bytes in the kernel, the others by `form.line`. */
-export function lineWriter(form: LineForm, write: WriteBytes): (batch: DumpBatch) => void {
+/**
+ * Writes batches as lines: the ordinary record from bytes to bytes in the kernel, the others by `form.line`; with `redacts`
+ * also those that may hold a secret.
+ */
+export function lineWriter(form: LineForm, write: WriteBytes, redacts = false): (batch: DumpBatch) => void {
   let file: string | undefined
   let prefixFits = true
   return (batch) => {
@@ -41,8 +45,10 @@ export function lineWriter(form: LineForm, write: WriteBytes): (batch: DumpBatch
     let row = 0
     // the line before may have had a head of its own
     if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
+    let secret = redacts ? -1 : count
     while (row < count) {
-      row = lines.write(form.format, row, count, batch.base, form.data)
+      if (secret < row) secret = nextSecretRecord(batch, row)
+      row = lines.write(form.format, row, secret, batch.base, form.data)
       const stop = lines.stop()
       if (stop === LINE_STOP.newSecond) {
         const head = form.head?.(batch, row) ?? ''
@@ -57,7 +63,7 @@ export function lineWriter(form: LineForm, write: WriteBytes): (batch: DumpBatch
       const text = lines.take()
       if (text.length > 0) write(text)
       // one that does not even fit the empty buffer is written the other way
-      if (stop === LINE_STOP.odd || (stop === LINE_STOP.full && text.length === 0)) {
+      if (row < count && (stop !== LINE_STOP.full || text.length === 0)) {
         write(form.line(batch, row++))
         if (form.head !== undefined) lines.setSecond(NO_SECOND, '')
       }

@@ -2,6 +2,7 @@
  * A change of a znode as JSON (`zkops schema log-history`). A field of `before` or `after` that these logs do not tell is
  * absent; null and empty data differ.
  */
+
 import { opName } from '../formats/txnlog/ops.ts'
 import type { PayloadDecoder } from '../operations/decode-payloads.ts'
 import type { HistoryDone, HistoryEvent, HistoryEvents } from '../operations/log-history.ts'
@@ -10,9 +11,10 @@ import type { ZnodeState } from '../operations/log-story/znode-events.ts'
 import type { Finding } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import { csvLine } from './csv.ts'
-import { aclJson, dataValue, timeText } from './txn-json.ts'
+import type { Redaction } from './redaction.ts'
+import { aclJson, dataJson, timeText } from './txn-json.ts'
 
-export interface HistoryJsonOptions {
+export interface HistoryJsonOptions extends Redaction {
   /** False: `dataBytes` instead of `data`. */
   readonly data: boolean
   readonly decode?: PayloadDecoder | undefined
@@ -52,13 +54,12 @@ function auditJson({ audited }: HistoryEvent): Json {
   return { user, ip, audit: { match, ambiguous } }
 }
 
-function stateJson(state: ZnodeState | null, path: string, { data: shown, decode }: HistoryJsonOptions): Json | null {
+function stateJson(state: ZnodeState | null, path: string, options: HistoryJsonOptions): Json | null {
   if (state === null) return null
   const { data, dataBytes, version, acl, aversion } = state
   return {
-    ...(data === undefined ? {} : { data: dataValue(data) }),
-    ...(data === undefined || decode === undefined ? {} : { decoded: decode(Buffer.from(path), data) }),
-    ...(dataBytes === undefined || (shown && data !== undefined) ? {} : { dataBytes }),
+    ...(data === undefined ? {} : dataJson({ path: Buffer.from(path), data }, options)),
+    ...(dataBytes === undefined || data !== undefined ? {} : { dataBytes }),
     ...(version === undefined ? {} : { version }),
     ...(acl === undefined ? {} : { acl: aclJson(acl) }),
     ...(aversion === undefined ? {} : { aversion }),
@@ -86,7 +87,7 @@ const COLUMNS = [
 const STATE_COLUMNS = ['data', 'dataBytes', 'version', 'acl', 'aversion'] as const
 
 /** `log history --json`, put together as the events come. */
-export function historyDocument(path: string, recursive: boolean, options: Pick<HistoryJsonOptions, 'data'>) {
+export function historyDocument(path: string, recursive: boolean, options: HistoryJsonOptions) {
   const events: Json[] = []
   const findings: Finding[] = []
   return {

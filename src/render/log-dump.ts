@@ -1,6 +1,7 @@
 import type { DumpBatch, DumpEnd } from '../operations/dump-log.ts'
 import { isoSecond, type LineForm, lineWriter, type WriteBytes } from './fast-lines.ts'
 import { jsonLine, unseen } from './json.ts'
+import type { Redaction } from './redaction.ts'
 import type { Style } from './style.ts'
 import { txnCsvForm } from './txn-csv.ts'
 import { txnJson } from './txn-json.ts'
@@ -9,7 +10,7 @@ import { toolkitRenderer } from './txn-toolkit.ts'
 
 export type DumpFormat = 'text' | 'jsonl' | 'csv' | 'toolkit'
 
-export interface DumpRenderOptions {
+export interface DumpRenderOptions extends Redaction {
   readonly format: DumpFormat
   readonly style: Style
   readonly data: boolean
@@ -26,26 +27,25 @@ export interface DumpRenderer {
 }
 
 export function dumpRenderer(options: DumpRenderOptions, write: WriteBytes): DumpRenderer {
+  /** `plain`: only the complete form has what is asked for. */
+  const writer = (form: LineForm, plain: boolean | undefined): DumpRenderer['records'] => {
+    if (!plain) return lineWriter(form, write, options.data && !options.showSecrets)
+    return (batch) => {
+      for (let row = 0; row < batch.count; row++) write(form.line(batch, row))
+    }
+  }
   switch (options.format) {
     case 'text':
-      return { records: writer(txnTextForm(options), options.decoded || options.style.color.level > 0, write) }
+      return { records: writer(txnTextForm(options), options.decoded || options.style.color.level > 0) }
     case 'jsonl':
-      return { records: writer(jsonLines(options), options.decoded, write) }
+      return { records: writer(jsonLines(options), options.decoded) }
     case 'csv': {
       const form = txnCsvForm(options)
       write(form.header)
-      return { records: writer(form, options.decoded, write) }
+      return { records: writer(form, options.decoded) }
     }
     case 'toolkit':
       return toolkitRenderer(write)
-  }
-}
-
-/** `plain`: only the complete form has what is asked for. */
-function writer(form: LineForm, plain: boolean | undefined, write: WriteBytes): (batch: DumpBatch) => void {
-  if (!plain) return lineWriter(form, write)
-  return (batch) => {
-    for (let row = 0; row < batch.count; row++) write(form.line(batch, row))
   }
 }
 

@@ -8,6 +8,7 @@
  *     13:22:52.145 0x3c        deleted /app/members/expiring
  *         its session 0x100007ffb860004 expired (closed by the servers)
  */
+
 import { opName } from '../formats/txnlog/ops.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
 import type { HistoryEvent, HistoryEvents } from '../operations/log-history.ts'
@@ -18,10 +19,11 @@ import { dataDiff, dataSide } from './data-diff.ts'
 import { decodedText } from './decoded-text.ts'
 import { eventCsv, eventJson, HISTORY_CSV_HEADER, type HistoryJsonOptions } from './history-json.ts'
 import { jsonLine } from './json.ts'
+import { isRedacted, type Redaction } from './redaction.ts'
 import { printable, type Style } from './style.ts'
 import { aclEntries, dayAndClock } from './txn-text.ts'
 
-export interface HistoryRenderOptions {
+export interface HistoryRenderOptions extends Redaction {
   readonly data: boolean
   readonly format: 'text' | 'jsonl' | 'csv'
   readonly style: Style
@@ -142,11 +144,12 @@ function whatChanged(event: ZnodeEvent, options: EventOptions): readonly DiffLin
   return [...dataLines(event, options), ...acl]
 }
 
-function dataLines(event: ZnodeEvent, { decode, dataWidth }: EventOptions): readonly DiffLine[] {
+function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventOptions): readonly DiffLine[] {
   const form = { width: dataWidth }
   const before = event.before?.data
   const after = event.after === null ? undefined : (event.after.data ?? null)
   const said = (data: Uint8Array | null | undefined): string | null => {
+    if (isRedacted(Buffer.from(event.path), data, { showSecrets })) return '(redacted)'
     const value = data ? decode?.(Buffer.from(event.path), data) : undefined
     // text says itself what it is, and its lines can be compared
     return value && value.kind !== 'text' && value.kind !== 'json'

@@ -3,12 +3,14 @@
  * text when it is UTF-8, else `base64:` and base64; `version` is that of a node, a header or a digest. `decoded` is a
  * column only where decoding is asked for.
  */
+
 import { nodeAt } from '../formats/snapshot/node.ts'
 import { nodeKind, ttlMs } from '../formats/snapshot/owner.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../operations/dump-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
 import { csvField } from './csv.ts'
+import { isRedacted, type Redaction } from './redaction.ts'
 import { nodeAclJson } from './snapshot-json.ts'
 import { dataValue, timeText } from './txn-json.ts'
 
@@ -31,7 +33,7 @@ const COLUMNS = [
 /** Those that no node has stand at the end. */
 const OTHERS = ',,,,,'
 
-export interface SnapshotCsvOptions {
+export interface SnapshotCsvOptions extends Redaction {
   /** False: `dataBytes` instead of `data`. */
   readonly data: boolean
   readonly decoded: boolean
@@ -44,7 +46,8 @@ export interface SnapshotCsv {
   other(json: Readonly<Record<string, unknown>>): string
 }
 
-export function snapshotCsv({ data: shown, decoded }: SnapshotCsvOptions): SnapshotCsv {
+export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
+  const { decoded } = options
   const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const lists = new Map<bigint, string>()
   const listOf = ({ acls }: NodeDumpBatch, ref: bigint): string => {
@@ -61,8 +64,9 @@ export function snapshotCsv({ data: shown, decoded }: SnapshotCsvOptions): Snaps
     node(batch, row) {
       const { path, data, aclRef, stat } = nodeAt(batch, row)
       const kind = nodeKind(stat.ephemeralOwner)
+      const shown = options.data && !isRedacted(path, data, options)
       const value = shown ? csvField(dataValue(data)) : ''
-      const decode = decoded ? `${csvField(batch.decode?.(path, data) ?? null)},` : ''
+      const decode = decoded ? `${shown ? csvField(batch.decode?.(path, data) ?? null) : ''},` : ''
       const bytes = shown || data === null ? '' : data.length
       const what = `${csvField(path.length === 0 ? '/' : textOf(path))},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
       const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`

@@ -15,12 +15,13 @@ import { hex64 } from '../support/hex.ts'
 import { countText } from './amounts.ts'
 import { findingText } from './findings.ts'
 import { jsonLine } from './json.ts'
+import type { Redaction } from './redaction.ts'
 import { nodeFields, pathText } from './snapshot-json.ts'
 import { nodeAclText } from './snapshot-text.ts'
 import { printable, type Style } from './style.ts'
 import { dataText } from './txn-text.ts'
 
-export interface SnapshotDiffOptions {
+export interface SnapshotDiffOptions extends Redaction {
   readonly format: 'text' | 'jsonl'
   readonly style: Style
   readonly data: boolean

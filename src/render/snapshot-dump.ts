@@ -1,10 +1,13 @@
+import { isSecretPlace } from '../formats/payload/secrets.ts'
 import type { AclTable } from '../formats/snapshot/acls.ts'
+import { ROW, ROW_WORDS } from '../formats/snapshot/kernel/kernel.ts'
 import { type NODE_LINE_FORMAT, NODE_LINE_STOP } from '../formats/snapshot/kernel/lines.ts'
 import { nodeAt } from '../formats/snapshot/node.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../operations/dump-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
 import type { WriteBytes } from './fast-lines.ts'
 import { jsonLine } from './json.ts'
+import type { Redaction } from './redaction.ts'
 import { snapshotCsv } from './snapshot-csv.ts'
 import { digestJson, headerJson, lastZxidJson, nodeAclJson, nodeJson, sessionJson } from './snapshot-json.ts'
 import { nodeAclText, nodeText } from './snapshot-text.ts'
@@ -12,7 +15,7 @@ import { printable, type Style } from './style.ts'
 
 export type SnapshotDumpFormat = 'text' | 'jsonl' | 'csv'
 
-export interface SnapshotRenderOptions {
+export interface SnapshotRenderOptions extends Redaction {
   readonly format: SnapshotDumpFormat
   readonly style: Style
   readonly data: boolean
@@ -99,7 +102,7 @@ function eachJson(part: SnapshotDumpPart, emit: (json: Record<string, unknown>) 
   }
 }
 
-interface NodeForm {
+interface NodeForm extends Redaction {
   /** Undefined: every line is written by `line`. */
   readonly format: keyof typeof NODE_LINE_FORMAT | undefined
   readonly data: boolean
@@ -122,16 +125,27 @@ function nodeWriter(form: NodeForm, write: WriteBytes): (batch: NodeDumpBatch) =
     if (!begun) lines.reset()
     begun = true
     let row = 0
+    let secret = form.data && !form.showSecrets ? -1 : count
     while (row < count) {
-      row = lines.write(form.format, row, count, form.data, form.dataWidth)
+      if (secret < row) secret = nextSecretNode(batch, row)
+      row = lines.write(form.format, row, secret, form.data, form.dataWidth)
       const stop = lines.stop()
       const fits = stop === NODE_LINE_STOP.newAcl && lines.setAcl(row, form.acl(batch.acls, nodeAt(batch, row).aclRef))
       if (fits) continue
       const text = lines.take()
       if (text.length > 0) write(text)
-      const skip = stop === NODE_LINE_STOP.odd || stop === NODE_LINE_STOP.newAcl
       // one that does not even fit the empty buffer is written the other way
-      if (skip || (stop === NODE_LINE_STOP.full && text.length === 0)) write(form.line(batch, row++))
+      if (row < count && (stop !== NODE_LINE_STOP.full || text.length === 0)) write(form.line(batch, row++))
     }
   }
+}
+
+/** The first node from `row` on at a place of secrets; `count` when there is none. */
+function nextSecretNode({ bytes, table, count }: NodeDumpBatch, row: number): number {
+  while (
+    row < count &&
+    !isSecretPlace(bytes, table[row * ROW_WORDS + ROW.at]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
+  )
+    row++
+  return row
 }

@@ -2,6 +2,7 @@
  * What is in a snapshot as the JSON of the contract (`zkops schema snapshot dump`): one object a thing, fields in a
  * fixed order. The stat is the stored one, in full.
  */
+
 import type { AclTable } from '../formats/snapshot/acls.ts'
 import type { SnapshotHeader } from '../formats/snapshot/header.ts'
 import { type NodeStat, nodeAt, type SnapshotNode } from '../formats/snapshot/node.ts'
@@ -12,11 +13,12 @@ import { textOf } from '../formats/txnlog/filter.ts'
 import type { PayloadDecoder } from '../operations/decode-payloads.ts'
 import type { NodeDumpBatch } from '../operations/dump-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
-import { aclJson, dataValue, timeText } from './txn-json.ts'
+import type { Redaction } from './redaction.ts'
+import { aclJson, dataJson, timeText } from './txn-json.ts'
 
 type Json = Record<string, unknown>
 
-export interface NodeJsonOptions {
+export interface NodeJsonOptions extends Redaction {
   /** False: `dataBytes` instead of `data`. */
   readonly data: boolean
 }
@@ -56,8 +58,7 @@ export function nodeFields(
 ): Json {
   const kind = nodeKind(stat.ephemeralOwner)
   return {
-    ...(options.data ? { data: dataValue(data) } : { dataBytes: data?.length ?? null }),
-    ...(options.data && decode !== undefined ? { decoded: decode(path, data) } : {}),
+    ...dataJson({ path, data }, { ...options, decode }),
     ...nodeAclJson(acls, aclRef),
     type: kind,
     ...(kind === 'ttl' ? { ttlMs: ttlMs(stat.ephemeralOwner) } : {}),

@@ -10,17 +10,19 @@
  *
  * Time (UTC) and zxid are those of the last change of the value. Control characters in paths and values are escaped.
  */
+
 import type { AclTable } from '../formats/snapshot/acls.ts'
 import { nodeAt } from '../formats/snapshot/node.ts'
 import { type NodeKind, nodeKind, ttlMs } from '../formats/snapshot/owner.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../operations/dump-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
+import type { Redaction } from './redaction.ts'
 import { printable, type Style } from './style.ts'
 import { timeText } from './txn-json.ts'
 import { aclText, dataText } from './txn-text.ts'
 
-export interface NodeTextOptions {
+export interface NodeTextOptions extends Redaction {
   readonly style: Style
   /** False: sizes only. */
   readonly data: boolean

@@ -1,6 +1,7 @@
 /*
  * A transaction as the JSON of the contract (`zkops schema log dump`): one object a record, fields in a fixed order.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { decodeTxn } from '../formats/txnlog/decode.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
@@ -10,8 +11,9 @@ import type { AclList, SubTxn, Text, Txn, TxnBody } from '../formats/txnlog/type
 import type { PayloadDecoder } from '../operations/decode-payloads.ts'
 import type { DumpBatch } from '../operations/dump-log.ts'
 import { hex64 } from '../support/hex.ts'
+import { isRedacted, type Redaction, redactedJson } from './redaction.ts'
 
-export interface TxnJsonOptions {
+export interface TxnJsonOptions extends Redaction {
   /** False: `dataBytes` instead of `data`. */
   readonly data: boolean
 }
@@ -95,8 +97,10 @@ function opJson({ type, data, body }: SubTxn, options: BodyOptions): Json {
   return { type: 'error', code: null, name: null, ...bytesJson('body', data ?? new Uint8Array(), options) }
 }
 
-function bytesJson(name: string, bytes: Uint8Array, { data: shown }: BodyOptions): Json {
-  return shown ? { [name]: base64(bytes) } : { dataBytes: bytes.length }
+function bytesJson(name: string, bytes: Uint8Array, options: BodyOptions): Json {
+  if (!options.data) return { dataBytes: bytes.length }
+  // a body that is not decoded has path and value in one
+  return isRedacted(bytes, bytes, options) ? redactedJson(bytes) : { [name]: base64(bytes) }
 }
 
 interface Payload {
@@ -108,8 +112,11 @@ function nodeJson(body: Payload & { readonly acl: AclList }, options: BodyOption
   return { path: pathText(body.path), ...dataJson(body, options), acl: aclJson(body.acl) }
 }
 
-function dataJson({ path, data }: Payload, { data: shown, decode }: BodyOptions): Json {
+/** `data`, with `decoded` where there is a decoder; or what stands in its place. */
+export function dataJson({ path, data }: Payload, options: BodyOptions): Json {
+  const { data: shown, decode } = options
   if (!shown) return { dataBytes: data?.length ?? null }
+  if (isRedacted(path, data, options)) return redactedJson(data!)
   return { data: dataValue(data), ...(decode === undefined ? {} : { decoded: decode(path, data) }) }
 }
 

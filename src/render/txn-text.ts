@@ -10,6 +10,7 @@
  * The date stands in a comment line whenever it or the file changes, so that a line fits a narrow screen. Control
  * characters in paths and data are escaped.
  */
+
 import { isUtf8 } from 'node:buffer'
 import { decodeTxn } from '../formats/txnlog/decode.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
@@ -20,10 +21,11 @@ import type { PayloadDecoder } from '../operations/decode-payloads.ts'
 import { hex64 } from '../support/hex.ts'
 import { decodedText } from './decoded-text.ts'
 import type { LineForm } from './fast-lines.ts'
+import { isRedacted, type Redaction } from './redaction.ts'
 import { printable, type Style, shortened } from './style.ts'
 import { permsText, timeText } from './txn-json.ts'
 
-export interface TxnTextOptions {
+export interface TxnTextOptions extends Redaction {
   readonly style: Style
   /** False: sizes only. */
   readonly data: boolean
@@ -149,10 +151,11 @@ export function aclEntries(acls: NonNullable<AclList>): string[] {
 
 export function dataText(
   { path, data: value }: { readonly path: Text; readonly data: Uint8Array | null },
-  { data: shown, dataWidth, decode }: LineOptions,
+  { data: shown, dataWidth, decode, showSecrets }: LineOptions,
 ): string {
   if (value === null) return 'null'
   if (!shown || dataWidth === 0) return bytes(value)
+  if (isRedacted(path, value, { showSecrets })) return `(redacted) ${bytes(value)}`
   const decoded = decode?.(path, value) ?? null
   return `${(decoded && decodedText(decoded, dataWidth)) ?? rawText(value, dataWidth)} ${bytes(value)}`
 }

@@ -1,4 +1,4 @@
-import { ACL, DATA, DECODED, DECODED_DEFS, INT } from './payload.ts'
+import { ACL, DATA, DECODED, DECODED_DEFS, INT, WITHOUT_DATA } from './payload.ts'
 import { COUNT, DRAFT, HEX64, TIME_OR_NULL } from './values.ts'
 
 const PATH = { type: ['string', 'null'] } as const
@@ -7,7 +7,7 @@ const FIELDS = {
   path: PATH,
   data: DATA,
   decoded: DECODED,
-  dataBytes: { type: ['integer', 'null'] },
+  ...WITHOUT_DATA,
   acl: ACL,
   ephemeral: { type: 'boolean' },
   parentCversion: { type: ['integer', 'null'] },

@@ -1,5 +1,5 @@
 import { FINDINGS } from './finding.ts'
-import { ACL, DATA, DECODED, DECODED_DEFS, INT } from './payload.ts'
+import { ACL, DATA, DECODED, DECODED_DEFS, INT, WITHOUT_DATA } from './payload.ts'
 import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME_OR_NULL } from './values.ts'
 
 const STATE = {
@@ -9,7 +9,7 @@ const STATE = {
   properties: {
     data: DATA,
     decoded: DECODED,
-    dataBytes: { type: ['integer', 'null'] },
+    ...WITHOUT_DATA,
     version: INT,
     acl: ACL,
     aversion: INT,

@@ -102,3 +102,9 @@ export const ACL = {
     properties: { perms: { type: ['string', 'integer'], pattern: '^c?d?r?w?a?$' }, scheme: PATH, id: PATH },
   },
 } as const
+
+/** What stands in the place of `data` that is left out. */
+export const WITHOUT_DATA = {
+  dataBytes: { type: ['integer', 'null'] },
+  redacted: { const: true, description: 'a known secret znode: --show-secrets prints its data' },
+} as const

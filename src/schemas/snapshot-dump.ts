@@ -1,4 +1,4 @@
-import { ACL, DATA, DECODED, DECODED_DEFS } from './payload.ts'
+import { ACL, DATA, DECODED, DECODED_DEFS, WITHOUT_DATA } from './payload.ts'
 import { DRAFT, HEX64, TIME_OR_NULL } from './values.ts'
 
 const INT = { type: 'integer' } as const
@@ -28,7 +28,7 @@ const STAT = {
 /** What a node is besides its path. */
 export const NODE_FIELDS = {
   data: DATA,
-  dataBytes: { type: ['integer', 'null'] },
+  ...WITHOUT_DATA,
   decoded: DECODED,
   acl: { ...ACL, description: 'null when the snapshot does not define it: see aclRef' },
   aclRef: INT,

@@ -1,4 +1,4 @@
-import { DATA } from './payload.ts'
+import { DATA, WITHOUT_DATA } from './payload.ts'
 import { COUNT, DRAFT, HEX64, TIME } from './values.ts'
 
 const NAMES = { type: 'array', items: { type: 'string' } } as const
@@ -22,6 +22,7 @@ export const schema = {
     ephemeralOwner: HEX64,
     children: COUNT,
     data: { ...DATA, description: 'absent where it may not be read' },
+    ...WITHOUT_DATA,
     added: NAMES,
     removed: NAMES,
   },

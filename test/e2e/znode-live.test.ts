@@ -69,6 +69,19 @@ test('ls: names, a table, and JSON with access lists', async () => {
   })
 })
 
+test('get and watch keep a known secret back unless it is asked for', async () => {
+  await withSession({ connect: ensemble.connect, timeoutMs: 20_000 }, async (session) => {
+    const path = '/security.json'
+    await session.create(path, Buffer.from('hunter2'), 'ephemeral')
+    expect(await znode('get', path)).toMatchObject({ exitCode: 5, stdout: '' })
+    expect(await znode('get', path, '--show-secrets')).toMatchObject({ exitCode: 0, stdout: 'hunter2' })
+    const watch = async (...more: string[]) => (await znode('watch', path, '--count', '1', ...more)).stdout
+    expect(await watch()).toContain('(redacted) 7 B')
+    expect(await watch('--format', 'jsonl')).toContain('"dataBytes":7,"redacted":true')
+    expect(await watch('--show-secrets')).toContain('hunter2')
+  })
+})
+
 test('get: bytes as they are, what they are, and null', async () => {
   expect((await znode('get', '/app')).stdout).toBe('root of it')
   expect(await json('get', '/app/bin')).toMatchObject({ data: { encoding: 'base64', value: 'AAH/' } })

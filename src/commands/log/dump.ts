@@ -31,7 +31,7 @@ export default class LogDump extends StreamCommand {
   static override args = { files: LOG_PLACES }
   static override flags = {
     format: Flags.option({
-      summary: 'How to print; toolkit is what TxnLogToolkit of 3.9 prints, byte for byte.',
+      summary: 'How to print; toolkit is what TxnLogToolkit of 3.9 prints, byte for byte, secrets included.',
       options: ['text', 'jsonl', 'csv', 'toolkit'] as const,
       default: 'text' as const,
     })(),
@@ -59,6 +59,7 @@ export default class LogDump extends StreamCommand {
         format: flags.format as DumpFormat,
         style: this.stdoutTerminal.style,
         data: !flags['no-data'],
+        showSecrets: flags['show-secrets'],
         dataWidth: flags['data-width'],
         decoded: Boolean(decode),
       },

@@ -48,6 +48,7 @@ export default class LogHistory extends ZkopsCommand {
       format: flags.format,
       style: this.stdoutTerminal.style,
       data: !flags['no-data'],
+      showSecrets: flags['show-secrets'],
       dataWidth: flags['data-width'],
     }
     const document = historyDocument(args.znode, flags.recursive, options)

@@ -60,7 +60,13 @@ export default class LogSession extends ZkopsCommand {
       this.reportBehind(list.findings)
       return list
     }
-    const options = { format, style, data: !flags['no-data'], dataWidth: flags['data-width'] }
+    const options = {
+      format,
+      style,
+      data: !flags['no-data'],
+      showSecrets: flags['show-secrets'],
+      dataWidth: flags['data-width'],
+    }
     const document = sessionDocument(options)
     const write = json ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
     for await (const part of logSession({ ...logs, session, window, limit })) {

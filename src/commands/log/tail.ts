@@ -51,6 +51,7 @@ export default class LogTail extends StreamCommand {
         format: flags.format,
         style: this.stdoutTerminal.style,
         data: !flags['no-data'],
+        showSecrets: flags['show-secrets'],
         dataWidth: flags['data-width'],
         decoded: Boolean(decode),
       },

@@ -1,8 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
+import { SECRETS } from '../../cli/secrets-flag.ts'
 import { lookOf, TREE, TREE_PATH, TREE_PLACE, treeExitCode } from '../../cli/tree-flags.ts'
 import { lookInto } from '../../operations/look-into/look.ts'
-import { valueAt } from '../../operations/look-into/value.ts'
+import { refuseSecret, valueAt } from '../../operations/look-into/value.ts'
 import { shownValue, valueJson } from '../../render/znode-value.ts'
 
 export default class SnapshotCat extends ZkopsCommand {
@@ -17,7 +18,7 @@ export default class SnapshotCat extends ZkopsCommand {
     },
   ]
   static override args = { place: TREE_PLACE, path: TREE_PATH }
-  static override flags = { decode: Flags.boolean({ summary: 'Show what the value is.' }), ...TREE }
+  static override flags = { decode: Flags.boolean({ summary: 'Show what the value is.' }), ...SECRETS, ...TREE }
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(SnapshotCat)
@@ -25,6 +26,7 @@ export default class SnapshotCat extends ZkopsCommand {
     const { path, ...tree } = lookOf(args, flags)
     const look = await lookInto({ ...tree, signal, progress })
     const value = await valueAt(look, path, flags.decode, signal)
+    if (!flags['show-secrets']) refuseSecret(value)
     if (flags.decode || this.stdoutTerminal.isTTY) this.print(shownValue(value))
     else if (value.bytes === null) this.note('The value is null.')
     else if (!this.jsonEnabled()) this.output.write(value.bytes)

@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { id64 } from '../../cli/flags.ts'
+import { SECRETS } from '../../cli/secrets-flag.ts'
 import { SNAPSHOT_PLACE } from '../../cli/snapshot-flags.ts'
 import { TREE, treeExitCode, treeOf } from '../../cli/tree-flags.ts'
 import { DUMP_KINDS, type DumpKind, dumpSnapshot } from '../../operations/dump-snapshot.ts'
@@ -58,6 +59,7 @@ export default class SnapshotDump extends StreamCommand {
       exclusive: ['no-data'],
     }),
     'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
+    ...SECRETS,
     'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
     ...TREE,
   }
@@ -69,6 +71,7 @@ export default class SnapshotDump extends StreamCommand {
         format: flags.format as SnapshotDumpFormat,
         style: this.stdoutTerminal.style,
         data: !flags['no-data'],
+        showSecrets: flags['show-secrets'],
         dataWidth: flags['data-width'],
         decoded: flags.decode,
       },

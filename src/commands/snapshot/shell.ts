@@ -1,9 +1,11 @@
 import { StreamCommand } from '../../cli/base-command.ts'
 import { exitCodeOf } from '../../cli/exit-codes.ts'
 import { inputLines } from '../../cli/read-lines.ts'
+import { SECRETS } from '../../cli/secrets-flag.ts'
 import { TREE, TREE_PLACE, treeOf } from '../../cli/tree-flags.ts'
 import { lookInto } from '../../operations/look-into/look.ts'
 import { shellIn } from '../../operations/look-into/shell.ts'
+import { refuseSecret } from '../../operations/look-into/value.ts'
 import { shellText } from '../../render/snapshot-shell.ts'
 import { printable } from '../../render/style.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -23,7 +25,7 @@ export default class SnapshotShell extends StreamCommand {
     },
   ]
   static override args = { place: TREE_PLACE }
-  static override flags = TREE
+  static override flags = { ...SECRETS, ...TREE }
   protected override readonly instead: string = 'ls, stat, tree or du'
 
   async run(): Promise<void> {
@@ -37,6 +39,7 @@ export default class SnapshotShell extends StreamCommand {
       try {
         const answer = await shell.answer(line)
         if (answer.kind === 'exit') break
+        if (answer.kind === 'value' && !flags['show-secrets']) refuseSecret(answer.value)
         this.output.write(shellText(answer, look, this.stdoutTerminal.style))
       } catch (error) {
         if (!(error instanceof ZkopsError) || signal.aborted) throw error

@@ -1,7 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/live-flags.ts'
+import { SECRETS } from '../../cli/secrets-flag.ts'
 import { ZNODE, ZNODE_FLAGS } from '../../cli/znode-flags.ts'
+import { refuseSecret } from '../../operations/look-into/value.ts'
 import { getZnode } from '../../operations/znode/list.ts'
 import { shownValue, valueJson } from '../../render/znode-value.ts'
 
@@ -17,12 +19,13 @@ export default class ZnodeGet extends ZkopsCommand {
     { description: 'What it is.', command: '<%= config.bin %> <%= command.id %> /zookeeper/config --decode --sync' },
   ]
   static override args = { znode: ZNODE }
-  static override flags = { decode: Flags.boolean({ summary: 'Show what the value is.' }), ...ZNODE_FLAGS }
+  static override flags = { decode: Flags.boolean({ summary: 'Show what the value is.' }), ...SECRETS, ...ZNODE_FLAGS }
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ZnodeGet)
     const request = { path: args.znode, sync: flags.sync, decode: flags.decode }
     const found = await getZnode(liveOptions(flags), liveContext(this.signal), request)
+    if (!flags['show-secrets']) refuseSecret(found.value)
     if (flags.decode || this.stdoutTerminal.isTTY) this.print(shownValue(found.value))
     else if (found.value.bytes === null) this.note('The value is null.')
     else if (!this.jsonEnabled()) this.output.write(found.value.bytes)

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/live-flags.ts'
+import { SECRETS } from '../../cli/secrets-flag.ts'
 import { ZNODE } from '../../cli/znode-flags.ts'
 import { watchZnode } from '../../operations/znode/watch.ts'
 import { sightingLine } from '../../render/znode-watch.ts'
@@ -28,13 +29,15 @@ export default class ZnodeWatch extends StreamCommand {
       options: ['text', 'jsonl'] as const,
       default: 'text' as const,
     })(),
+    ...SECRETS,
     'data-width': Flags.integer({ summary: 'Characters of the value in text.', min: 0, default: 60 }),
     ...LIVE,
   }
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(ZnodeWatch)
-    const line = sightingLine({ format: flags.format, width: flags['data-width'] }, this.stdoutTerminal.style)
+    const options = { format: flags.format, width: flags['data-width'], showSecrets: flags['show-secrets'] }
+    const line = sightingLine(options, this.stdoutTerminal.style)
     await watchZnode(liveOptions(flags), liveContext(this.signal), {
       path: args.znode,
       children: flags.children,

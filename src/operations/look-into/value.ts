@@ -1,5 +1,7 @@
 import { decodePayload } from '../../formats/payload/decode.ts'
+import { secretIn } from '../../formats/payload/secrets.ts'
 import type { Decoded } from '../../formats/payload/types.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { type LookIntoFiles, numberAt } from './look.ts'
 import { readValue } from './values.ts'
 
@@ -22,4 +24,13 @@ export async function valueAt(
   const row = look.family().rows[numberAt(look, path)]!
   const bytes = await readValue(look.sources, kernel.value(row), signal)
   return { path, bytes, decoded: decode ? decodePayload(kernel.pathOf(row), bytes) : undefined }
+}
+
+/** Who asks for one value may keep or pass on what comes, so nothing is put in its place. Throws `refused.secret`. */
+export function refuseSecret({ path, bytes }: ValueAt): void {
+  const holds = secretIn(Buffer.from(path), bytes)
+  if (holds === undefined) return
+  throw new ZkopsError('refused.secret', `The value of ${path} is redacted: it holds ${holds}`, {
+    hint: 'Give --show-secrets to print it.',
+  })
 }

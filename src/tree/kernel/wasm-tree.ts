@@ -9,7 +9,17 @@ import { WASM_BASE64 } from './wasm.ts'
 import type { Exports } from './wasm-exports.ts'
 
 /** Offsets in a row; assembly/layout.ts has the same list. */
-const ROW = { parent: 0, name: 8, length: 16, offset: 20, place: 24, digest: 32, refs: 36, stat: 48, nameBytes: 108 } as const
+const ROW = {
+  parent: 0,
+  name: 8,
+  length: 16,
+  offset: 20,
+  place: 24,
+  digest: 32,
+  refs: 36,
+  stat: 48,
+  nameBytes: 108,
+} as const
 /** Where the words of a stat, in the order of the file, lie in that of a row: pzxid is last there and third here. */
 const STAT_WORDS = [0, 4, 8, 12, 24, 28, 32, 36, 40, 44, 48, 52, 56, 16, 20]
 const NAME_MASK = 0x1fffffff

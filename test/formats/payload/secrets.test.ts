@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { isSecretPlace, secretIn } from '../../../src/formats/payload/secrets.ts'
+import { text } from '../../helpers/log-builder.ts'
+
+test.each([
+  ['/config/users/alice', '{"version":1,"config":{"SCRAM-SHA-512":"salt=…"}}', 'Kafka'],
+  ['/kafka/prod/config/brokers/<default>', '{"config":{"listener.name.a.ssl.key.password":"…"}}', 'Kafka'],
+  ['/delegation_token/tokens/x', '{}', 'Kafka'],
+  ['/solr/security.json', '{}', 'Solr'],
+  ['/rmstore/ZKRMStateRoot/RMDTSecretManagerRoot/RMDTMasterKeysRoot/DelegationKey_1', '\0', 'YARN'],
+  ['/rmstore/ZKRMStateRoot/AMRMTokenSecretManagerRoot', '\0', 'YARN'],
+  ['/rmstore/ZKRMStateRoot/ProxyCARoot/caPrivateKey', '0', 'YARN'],
+  ['/ledgers/00/0000/L0001', 'BookieMetadataFormatVersion\t3\n…', 'BookKeeper'],
+  ['/storm/credentials/topology-1', 'x', 'Storm'],
+  ['/storm/secretkeys/NIMBUS/topology-1/0', 'x', 'Storm'],
+])('%s is a secret', (path, data, application) => {
+  expect(secretIn(text(path), text(data))).toContain(application)
+})
+
+test.each([
+  ['/config/users/alice', '{"version":1,"config":{"producer_byte_rate":"1024"}}'],
+  ['/config/brokers/1', '{"config":{"log.cleaner.threads":"2"}}'],
+  ['/config/topics/passwords', 'SCRAM-'],
+  ['/myconfig/users/alice', 'SCRAM-'],
+  ['/ledgers/LAYOUT', '2\norg.apache.bookkeeper.meta.HierarchicalLedgerManagerFactory:1'],
+  ['/security.json', ''],
+  ['', 'x'],
+])('%s with %j is none', (path, data) => {
+  expect(secretIn(text(path), text(data))).toBeUndefined()
+})
+
+test('null is no secret, and bytes around a path do not count', () => {
+  const path = text('/security.json')
+  expect([secretIn(null, path), secretIn(path, null)]).toEqual([undefined, undefined])
+  expect([isSecretPlace(path, 0, 14), isSecretPlace(path, 0, 13), isSecretPlace(path, 1, 14)]).toEqual([
+    true,
+    false,
+    false,
+  ])
+})
