@@ -50,11 +50,15 @@ export async function openSource(file: string, signal?: AbortSignal, packed = fa
     if (stat.isDirectory()) throw new ZkopsError('input.unreadable', `${file} is a directory`, { file })
     const seekable = stat.isFile()
     if (handle !== undefined && !seekable) handle = await withoutWaiting(handle, file)
+    const fd = handle?.fd ?? STDIN
+    let isClosed = false
+    // gzip reads ahead, also while it is closed; by then the descriptor may be another file's
+    const readNow: ReadNow = (into) => (isClosed ? 0 : readSync(fd, into, 0, into.length, null))
     const plain = seekable
-      ? fileReader(handle?.fd ?? STDIN, signal)
+      ? fileReader(readNow, signal)
       : handle === undefined
         ? stdinReader(signal)
-        : pipeReader(handle.fd, signal)
+        : pipeReader(readNow, signal)
     const first = new Uint8Array(SNAPPY_MAGIC.length)
     let filled = 0
     for (let n = 1; n > 0 && filled < first.length; filled += n) n = await plain(first.subarray(filled))
@@ -70,7 +74,6 @@ export async function openSource(file: string, signal?: AbortSignal, packed = fa
         throw fileError(error, file)
       }
     }
-    const fd = handle?.fd ?? STDIN
     return {
       compression,
       sizeBytes: seekable ? stat.size : undefined,
@@ -80,6 +83,7 @@ export async function openSource(file: string, signal?: AbortSignal, packed = fa
         : {}),
       close: async () => {
         await unpacking?.end()
+        isClosed = true
         await handle?.close()
       },
     }
@@ -122,12 +126,14 @@ export function piecesSource(pieces: AsyncGenerator<Uint8Array>): ByteSource {
   }
 }
 
+type ReadNow = (into: Uint8Array) => number
+
 /** Synchronous reads from the page cache are several times faster than anything else. */
-function fileReader(fd: number, signal: AbortSignal | undefined): Read {
+function fileReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
   return async (into) => {
     await setImmediate()
     if (signal?.aborted) throw interrupted()
-    return readSync(fd, into, 0, into.length, null)
+    return readNow(into)
   }
 }
 
@@ -151,13 +157,13 @@ async function withoutWaiting(handle: FileHandle, file: string): Promise<FileHan
   return reopened
 }
 
-function pipeReader(fd: number, signal: AbortSignal | undefined): Read {
+function pipeReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
   return async (into) => {
     for (;;) {
       await setImmediate()
       if (signal?.aborted) throw interrupted()
       try {
-        return readSync(fd, into, 0, into.length, null)
+        return readNow(into)
       } catch (error) {
         if (systemErrorCode(error) !== 'EAGAIN') throw error
         await sleep(POLL_MS)
