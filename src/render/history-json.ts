@@ -87,7 +87,7 @@ const COLUMNS = [
 const STATE_COLUMNS = ['data', 'dataBytes', 'version', 'acl', 'aversion'] as const
 
 /** `log history --json`, put together as the events come. */
-export function historyDocument(path: string, recursive: boolean, options: HistoryJsonOptions) {
+export function historyDocument(path: string, recursive: boolean, options: Omit<HistoryJsonOptions, 'decode'>) {
   const events: Json[] = []
   const findings: Finding[] = []
   return {
