@@ -72,7 +72,7 @@ export async function loadNativeClient(): Promise<NativeClientClass> {
       'environment.native-client',
       'The native ZooKeeper client (npm package zookeeper) is not built here',
       {
-        hint: 'Install make, a C++ compiler and Python, then: npm install -g --allow-scripts=zookeeper zkops. Offline commands, four-letter words and the AdminServer work without it.',
+        hint: 'Install make, a C++ compiler and Python, then install zkops again with npm install -g --allow-scripts=zookeeper (zkops help install). Offline commands, four-letter words and the AdminServer work without it.',
         cause: error,
       },
     )

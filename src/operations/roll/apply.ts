@@ -146,7 +146,7 @@ export function forgetful({ name }: RollMember): ZkopsError {
     'refused.forgetful',
     `the data directory of ${name} is empty: it has forgotten what it voted for`,
     {
-      hint: 'Fill it from a member that serves (zkops data seed), or let it start with -Dzookeeper.db.autocreate=false by hand.',
+      hint: 'Start it by hand with -Dzookeeper.db.autocreate=false, so that it has no vote until it is synced: zkops help replace-a-dead-disk.',
     },
   )
 }

@@ -130,7 +130,7 @@ function switchesTls(drafts: readonly MemberDraft[]): Refusal | null {
   const draft = drafts.find((one) => changedKeys(one).includes('sslQuorum') && !(both(one.before) && both(one.after)))
   if (draft === undefined) return null
   const why =
-    'sslQuorum would change in one roll: members of before and after could not speak with each other. Roll portUnification=true with the key stores first, then sslQuorum=true, then portUnification=false'
+    'sslQuorum would change in one roll: members of before and after could not speak with each other. zkops roll tls does it in three: portUnification=true with the key stores first, then sslQuorum=true, then portUnification=false'
   return refusal('tls', why, draft)
 }
 
