@@ -1,8 +1,28 @@
 import * as Flags from '@oclif/core/flags'
+import { ZkopsError } from '../support/errors.ts'
 import { askSecret } from './ask-secret.ts'
 import { duration } from './flags.ts'
 
 const LIVE_GROUP = { helpGroup: 'ENSEMBLE' } as const
+
+const TLS = {
+  'tls-ca': Flags.string({
+    summary: 'Speak TLS; trust the authorities in this PEM file.',
+    helpValue: '<pem>',
+    ...LIVE_GROUP,
+  }),
+  'tls-cert': Flags.string({
+    summary: 'Speak TLS; the own certificate with its chain.',
+    helpValue: '<pem>',
+    ...LIVE_GROUP,
+  }),
+  'tls-key': Flags.string({ summary: 'The private key of --tls-cert.', helpValue: '<pem>', ...LIVE_GROUP }),
+  'tls-servername': Flags.string({
+    summary: 'Speak TLS; the name that certificates must be for.',
+    helpValue: '<name>',
+    ...LIVE_GROUP,
+  }),
+}
 
 /** What every live command takes: which servers to work on, and how to get in. */
 export const LIVE = {
@@ -33,22 +53,7 @@ export const LIVE = {
     helpValue: '<file>',
     ...LIVE_GROUP,
   }),
-  'tls-ca': Flags.string({
-    summary: 'Speak TLS; trust the authorities in this PEM file.',
-    helpValue: '<pem>',
-    ...LIVE_GROUP,
-  }),
-  'tls-cert': Flags.string({
-    summary: 'Speak TLS; the own certificate with its chain.',
-    helpValue: '<pem>',
-    ...LIVE_GROUP,
-  }),
-  'tls-key': Flags.string({ summary: 'The private key of --tls-cert.', helpValue: '<pem>', ...LIVE_GROUP }),
-  'tls-servername': Flags.string({
-    summary: 'Speak TLS; the name that certificates must be for.',
-    helpValue: '<name>',
-    ...LIVE_GROUP,
-  }),
+  ...TLS,
   timeout: duration({ summary: 'How long one server may take; 5s without it.', ...LIVE_GROUP }),
 }
 
@@ -73,8 +78,7 @@ export function liveOptions(flags: LiveFlags) {
   return {
     ...{ ensemble, connect, config, inventory, timeoutMs: flags.timeout },
     ...{ authUser: flags['auth-user'], authScheme: flags['auth-scheme'], passwordFile: flags['password-file'] },
-    ...{ tlsCa: flags['tls-ca'], tlsCert: flags['tls-cert'], tlsKey: flags['tls-key'] },
-    tlsServername: flags['tls-servername'],
+    ...tlsOptions(flags),
   }
 }
 
@@ -96,18 +100,25 @@ export const RUNNING = {
     ...LIVE_GROUP,
   }),
   inventory: LIVE.inventory,
+  ...TLS,
   timeout: LIVE.timeout,
 }
 
-/** Undefined: nobody is to be asked. */
-export function runningOptions(flags: {
-  readonly ensemble: string | undefined
-  readonly connect: string | undefined
-  readonly inventory: string | undefined
-  readonly timeout: number | undefined
-}) {
+/** Undefined: nobody is to be asked. Throws `usage`. */
+export function runningOptions(flags: Pick<LiveFlags, keyof typeof RUNNING>) {
   const { ensemble, connect, inventory, timeout } = flags
-  return [ensemble, connect, inventory].every((value) => value === undefined)
-    ? undefined
-    : { ensemble, connect, inventory, timeoutMs: timeout }
+  const tls = tlsOptions(flags)
+  if ((ensemble ?? connect ?? inventory) !== undefined)
+    return { ensemble, connect, inventory, timeoutMs: timeout, ...tls }
+  if (Object.values(tls).every((value) => value === undefined)) return undefined
+  throw new ZkopsError('usage', 'The --tls flags need --connect or --ensemble, which name the ports that speak TLS')
+}
+
+function tlsOptions(flags: Pick<LiveFlags, keyof typeof TLS>) {
+  return {
+    tlsCa: flags['tls-ca'],
+    tlsCert: flags['tls-cert'],
+    tlsKey: flags['tls-key'],
+    tlsServername: flags['tls-servername'],
+  }
 }

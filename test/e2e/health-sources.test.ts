@@ -223,6 +223,9 @@ test('TLS: words on the secure client port, with certificates on both sides, and
   const secure = `127.0.0.1:${port}`
   const files = ['--tls-ca', join(folder, 'cert.pem')]
   const own = ['--tls-cert', join(folder, 'cert.pem'), '--tls-key', join(folder, 'key.pem')]
+  const diff = ['config', 'diff', server.status.servers[0]!.config, '--live', secure]
+  expect(await zkops([...diff, '--connect', secure, ...files, ...own])).toMatchObject({ exitCode: 0 })
+  expect(await zkops([...diff, ...files])).toMatchObject({ exitCode: 2 })
   expect(await health(['--connect', secure, ...files, ...own, '--skip', 'slow-answer'])).toMatchObject({
     exitCode: 0,
     status: 'ok',

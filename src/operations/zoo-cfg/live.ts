@@ -117,7 +117,14 @@ export async function diffLive(
   signal: AbortSignal,
 ): Promise<LivePair> {
   const byId = /^\d+$/.test(wanted)
-  const options = byId ? liveOf(look, [member]) : { connect: wanted, timeoutMs: look.timeoutMs }
+  const alone = {
+    ...look.options,
+    ensemble: undefined,
+    inventory: undefined,
+    connect: wanted,
+    timeoutMs: look.timeoutMs,
+  }
+  const options = byId ? liveOf(look, [member]) : alone
   const running = await runningConfig(options, signal)
   const own = running.members.find((one) => (byId ? one.id === Number(wanted) : isAt(one, wanted)))
   if (own === undefined) {
