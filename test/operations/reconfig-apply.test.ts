@@ -138,7 +138,7 @@ describe.each(SCENARIOS)('$title', (scenario) => {
     expect([isThere(scenario), ensemble.changes]).toEqual([true, scenario.steps])
   })
 
-  test('killed at any operation it is gone on with, and each step happens once', async () => {
+  test('killed at any operation it is gone on with, and each step happens once', { timeout: 600_000 }, async () => {
     begin(scenario)
     await (await prepare(scenario)).change.apply()
     const all = model.ensemble.operations

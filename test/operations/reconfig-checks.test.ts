@@ -24,7 +24,7 @@ import {
   type SeenEnsemble,
   type SeenJoiner,
 } from '../../src/operations/reconfig/observe.ts'
-import { type PlannedChange, prechecks } from '../../src/operations/reconfig/prechecks.ts'
+import { type PlannedChange, type PreOptions, prechecks } from '../../src/operations/reconfig/prechecks.ts'
 import { linesOf, sameMembership } from '../../src/operations/reconfig/present.ts'
 import { type Request, wantedOf } from '../../src/operations/reconfig/requested.ts'
 import { stopsOf } from '../../src/operations/reconfig/stop-removed.ts'
@@ -83,7 +83,7 @@ function seenOf({ members = {}, access = {}, auth = true }: World): SeenEnsemble
 const OURS = createHash('sha1').update('super:secret').digest('base64')
 const OPEN_TO_NONE = [{ perms: 1, scheme: 'world', id: 'anyone' }]
 const CHANGE: PlannedChange = { agreed: AGREED, path: [], leaving: new Set(), joiners: [] }
-const LAX = { degraded: false, strict: false }
+const LAX: PreOptions = { degraded: false, strict: false }
 
 async function results(world: World, change: Partial<PlannedChange> = {}, options = LAX) {
   const checks = await prechecks(seenOf(world), { ...CHANGE, ...change }, options)
@@ -195,6 +195,18 @@ describe('what is refused', () => {
     expect([leaving.PRE1!.result, leaving.PRE3!.result]).toEqual(['passed', 'passed'])
     const accepted = await results(world, {}, { degraded: true, strict: false })
     expect([accepted.PRE1!.result, accepted.PRE1!.code]).toEqual(['warned', 'reconfig.degraded'])
+  })
+
+  test.each([
+    ['refused.releases-differ', { version: '3.8.6' }, 'warned'],
+    ['refused.settings-differ', { settings: { ...SETTINGS, tickTime: '3000' } }, 'warned'],
+    ['refused.release', { version: '3.5.4' }, 'refused'],
+  ])('%s, although a member that is down is accepted', async (code, other, whenMixed) => {
+    for (const members of [{ 2: other }, { 1: null, 2: other }]) {
+      const pre1 = async (mixed: boolean) => (await results({ members }, {}, { ...LAX, degraded: true, mixed })).PRE1!
+      expect(await pre1(false)).toMatchObject({ result: 'refused', code })
+      expect((await pre1(true)).result).toBe(whenMixed)
+    }
   })
 
   test('warnings only when they are to be', async () => {

@@ -117,7 +117,7 @@ export async function planOn(
   const leaving = new Set([...agreed.membership.servers.keys()].filter((id) => !final.servers.has(id)))
   const change = { agreed, path, leaving, joiners }
   const [pre, joining] = await Promise.all([
-    prechecks(seen, change, { degraded: accepted.has('degraded'), strict }),
+    prechecks(seen, change, { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }),
     Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, agreed, present, signal))),
   ])
   const moving = [...movedLines(wanted, before)].flatMap(([id, line]) => movedChecks(id, line))

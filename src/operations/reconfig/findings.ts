@@ -42,6 +42,13 @@ export const RECONFIG_FINDINGS: FindingCatalogue = {
     remedy: 'Bring it back first where that can be done: until then each further loss counts double.',
     source: 'operations: PRE1, PRE3',
   },
+  'reconfig.mixed': {
+    summary: 'Members change while their releases or settings differ.',
+    cause: '--accept mixed: members or joiners run different releases, or differ in settings that all have to share.',
+    evidence: 'What differs, and on which servers.',
+    remedy: 'Finish the upgrade (zkops roll upgrade), or give all the same settings (zkops roll config).',
+    source: 'operations: PRE1',
+  },
   'reconfig.not-quiet': {
     summary: 'The ensemble is not quiet.',
     cause: 'There was an election in the last five minutes, or requests pile up.',

@@ -18,9 +18,11 @@ import type { Agreed, SeenEnsemble, SeenJoiner } from './observe.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './pre-check.ts'
 import { sharedDifferences } from './shared-settings.ts'
 
-/** Members that are down or behind do not stop a change that is accepted as `degraded`. */
 export interface PreOptions {
+  /** Members that are down or behind do not stop the change. */
   readonly degraded: boolean
+  /** Nor do releases or settings that differ. */
+  readonly mixed?: boolean
   /** Warnings of PRE6 to PRE8 and about joiners are refusals. */
   readonly strict: boolean
 }
@@ -40,7 +42,7 @@ export async function prechecks(seen: SeenEnsemble, change: PlannedChange, optio
   const strict = (check: PreCheck): PreCheck =>
     check.result === 'warned' && options.strict ? { ...check, result: 'refused', code: 'refused.strict' } : check
   return [
-    soft(pre1(seen, change)),
+    pre1(seen, change, options),
     pre2(seen),
     soft(pre3(seen, change)),
     pre4(seen, change.agreed),
@@ -64,29 +66,29 @@ const list = (members: readonly ObservedMember[]): string => members.map(nameOf)
 const staying = ({ overview }: SeenEnsemble, { leaving }: Pick<PlannedChange, 'leaving'>) =>
   overview.members.filter((member) => !leaving.has(idOf(member)!))
 
-function pre1(seen: SeenEnsemble, change: PlannedChange): PreCheck {
+function pre1(seen: SeenEnsemble, change: PlannedChange, { degraded, mixed }: PreOptions): PreCheck {
   const about = 'all members answer, same release, same settings'
   const members = staying(seen, change)
   const down = members.filter((member) => stateOf(member) === 'down')
-  if (down.length > 0) {
-    const why = `${list(down)} ${down.length === 1 ? 'does' : 'do'} not answer`
-    return refused('PRE1', about, why, 'refused.degraded')
-  }
+  const silent = down.length === 0 ? [] : [`${list(down)} ${down.length === 1 ? 'does' : 'do'} not answer`]
+  if (down.length > 0 && !degraded) return refused('PRE1', about, silent[0]!, 'refused.degraded')
   const all = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
   const versions = new Map(all.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
   const releases = [...new Set([...versions.values()].filter((version) => version !== null))]
-  if (releases.length > 1) {
-    const each = [...versions].map(([name, version]) => `${name} ${version}`).join(', ')
-    return refused('PRE1', about, `releases differ: ${each}`, 'refused.releases-differ')
-  }
-  const release = releaseOf(releases[0] ?? '')
-  if (release !== undefined && !isSince(release, '3.5.5')) {
-    const why = `${release.name}: before 3.5.5 a change of members can lock servers up, or leave them with different configurations. Upgrade first (zkops roll upgrade)`
+  const old = releases.map(releaseOf).find((release) => release !== undefined && !isSince(release, '3.5.5'))
+  if (old !== undefined) {
+    const why = `${old.name}: before 3.5.5 a change of members can lock servers up, or leave them with different configurations. Upgrade first (zkops roll upgrade)`
     return refused('PRE1', about, why, 'refused.release')
   }
   const { differences, unseen, keys } = sharedDifferences(all)
-  const [first] = differences
-  if (first !== undefined) return refused('PRE1', about, first, 'refused.settings-differ')
+  const each = [...versions].map(([name, version]) => `${name} ${version}`).join(', ')
+  const unlike = [...(releases.length > 1 ? [`releases differ: ${each}`] : []), ...differences]
+  if (unlike.length > 0 && !mixed) {
+    const code = releases.length > 1 ? 'refused.releases-differ' : 'refused.settings-differ'
+    return refused('PRE1', about, `${unlike[0]} (--accept mixed goes on all the same)`, code)
+  }
+  const accepted = [...silent, ...unlike].join('; ')
+  if (accepted !== '') return warned('PRE1', about, accepted, down.length > 0 ? 'reconfig.degraded' : 'reconfig.mixed')
   const running = releases[0] === undefined ? 'release not told' : `all of ${releases[0]}`
   const settings = keys.length === 0 ? 'settings not told' : `same ${keys.join(', ')}`
   const blind = unseen.length === 0 || keys.length === 0 ? '' : ` (not told by ${list(unseen)})`

@@ -10,7 +10,7 @@ import { isHierarchical, leaderOf, linesOf, type Present } from './present.ts'
 import { isMoved, movedLines, newLines, type Path, type Wanted } from './wanted.ts'
 
 /** These can be accepted by who knows what comes. */
-export const ACCEPTABLE = ['leader', 'two-voters', 'reused-id', 'unsafe', 'degraded'] as const
+export const ACCEPTABLE = ['leader', 'two-voters', 'reused-id', 'unsafe', 'degraded', 'mixed'] as const
 export type Acceptable = (typeof ACCEPTABLE)[number]
 
 type Refuse = (code: string, why: string, counterexample?: Refusal['counterexample']) => Refusal
