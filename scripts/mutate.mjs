@@ -1,7 +1,9 @@
 /*
- * npm run test:mutation [-- MINUTES]: changes the readers of formats and the model of quorums in one place at a time, and
- * counts what their quick unit tests notice. Changes are tried in the order of their hashes: a longer run tries the same ones,
- * and more. Each is tried in a process of its own, as some make a test run for ever.
+ * npm run test:mutation [-- COUNT]: changes the readers of formats and the model of quorums in one place at a time, and counts
+ * what their quick unit tests notice. Changes are tried in the order of their hashes, so the first COUNT are a random sample, and a
+ * longer run tries the same ones and more. Each is tried in a process of its own, as some make a test run for ever.
+ *
+ * Tests first have to pass without a change: a failure that is there anyway would notice everything.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -12,25 +14,35 @@ import { parseAst, startVitest } from 'vitest/node'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 process.chdir(root)
-const [minutes = '40', number] = process.argv.slice(2)
-const LONGEST_MS = 180_000
+const [count = '200', number, unchanged] = process.argv.slice(2)
+/** Of processor time, so that a busy machine notices nothing. */
+const LONGEST_SECONDS = 45
 
 const SOURCES =
-  /^(cluster\/quorum|formats\/(audit|checksum|compression|jute|payload|txnlog|txnlog\/txn)|formats\/kernel(?=\/(body|plain|window)\.))\/[\w-]+\.ts$/
+  /^(cluster\/quorum|formats\/(checksum|compression|jute|payload|snapshot|txnlog|txnlog\/txn)|formats\/kernel(?=\/(body|plain|window)\.))\/[\w-]+\.ts$/
 /** Texts for people. */
-const NOT = /\/(counterexample|findings|servers|damage)\.ts$/
+const NOT = /\/(counterexample|(end-)?findings|(end-)?servers|damage)\.ts$/
 /** Which tests are to notice a change. */
 const TESTS = [
-  [/cluster\/quorum/, ['cluster/quorum', 'cluster/check-plan']],
+  [/cluster\/quorum/, ['cluster/quorum.test', 'cluster/check-plan']],
   [/formats\/(checksum|compression|payload)/, ['formats/$1/']],
+  [/formats\/snapshot/, ['snapshot/kernel', 'snapshot/writer', 'snapshot-crafted']],
   [/formats\/jute/, ['formats/jute', 'txnlog/codec']],
   [
-    /formats\/(txnlog|audit|kernel)/,
-    ['wrong-byte', 'txnlog/survey', 'verify-log', 'formats/kernel', 'txnlog/codec', 'operations/golden'],
+    /formats\/(txnlog|kernel)/,
+    [
+      'wrong-byte',
+      'txnlog/survey',
+      'verify-log',
+      'formats/kernel',
+      'txnlog/codec',
+      'txnlog/proof',
+      'operations/golden.test',
+    ],
   ],
 ]
 /** Tests with the servers' own classes, those that take seconds, and the logs of all lines but the newest. */
-const SLOW = String.raw`classes of|every way of voters|random|million|16 MiB|beyond all|two things wrong|3\.[4-8]\.\d+/`
+const SLOW = String.raw`classes of|servers of|other hashes|every way of voters|random|million|16 MiB|beyond all|two things wrong|3\.[4-8]\.\d+/`
 
 const OTHER_OPERATORS = {
   ...{ '<': ['<=', '>='], '<=': ['<', '>'], '>': ['>=', '<='], '>=': ['>', '<'], '===': ['!=='], '!==': ['==='] },
@@ -58,35 +70,48 @@ if (number === undefined) tryAll()
 else await tryOne(mutants[Number(number)])
 
 function tryAll() {
-  const until = performance.now() + Number(minutes) * 60_000
-  let tried = 0
-  let noticed = 0
-  for (; tried < mutants.length && performance.now() < until; tried++) {
-    const args = [fileURLToPath(import.meta.url), minutes, String(tried)]
-    const { status } = spawnSync(process.execPath, args, {
-      timeout: LONGEST_MS,
-      killSignal: 'SIGKILL',
-      stdio: 'ignore',
-    })
-    if (status !== 0) noticed++
-    const { file, line, before, after } = mutants[tried]
-    if (status === 0) console.log(`not noticed: ${file}:${line}: ${before} → ${after || 'nothing'}`)
+  const sample = mutants.slice(0, Number(count))
+  const passing = new Set()
+  const results = sample.map(({ file, line, before, after }, i) => {
+    const tests = testsOf(file).join(' ')
+    if (!passing.has(tests) && !passes(i, 'unchanged')) throw new Error(`${tests}: they fail without any change`)
+    passing.add(tests)
+    const noticed = !passes(i)
+    if (!noticed) console.log(`not noticed, number ${i}: ${file}:${line}: ${before} → ${after || 'nothing'}`)
+    return { file, noticed }
+  })
+  for (const folder of ['src/formats', 'src/cluster/quorum', 'src']) {
+    const inside = (all) => all.filter(({ file }) => file.startsWith(folder))
+    const tried = inside(results).length
+    const noticed = inside(results).filter((one) => one.noticed).length
+    const share = ((100 * noticed) / tried).toFixed(0)
+    console.log(
+      `${folder}: ${noticed} of ${tried} changes were noticed: ${share} % (there are ${inside(mutants).length})`,
+    )
   }
-  const share = ((100 * noticed) / tried).toFixed(1)
-  console.log(`${noticed} of ${tried} changes were noticed: ${share} % (there are ${mutants.length})`)
+}
+
+function passes(...args) {
+  const command = [process.execPath, fileURLToPath(import.meta.url), count, ...args]
+  const bounded = ['-c', `ulimit -t ${LONGEST_SECONDS} && exec "$@"`, 'sh', ...command]
+  return spawnSync('sh', bounded, { stdio: 'ignore' }).status === 0
+}
+
+function testsOf(file) {
+  const [pattern, names] = TESTS.find(([one]) => one.test(file))
+  return names.map((name) => name.replace('$1', pattern.exec(file)[1]))
 }
 
 /** Ends with 1 when a test fails. */
 async function tryOne(mutant) {
   const { file } = mutant
-  const [pattern, names] = TESTS.find(([one]) => one.test(file))
-  const load = (id) => (id === join(root, file) ? changed(mutant) : undefined)
+  const load = (id) => (id === join(root, file) && unchanged === undefined ? changed(mutant) : undefined)
   const vitest = await startVitest(
     'test',
-    names.map((name) => name.replace('$1', pattern.exec(file)[1])),
+    testsOf(file),
     {
-      ...{ config: false, watch: false, bail: 1, maxWorkers: 1, pool: 'threads' },
-      ...{ include: ['test/**/*.test.ts'], setupFiles: ['test/helpers/setup.ts'], testTimeout: 60_000 },
+      ...{ config: false, watch: false, bail: 1, maxWorkers: 1, pool: 'threads', isolate: false },
+      ...{ include: ['test/**/*.test.ts'], setupFiles: ['test/helpers/setup.ts'], testTimeout: 600_000 },
       testNamePattern: `^(?!.*(${SLOW}))`,
       env: { NO_COLOR: '1', OCLIF_COLUMNS: '80', TZ: 'UTC' },
     },

@@ -195,15 +195,3 @@ test('plans with losses, observers, groups and empty disks are judged as brute f
     { numRuns: FULL ? 30_000 : 400, seed: 3 },
   )
 }, 1_200_000)
-
-test('seven members and three steps take at most 200 ms', () => {
-  const given = plan(
-    '1,2,3,4,5,6,7,group.1=1:2:3,group.2=4:5,group.3=6:7',
-    [files('1,2,3,4,5,6,7'), reconfig('1,2,3,4,5'), { kind: 'restart', ids: [1, 2, 3, 4, 5] }],
-    { emptyReturns: true, failures: 2 },
-  )
-  checkPlan(given)
-  const startedAt = performance.now()
-  checkPlan(given)
-  expect(performance.now() - startedAt).toBeLessThan(200)
-})

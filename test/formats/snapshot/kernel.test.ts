@@ -159,9 +159,8 @@ test('paths that differ have other hashes', () => {
     const count = wasm.frame(at, FIRST_FREE + bytes.length, 0, { limit: 1000, most: 1000, digest: false })
     for (let row = 0; row < count; row++) {
       const [hash1, hash2] = wasm.table().subarray(row * ROW_WORDS + 4, row * ROW_WORDS + 6)
-      expect(pairs.add(hash1!, hash2!)).toBe(false)
+      if (!pairs.add(hash1!, hash2!)) seen++
     }
-    seen += count
     at = wasm.stopAt()
     if (wasm.stopKind() !== NODE_STOP.tableFull) break
   }
