@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from 'node:net'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { hostPort } from '../support/host-port.ts'
+import { hostPort, unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { lookupOnce } from './lookup.ts'
 
@@ -86,7 +86,7 @@ export async function exchange(place: Place, question: string, what: string, opt
 const SYSTEM_CODE = /^(ECONN(REFUSED|ABORTED)|EHOST\w+|ENET\w+|ETIMEDOUT|EAI_\w+|ENOTFOUND|EADDR\w+)$/
 
 async function openSocket({ host: written, port, tls }: Place): Promise<Socket> {
-  const host = written.replace(/^\[|\]$/g, '')
+  const host = unbracketed(written)
   if (tls == null) return connect({ host, port, lookup: lookupOnce })
   const { connect: secure } = await import('node:tls')
   const { isIP } = await import('node:net')

@@ -3,8 +3,10 @@
  * connection at once, any other waits for the rest of the eight bytes that a plain conversation begins with, and goes on
  * when it is closed (QuorumCnxManager.handleConnection, UnifiedServerSocket).
  */
+
 import { connect } from 'node:net'
 import { interrupted } from '../support/errors.ts'
+import { unbracketed } from '../support/host-port.ts'
 import type { AskOptions, Place } from './exchange.ts'
 
 const BEGINNING = Buffer.alloc(5, 0xff)
@@ -12,7 +14,7 @@ const BEGINNING = Buffer.alloc(5, 0xff)
 /** Null: nobody can be reached there. `timeoutMs`: how long its silence lasts until it means yes. */
 export function takesPlain({ host, port }: Place, { timeoutMs, signal }: AskOptions): Promise<boolean | null> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host: host.replace(/^\[|\]$/g, ''), port })
+    const socket = connect({ host: unbracketed(host), port })
     let connected = false
     const end = (takes: boolean | null) => {
       socket.destroy()

@@ -3,8 +3,10 @@
  * a server without quorum SASL reads from whoever connects to its election port before it takes the next one. It is an
  * orderly end (FIN), as of a peer that thought better of it.
  */
+
 import { connect } from 'node:net'
 import { systemErrorCode } from '../support/errors.ts'
+import { unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { addressesOf } from './lookup.ts'
 
@@ -74,7 +76,7 @@ export async function resolveName(host: string, timeoutMs: number): Promise<read
   const late = new Promise<'timeout'>((resolve) => {
     timer = setTimeout(() => resolve('timeout'), timeoutMs)
   })
-  const found = addressesOf(host.replace(/^\[|\]$/g, '')).then(
+  const found = addressesOf(unbracketed(host)).then(
     (all) => all.toSorted((a, b) => a.family - b.family).map(({ address }) => address),
     () => [],
   )

@@ -6,11 +6,13 @@
  * an election port does it for syncLimit ticks) goes on. Never for the election port of a server that speaks plain: it
  * would take the first bytes of a handshake for the id of a server (QuorumCnxManager.handleConnection).
  */
+
 import type { X509Certificate } from 'node:crypto'
 import { connect as connectPlain, isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { readCertificate } from '../formats/keystore/certificate.ts'
 import { interrupted, systemErrorCode } from '../support/errors.ts'
+import { unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import type { AskOptions, Place } from './exchange.ts'
 
@@ -33,7 +35,7 @@ const AFTERWARDS_MS = 150
 export async function servedChain(place: Place, options: AskOptions): Promise<ServedChain> {
   const { connect } = await import('node:tls')
   if (options.signal?.aborted) throw interrupted()
-  const host = place.host.replace(/^\[|\]$/g, '')
+  const host = unbracketed(place.host)
   const { cert, key, servername } = place.tls ?? {}
   const name = servername ?? (isIP(host) === 0 ? host : undefined)
   return new Promise((resolve, reject) => {

@@ -1,5 +1,5 @@
 /* The members, groups and weights that a file names, read as generously as any release reads them. */
-import { hostPort } from '../support/host-port.ts'
+import { hostPort, unbracketed } from '../support/host-port.ts'
 import { ipv4, ipv6 } from './java/inet.ts'
 import { JavaError, parseInt64 } from './java/values.ts'
 import type { Setting } from './member.ts'
@@ -117,5 +117,5 @@ function isWildcard(host: string): boolean {
 
 /** One spelling of a host: lower case, literals in full. */
 export function plainHost(host: string): string {
-  return ipv4(host) ?? ipv6(host.replace(/^\[|\]$/g, '')) ?? host.toLowerCase()
+  return ipv4(host) ?? ipv6(unbracketed(host)) ?? host.toLowerCase()
 }

@@ -1,4 +1,5 @@
 /* What server lines say about hosts and failure domains. */
+import { unbracketed } from '../support/host-port.ts'
 import { votersOf } from './ensemble.ts'
 import { ipv4, ipv6, isLoopback } from './java/inet.ts'
 import { type Member, settingOf } from './member.ts'
@@ -8,7 +9,7 @@ import type { Facts } from './rules/facts.ts'
 export type HostKind = 'wildcard' | 'loopback' | 'other'
 
 export function hostKind(host: string): HostKind {
-  const address = ipv4(host) ?? ipv6(host.replace(/^\[|\]$/g, ''))
+  const address = ipv4(host) ?? ipv6(unbracketed(host))
   if (address === '0.0.0.0' || address === '0:0:0:0:0:0:0:0' || host === '*') return 'wildcard'
   if (host === '' || /^localhost(\.localdomain)?$/i.test(host)) return 'loopback'
   return address !== undefined && isLoopback(address) ? 'loopback' : 'other'

@@ -1,7 +1,13 @@
 /** `host:port`, with brackets where they are needed. */
 export function hostPort({ host, port }: { readonly host: string; readonly port: number }): string {
-  return host.includes(':') && !host.startsWith('[') ? `[${host}]:${port}` : `${host}:${port}`
+  return `${bracketed(host)}:${port}`
 }
 
 /** The same where the port may not be known. */
 export const hostText = (host: string, port: number | null): string => (port === null ? host : hostPort({ host, port }))
+
+/** A host as it stands before a port: a literal of IPv6 in brackets. */
+export const bracketed = (host: string): string => (host.includes(':') && !host.startsWith('[') ? `[${host}]` : host)
+
+/** A host as sockets and resolvers take it. */
+export const unbracketed = (host: string): string => host.replace(/^\[|\]$/g, '')

@@ -2,6 +2,7 @@
  * Where the members stand and how: all in zoo.cfg, or in a dynamic file of their own; each with the address where it
  * serves clients, as servers from 3.5 on want it.
  */
+import { bracketed } from '../../support/host-port.ts'
 import type { ServerLine } from '../ensemble.ts'
 import { formatEntry } from '../java/properties.ts'
 import { type Member, memberId, type Setting } from '../member.ts'
@@ -117,8 +118,4 @@ function withClientParts(
 
 function lineWith({ setting }: ServerLine, client: string): string {
   return `${setting.value};${client}`
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') && !host.startsWith('[') ? `[${host}]` : host
 }

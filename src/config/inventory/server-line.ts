@@ -1,3 +1,4 @@
+import { bracketed } from '../../support/host-port.ts'
 import { hostKind } from '../topology.ts'
 import type { InventoryServer } from './inventory.ts'
 
@@ -10,8 +11,4 @@ export function serverLineOf({ host, addresses, role, clientHost, ports }: Inven
   const clients = clientHost === host && hostKind(host) !== 'loopback' ? '' : `${bracketed(clientHost)}:`
   const client = ports.client === null ? '' : `;${clients}${ports.client}`
   return `${peers.map((peer) => `${peer}:${role}`).join('|')}${client}`
-}
-
-function bracketed(host: string): string {
-  return host.includes(':') && !host.startsWith('[') ? `[${host}]` : host
 }

@@ -1,3 +1,4 @@
+import { unbracketed } from '../../support/host-port.ts'
 import { ipv4, ipv6 } from '../java/inet.ts'
 import { isOn } from '../member.ts'
 import { memberRule } from './rule.ts'
@@ -9,7 +10,7 @@ function isPublic(host: string): boolean {
     return !/^(0|10|127|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168|192\.0\.2|198\.51\.100|203\.0\.113)\./.test(
       v4,
     )
-  const v6 = ipv6(host.replace(/^\[|\]$/g, ''))
+  const v6 = ipv6(unbracketed(host))
   return v6 !== undefined && /^[23]/.test(v6) && v6.split(':')[0]!.length === 4 && !v6.startsWith('2001:db8:')
 }
 

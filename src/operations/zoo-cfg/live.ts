@@ -6,7 +6,7 @@ import type { Release } from '../../config/release.ts'
 import { compareRunning } from '../../config/running.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hostPort } from '../../support/host-port.ts'
+import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { type RunningConfig, type RunningMember, runningConfig } from '../ensemble/running-config.ts'
 import type { LiveOptions } from '../inventory/target.ts'
 
@@ -144,6 +144,6 @@ export async function diffLive(
 /** The one that was asked, not those that it told of. */
 function isAt({ host, settings }: RunningMember, wanted: string): boolean {
   const port = /:(\d+)$/.exec(wanted)?.[1] ?? '2181'
-  const name = wanted.replace(/:\d+$/, '').replace(/^\[|\]$/g, '')
+  const name = unbracketed(wanted.replace(/:\d+$/, ''))
   return host === name && (settings.get('clientPort') ?? port) === port
 }

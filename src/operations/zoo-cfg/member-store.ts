@@ -1,7 +1,9 @@
 /* The key and trust stores that a member names, opened with the passwords that it names for them. */
+
 import type { X509Certificate } from 'node:crypto'
 import { ipv4, ipv6 } from '../../config/java/inet.ts'
 import { type Member, memberId, type Setting, settingOf } from '../../config/member.ts'
+import { unbracketed } from '../../support/host-port.ts'
 import { type OpenedStore, openStore } from './open-store.ts'
 import { readBytes } from './server-view.ts'
 
@@ -61,6 +63,6 @@ export function ownHost(member: Member): string | undefined {
 
 /** Whether a certificate is for a host: by its alternative names, else by its common name. */
 export function isFor(certificate: X509Certificate, host: string): boolean {
-  const literal = ipv4(host) ?? ipv6(host.replace(/^\[|\]$/g, ''))
+  const literal = ipv4(host) ?? ipv6(unbracketed(host))
   return (literal === undefined ? certificate.checkHost(host) : certificate.checkIP(literal)) !== undefined
 }

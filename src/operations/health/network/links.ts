@@ -6,7 +6,9 @@
  *              has to reach each), between observers and voters both ways; observers do not need each other
  *   quorum     of every voter from every other member: only the leader listens, but each of them may lead
  */
+
 import { isIP } from 'node:net'
+import { unbracketed } from '../../../support/host-port.ts'
 import type { Link, NetworkMember } from './model.ts'
 
 export function linksFrom(from: string, members: readonly NetworkMember[]): readonly Link[] {
@@ -39,5 +41,5 @@ export function namesIn(members: readonly NetworkMember[]): readonly string[] {
     ...(client === null ? [] : [client.host]),
     ...peers.map(({ host }) => host),
   ])
-  return [...new Set(hosts)].filter((host) => isIP(host.replace(/^\[|\]$/g, '')) === 0).sort()
+  return [...new Set(hosts)].filter((host) => isIP(unbracketed(host)) === 0).sort()
 }

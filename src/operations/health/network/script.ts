@@ -9,7 +9,9 @@
  *   <mark> n 0 0 10.0.0.1 10.0.0.2                        name 0: exit status, addresses
  *   <mark> t none                                         neither of them is there
  */
+
 import type { Reach, ReachOutcome } from '../../../cluster/reach.ts'
+import { unbracketed } from '../../../support/host-port.ts'
 
 export interface Place {
   readonly host: string
@@ -17,9 +19,7 @@ export interface Place {
 }
 
 /** What may stand in a shell command as it is. */
-export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(plainHost(host))
-
-const plainHost = (host: string): string => host.replace(/^\[|\]$/g, '')
+export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(unbracketed(host))
 
 /** Hosts have to be plain ones. `mark`: letters and digits that nothing else prints. */
 export function lookScript(
@@ -40,7 +40,7 @@ export function lookScript(
     `p() { m=$(t "$2" "$3" 2>&1 </dev/null); say "${mark} p $1 $?" "$m"; }`,
     'r() { has getent || return 126; lim getent ahosts "$1" | while read a b; do echo "$a"; done; }',
     `n() { m=$(r "$2" 2>/dev/null </dev/null); say "${mark} n $1 $?" "$m"; }`,
-    ...places.map(({ host, number }, i) => `p ${i} ${plainHost(host)} ${number} &`),
+    ...places.map(({ host, number }, i) => `p ${i} ${unbracketed(host)} ${number} &`),
     ...names.map((name, i) => `n ${i} ${name} &`),
     'wait',
   ]
