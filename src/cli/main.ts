@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Command } from '@oclif/core/command'
 import { jsonText } from '../render/json.ts'
 import { createStyle } from '../render/style.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { isCode } from '../support/errors.ts'
 import { describeError } from './error-text.ts'
 import { findCommand } from './find-command.ts'
 import { type QuickConfig, quickConfig } from './quick-config.ts'
@@ -44,7 +44,7 @@ export async function main(argv: readonly string[], root: string): Promise<void>
   } catch (error) {
     const described = describeError(error, { bin: 'zkops' })
     process.exitCode = described.exitCode
-    const isWritable = !(error instanceof ZkopsError) || error.code !== 'stopped.output'
+    const isWritable = !isCode(error, 'stopped.output')
     if (argv.includes('--json') && isWritable) writeAll(1, Buffer.from(jsonText(described.json)))
     const color = usesColor(process.stderr.isTTY === true, process.env, !argv.includes('--no-color'))
     writeAll(2, Buffer.from(described.text(createStyle({ color, unicode: usesUnicode(process.env) }))))

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { writeSync } from 'node:fs'
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { fileError, systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { fileError, isKind, systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { obstacle, realPlace } from './new-place.ts'
 
 /** Files that are being written; they get their place by `commit`, or nothing is left of them. */
@@ -144,7 +144,7 @@ async function writing<T>(file: string, work: () => Promise<T>): Promise<T> {
     return await work()
   } catch (error) {
     const said = fileError(error, file)
-    if (!(said instanceof ZkopsError) || !said.code.startsWith('input.')) throw said
+    if (!isKind(said, 'input')) throw said
     throw new ZkopsError('stopped.output', said.message, {
       file,
       cause: error,

@@ -6,7 +6,7 @@ import { gunzip } from '../formats/compression/gunzip.ts'
 import { type PackedLoss, snappySalvage } from '../formats/compression/snappy-salvage.ts'
 import { FormatError } from '../formats/errors.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
-import { ZkopsError } from '../support/errors.ts'
+import { isCode } from '../support/errors.ts'
 import { type ByteSource, openAt, openSource } from './byte-source.ts'
 import { fromPieces } from './pieces.ts'
 import type { Compression } from './unpacking.ts'
@@ -84,7 +84,7 @@ function upToDamage(read: Read, { damages }: Damages, size: number): Read {
     try {
       return await read(into)
     } catch (error) {
-      const cause = error instanceof ZkopsError && error.code === 'input.compression' ? error.cause : error
+      const cause = isCode(error, 'input.compression') ? error.cause : error
       if (!(cause instanceof Error) || (cause === error && !(error instanceof FormatError))) throw error
       const at = cause instanceof FormatError ? Math.min(cause.offset, size) : size
       damages.push({ from: at, to: size, why: cause.message })

@@ -19,7 +19,7 @@ import { NodeChecks, type Stray } from '../formats/snapshot/node-checks.ts'
 import { type ServerVerdict, serverVerdict } from '../formats/snapshot/server.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import { payloadLimit } from '../formats/txnlog/scan.ts'
-import { isCode, ZkopsError } from '../support/errors.ts'
+import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import { noProgress } from '../support/progress.ts'
@@ -83,7 +83,7 @@ async function isStale({ file }: SnapshotFile, options: VerifySnapshotOptions): 
   // loaded when asked for
   const { openTree } = await import('./reading/open-tree.ts')
   const opened = await openTree(options).catch((error) => {
-    if (error instanceof ZkopsError && error.code.startsWith('input.')) return undefined
+    if (isKind(error, 'input')) return undefined
     throw error
   })
   return opened?.snapshot?.file === file && opened.replay.snapshotDigest === 'stale'
@@ -118,7 +118,7 @@ async function verifyMoment(options: VerifySnapshotOptions): Promise<VerifySnaps
 /** The damaged snapshot for which there is no tree; throws an error of any other cause. */
 function damagedFile(error: unknown): string {
   const isDamage = isCode(error, 'input.damaged-snapshot', 'input.no-snapshots')
-  const file = isDamage ? (error as ZkopsError).file : undefined
+  const file = isDamage ? error.file : undefined
   if (file === undefined) throw error
   return file
 }

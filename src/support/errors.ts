@@ -45,8 +45,13 @@ export function errorKind(code: ErrorCode): ErrorKind {
 }
 
 /** Whether it is one of ours with one of these codes. */
-export function isCode(error: unknown, ...codes: readonly string[]): boolean {
+export function isCode(error: unknown, ...codes: readonly string[]): error is ZkopsError {
   return error instanceof ZkopsError && codes.includes(error.code)
+}
+
+/** Whether it is one of ours of this kind. */
+export function isKind(error: unknown, kind: ErrorKind): error is ZkopsError {
+  return error instanceof ZkopsError && errorKind(error.code) === kind
 }
 
 /** The `code` of a Node system error (`ENOENT`, `EPIPE`, …), or undefined. */

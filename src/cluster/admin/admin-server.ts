@@ -9,7 +9,7 @@
  * <credentials>`, somebody with all rights on /. They answer 401 and 403 otherwise.
  */
 import { parseJson } from '../../formats/payload/json.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { type AskOptions, exchange, type Place, type TlsMaterial } from '../exchange.ts'
 
@@ -90,7 +90,7 @@ export async function plainOrTls<T>(tls: TlsMaterial | null, ask: (tls: TlsMater
   try {
     return await ask(null)
   } catch (error) {
-    const closed = error instanceof ZkopsError && ['server.answer', 'server.refused'].includes(error.code)
+    const closed = isCode(error, 'server.answer', 'server.refused')
     if (tls === null || !closed) throw error
     return ask(tls)
   }

@@ -1,5 +1,5 @@
 /* What a session can do. */
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Acl, AclRead, AclReader, Identity } from './acl-reader.ts'
 import type { NativeClient, NativeWatcher } from './load.ts'
 import type { Run } from './session.ts'
@@ -101,7 +101,7 @@ export function operationsOf({ client, run, lost, acls }: SessionParts): Session
           onEvent === undefined ? native.exists(path, false) : native.w_exists(path, watcher(onEvent))
         return statOf(await run('look at', path, operation))
       } catch (error) {
-        if (error instanceof ZkopsError && error.code === 'server.no-node') return null
+        if (isCode(error, 'server.no-node')) return null
         throw error
       }
     },

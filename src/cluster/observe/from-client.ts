@@ -2,7 +2,7 @@
  * A member by a client's session: that it serves, and /zookeeper/config. The last resort: opening a session is a
  * transaction of the ensemble, so it is only done where words and AdminServer may not be asked.
  */
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Session } from '../client/session.ts'
 import { type Membership, membershipOf } from './membership.ts'
@@ -56,7 +56,7 @@ export async function configZnode(context: SourceContext): Promise<ConfigZnode> 
       const data = await session.get('/zookeeper/config')
       return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
     } catch (error) {
-      if (error instanceof ZkopsError && error.code === 'server.no-node') return { id, membership: null }
+      if (isCode(error, 'server.no-node')) return { id, membership: null }
       throw error
     }
   })

@@ -4,7 +4,7 @@
  * The next source starts when the one before has failed or a third of the time is over; the first answer that can be
  * believed ends it all. Whatever a peer does (nothing, garbage without end, half an answer), it is over in time.
  */
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, type ZkopsError } from '../../support/errors.ts'
 import { fromAdmin } from './from-admin.ts'
 import { fromWords } from './from-words.ts'
 import type { MemberAnswer, MemberPlace, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
@@ -68,7 +68,7 @@ async function fromWordsOrSession(context: SourceContext): Promise<MemberAnswer>
   try {
     return await fromWords(context)
   } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code !== 'server.not-allowed') throw error
+    if (!isCode(error, 'server.not-allowed')) throw error
     const { fromClient } = await import('./from-client.ts')
     return fromClient(context).catch(() => silent(error))
   }

@@ -1,5 +1,5 @@
 import { minOf } from '../../support/bigint.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isKind } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
@@ -33,7 +33,7 @@ export async function compareTrees(
       })
       trees.push({ directory, zxid, digest: tree.digest() })
     } catch (error) {
-      if (!(error instanceof ZkopsError) || !error.code.startsWith('input.')) throw error
+      if (!isKind(error, 'input')) throw error
       const message = `its tree at ${hex64(zxid)} cannot be restored: ${error.message}`
       findings.push({ code: 'compare.no-tree', severity: 'warning', message, file: directory, zxid })
       trees.push({ directory, zxid, digest: null })

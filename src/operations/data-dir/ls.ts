@@ -12,7 +12,7 @@ import { logEnds } from '../../datadir/log-ends.ts'
 import { logsFrom, type SnapshotFile, snapshotFile } from '../../datadir/snapshot-files.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isKind } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { holeBetween } from '../log-repair/chain.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
@@ -111,7 +111,7 @@ async function listed(entry: DataEntry, options: DataLsOptions): Promise<Listed>
     if (entry.kind === 'log') return await listedLog(common, options)
     if (entry.kind === 'snapshot') return await listedSnapshot(common, options)
   } catch (error) {
-    if (!(error instanceof ZkopsError) || !error.code.startsWith('input.')) throw error
+    if (!isKind(error, 'input')) throw error
     const problem = { code: 'data.unreadable', severity: 'error', message: error.message, file: entry.file } as const
     return { file: { ...common, usable: false }, problems: [problem] }
   }

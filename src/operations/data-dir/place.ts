@@ -6,7 +6,7 @@ import { javaTrim } from '../../config/java/values.ts'
 import { isDirectory, listLogs, versionFolder } from '../../datadir/log-files.ts'
 import { isConfigName } from '../../datadir/names.ts'
 import { CONFIGS_NEARBY } from '../../datadir/running-server.ts'
-import { fileError, ZkopsError } from '../../support/errors.ts'
+import { fileError, isCode, ZkopsError } from '../../support/errors.ts'
 
 export interface DataPlace {
   /** As it was named. */
@@ -41,7 +41,7 @@ export async function namedPlace(place: string): Promise<Directories> {
   try {
     return await directoriesOf(place)
   } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code !== 'input.no-data-dir' || isConfigName(place)) throw error
+    if (!isCode(error, 'input.no-data-dir') || isConfigName(place)) throw error
     const why = `${place} is no directory, and as a zoo.cfg it names no dataDir`
     throw new ZkopsError('input.not-a-directory', why, { file: place })
   }

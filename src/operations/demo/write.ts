@@ -1,7 +1,7 @@
 /* How the demo writes to its ensemble: the native client where it is built, else the client in the servers' own jars. */
 import { join } from 'node:path'
 import { withSession } from '../../cluster/client/session.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { run, zkopsOutput } from './children.ts'
 import type { Guide } from './steps.ts'
 
@@ -27,7 +27,7 @@ export async function write(guide: Guide, ensemble: DemoEnsemble): Promise<boole
   try {
     await withSession({ connect, timeoutMs: TIMEOUT_MS, signal }, async () => {})
   } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code !== 'environment.native-client') throw error
+    if (!isCode(error, 'environment.native-client')) throw error
     guide.skip('what needs the native client', error.message)
     const command = `zkCli.sh -server ${connect}   # create and set ${PATHS}`
     await guide.step(title, command, () => writeWithJava(guide, ensemble))

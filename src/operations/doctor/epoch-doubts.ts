@@ -1,6 +1,6 @@
 /* Epoch files that a member takes without a word, and that will do harm: what epoch check calls suspicious. */
 import { maxOf } from '../../support/bigint.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isKind } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { numberIn, readEpochFiles } from '../epoch/files.ts'
 import { doubts, type MemberEpochs, readMembers } from '../epoch/inspect.ts'
@@ -32,7 +32,7 @@ export async function membersAt(
     try {
       members.push(...(await readMembers(options, 'quick')))
     } catch (error) {
-      if (!(error instanceof ZkopsError && error.code.startsWith('input.'))) throw error
+      if (!isKind(error, 'input')) throw error
     }
   }
   return members.filter(({ files }) => numberIn(files.accepted) !== null)

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { findLogs } from '../../datadir/log-files.ts'
 import { zxidFromName } from '../../datadir/names.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { namedPlace } from '../data-dir/place.ts'
 import { DATA_FINDINGS } from './findings.ts'
@@ -24,7 +24,7 @@ export async function peerFolders(named: readonly string[]): Promise<PeerFolders
       await findLogs([folder])
       peers.push(folder)
     } catch (error) {
-      if (!(error instanceof ZkopsError && error.code === 'input.no-logs')) throw error
+      if (!isCode(error, 'input.no-logs')) throw error
       const { remedy } = DATA_FINDINGS['data.peer-without-logs']!
       const message = `${folder} holds no transaction logs: this peer cannot fill what is missing here`
       findings.push({ code: 'data.peer-without-logs', severity: 'warning', message, file: folder, remedy })

@@ -14,7 +14,7 @@ import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { FormatError } from '../../formats/errors.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { isInvalid, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
@@ -112,13 +112,13 @@ async function tryLoad(
         return count
       } catch (error) {
         // how it ends was judged
-        if (judged !== undefined && error instanceof ZkopsError && error.code === 'input.compression') return 0
+        if (judged !== undefined && isCode(error, 'input.compression')) return 0
         throw error
       }
     }
     return await loadSnapshot(tree, read, 0, judged)
   } catch (error) {
-    if (error instanceof FormatError || (error instanceof ZkopsError && error.code === 'input.compression')) return
+    if (error instanceof FormatError || isCode(error, 'input.compression')) return
     throw error
   } finally {
     progress.finish()

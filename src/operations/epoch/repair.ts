@@ -12,7 +12,7 @@ import { type Alone, aloneIn } from '../../datadir/change-lock.ts'
 import { applySwap, type FileChange, prepareSwap } from '../../datadir/swap-files.ts'
 import { type Bundle, undoCommand } from '../../datadir/undo-bundle.ts'
 import { type Change, type Check, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isKind, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { serverOn } from '../data-dir/guard.ts'
 import { dataPlaces, rootOf } from '../data-dir/place.ts'
@@ -101,7 +101,7 @@ async function unproven({ place, reach }: MemberEpochs, options: EpochOptions): 
     }
     if (proof.toZxid !== reach.lastZxid) return no(`a restore ends at ${hex64(proof.toZxid)}`)
   } catch (error) {
-    if (error instanceof ZkopsError && error.code.startsWith('input.')) return no(error.message)
+    if (isKind(error, 'input')) return no(error.message)
     throw error
   }
   return undefined

@@ -11,7 +11,7 @@ import { type Member, numberOf, settingOf } from '../../config/member.ts'
 import { NEWEST_LINE, releaseOf } from '../../config/release.ts'
 import { diskSize } from '../../datadir/disk-size.ts'
 import { findSnapshots, type SnapshotFile } from '../../datadir/snapshot-files.ts'
-import { errorKind, ZkopsError } from '../../support/errors.ts'
+import { isKind } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
 import { endOf, startOf } from '../certs/certificate.ts'
 import { dataEntries } from '../data-dir/entries.ts'
@@ -97,7 +97,7 @@ async function currentTree(tree: TreePlace, options: ReadSnapshotOptions): Promi
     try {
       return (await usableSnapshot(place, options, which)).snapshot
     } catch (error) {
-      if (!(error instanceof ZkopsError) || errorKind(error.code) !== 'input') throw error
+      if (!isKind(error, 'input')) throw error
     }
   }
   return null

@@ -10,7 +10,7 @@ import { findSnapshots } from '../../datadir/snapshot-files.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { isLatest } from '../../support/moment.ts'
@@ -128,7 +128,7 @@ export async function logsBeside({
     await findLogs([where])
     return [where]
   } catch (error) {
-    if (error instanceof ZkopsError && error.code === 'input.no-logs') return []
+    if (isCode(error, 'input.no-logs')) return []
     throw error
   }
 }

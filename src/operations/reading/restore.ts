@@ -17,7 +17,7 @@ import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { FormatError } from '../../formats/errors.ts'
 import { FIELD, payloadLimit, type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
 import { isFirstOfAll } from '../../formats/zxid.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Progress } from '../../support/progress.ts'
@@ -155,7 +155,7 @@ async function candidates(
   await keepStdin(snapshots, signal)
   for (const place of snapshots) {
     const files = await findSnapshots(place).catch((error) => {
-      if (error instanceof ZkopsError && error.code === 'input.no-snapshots') return []
+      if (isCode(error, 'input.no-snapshots')) return []
       throw error
     })
     for (const file of files) {
@@ -183,7 +183,7 @@ export async function loadFile(tree: Tree, file: string, signal: AbortSignal): P
   try {
     return await loadSnapshot(tree, source.read, 0)
   } catch (error) {
-    const broken = error instanceof FormatError || (error instanceof ZkopsError && error.code === 'input.compression')
+    const broken = error instanceof FormatError || isCode(error, 'input.compression')
     if (broken) return error
     throw error
   } finally {

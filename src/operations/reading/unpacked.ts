@@ -1,6 +1,6 @@
 import type { ByteSource } from '../../datadir/byte-source.ts'
 import type { ReadBytes } from '../../formats/kernel/window.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, type ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 
 export interface Unpacked {
@@ -21,7 +21,7 @@ export function unpackedBytes(source: Pick<ByteSource, 'read'>, progress: Progre
         progress.update((bytesRead += count))
         return count
       } catch (error) {
-        if (!(error instanceof ZkopsError) || error.code !== 'input.compression') throw error
+        if (!isCode(error, 'input.compression')) throw error
         broken = error
         return 0
       }

@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Session } from '../../cluster/client/session.ts'
 import { idOf, type ObservedMember } from '../../cluster/observe/model.ts'
 import type { Applied, Check, Plan } from '../../support/change.ts'
-import { type ErrorCode, errorKind, isCode, ZkopsError } from '../../support/errors.ts'
+import { type ErrorCode, errorKind, isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { withEnsembleLock } from '../journal/ensemble-lock.ts'
 import { createJournal, type Journal, type OpenJournal, progressOf, resumeJournal } from '../journal/journal.ts'
@@ -219,7 +219,7 @@ async function without(joiners: Joiners, { sessions }: SeenEnsemble, lock: Sessi
         })
         .catch((error) => {
           if (isCode(error, 'server.no-port', 'server.no-auth')) return true
-          if (error instanceof ZkopsError && errorKind(error.code) === 'server') return false
+          if (isKind(error, 'server')) return false
           throw error
         }),
     ),

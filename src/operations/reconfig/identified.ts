@@ -6,7 +6,7 @@ import type { Session } from '../../cluster/client/session.ts'
 import { serverOf } from '../../cluster/observe/from-client.ts'
 import { membershipOf } from '../../cluster/observe/membership.ts'
 import type { ObservedMember } from '../../cluster/observe/model.ts'
-import { errorKind, isCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, isKind } from '../../support/errors.ts'
 import type { Sessions } from './sessions.ts'
 
 const SERVES: readonly string[] = ['leading', 'following', 'observing', 'serving']
@@ -23,7 +23,7 @@ export async function identified(member: ObservedMember, sessions: Pick<Sessions
       answer: { ...answer, id: answer.id ?? own.id, membership: answer.membership ?? own.membership },
     }
   } catch (error) {
-    if (error instanceof ZkopsError && errorKind(error.code) === 'server') return member
+    if (isKind(error, 'server')) return member
     throw error
   }
 }

@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { runCommand } from '../../cluster/remote/run.ts'
 import { serverFiles } from '../../sandbox/files.ts'
-import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, systemErrorCode } from '../../support/errors.ts'
 import { ownNames } from '../../support/own-names.ts'
 import type { Target } from '../inventory/target.ts'
 import type { MemberActions } from '../live/member-actions.ts'
@@ -83,7 +83,7 @@ async function firstKnown<T>(all: readonly string[], run: (one: string) => Promi
     try {
       return await run(one)
     } catch (error) {
-      if (!(error instanceof ZkopsError) || error.code !== 'usage') throw error
+      if (!isCode(error, 'usage')) throw error
     }
   }
   return undefined

@@ -12,7 +12,7 @@ import { AFTER_DATA_BYTES, STAT } from '../../formats/snapshot/node.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { readAcls, writeAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { restoreProved } from '../reading/proved-restore.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
@@ -45,7 +45,7 @@ export async function olderTree(zxid: bigint, { from, logs, ...options }: OlderO
     const short = toZxid < until.zxid && logs.length === 0 ? `it is the tree of ${hex64(toZxid)}` : null
     return { restored, doubt: doubts[0]?.why ?? short, proof: proofOf(restored, toZxid) }
   } catch (error) {
-    if (error instanceof ZkopsError && error.code === 'input.no-snapshots') return error.message
+    if (isCode(error, 'input.no-snapshots')) return error.message
     throw error
   }
 }

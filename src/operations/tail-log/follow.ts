@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { openSource } from '../../datadir/byte-source.ts'
 import { isDirectory, type LogFile } from '../../datadir/log-files.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type DumpBatch, recordSelector, withDecoder } from '../dump-log.ts'
@@ -209,7 +209,7 @@ async function lastOf(logs: readonly LogFile[], most: number, options: TailLogOp
 }
 
 function isMissing(error: unknown): boolean {
-  return error instanceof ZkopsError && error.code === 'input.missing'
+  return isCode(error, 'input.missing')
 }
 
 async function* judged(log: LiveLog, isLast: boolean): AsyncGenerator<TailNote> {

@@ -2,7 +2,7 @@
 import type { TlsMaterial } from '../../../cluster/exchange.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../cluster/observe/model.ts'
 import { clientPlace, noClientPort } from '../../../cluster/observe/source.ts'
-import { ZkopsError } from '../../../support/errors.ts'
+import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import { type HeldSession, holdSession } from '../../live/held-session.ts'
@@ -46,7 +46,7 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
     const held = await holdSession({ ...options, connect, tls: at.tls })
     return { member, held, connectMs: performance.now() - started, failure: null }
   } catch (error) {
-    if (!(error instanceof ZkopsError) || !error.code.startsWith('server.')) throw error
+    if (!isKind(error, 'server')) throw error
     return failed('session', error)
   }
 }
