@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../support/errors.ts'
-import type { Finding } from '../support/finding.ts'
+import { type Finding, hasError } from '../support/finding.ts'
 import type { Moment } from '../support/moment.ts'
 import { ExitCode } from './exit-codes.ts'
 import { parseId64, parseMoment } from './flags.ts'
@@ -86,5 +86,5 @@ export function lookOf(
 
 /** Findings when the tree is not to be trusted. */
 export function treeExitCode(findings: readonly Finding[]): number {
-  return findings.some(({ severity }) => severity === 'error') ? ExitCode.Findings : ExitCode.Ok
+  return hasError(findings) ? ExitCode.Findings : ExitCode.Ok
 }

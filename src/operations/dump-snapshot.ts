@@ -8,7 +8,7 @@ import { ROW_WORDS } from '../formats/snapshot/kernel/kernel.ts'
 import { NODE_KINDS, type NodeKind } from '../formats/snapshot/owner.ts'
 import type { NodeBatch, SnapshotPart } from '../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
-import type { Finding } from '../support/finding.ts'
+import { type Finding, hasError } from '../support/finding.ts'
 import { pathGlob } from '../support/path-glob.ts'
 import type { PayloadDecoder } from './decode-payloads.ts'
 import { type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from './reading/read-snapshot.ts'
@@ -79,7 +79,7 @@ function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKin
   if (lastZxid !== null && wanted.has('lastZxid')) yield { kind: 'lastZxid', lastZxid }
   const context = { file, nameZxid: null, lastPath: undefined, broken: broken === null ? null : broken.message }
   const findings = snapshotEndFindings(end, context)
-  yield { kind: 'end', findings, readable: findings.every(({ severity }) => severity !== 'error') }
+  yield { kind: 'end', findings, readable: !hasError(findings) }
 }
 
 /** Everything, unless something is selected: then nodes, or the kinds that are named. */

@@ -11,7 +11,7 @@ import type { LogHeader } from '../formats/txnlog/header.ts'
 import { zxidAt } from '../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder } from '../formats/txnlog/servers.ts'
 import type { Tail } from '../formats/txnlog/tail.ts'
-import type { Finding } from '../support/finding.ts'
+import { type Finding, hasError } from '../support/finding.ts'
 import { folderFindings, headerFindings, nameFindings, strayFindings } from './reading/file-findings.ts'
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from './reading/read-logs.ts'
 import { type Gap, orderCheck } from './reading/zxid-order.ts'
@@ -69,8 +69,7 @@ export async function verifyLogs(options: ReadLogsOptions): Promise<VerifyLogRes
   findings.push(...headerFindings(headers), ...strayFindings(logs), ...folderFindings(folders))
   const last = files.length - 1
   const damaged =
-    findings.some(({ severity }) => severity === 'error') ||
-    files.some(({ tail }, i) => tail === 'damaged' || (tail === 'torn' && i !== last))
+    hasError(findings) || files.some(({ tail }, i) => tail === 'damaged' || (tail === 'torn' && i !== last))
   const verdict = damaged ? 'damaged' : files[last]?.tail === 'torn' ? 'torn' : 'clean'
   const omitted = order.gapsOmitted()
   return { verdict, files, gaps: order.gaps, ...(omitted === 0 ? {} : { gapsOmitted: omitted }), findings }

@@ -20,7 +20,7 @@ import { type ServerVerdict, serverVerdict } from '../formats/snapshot/server.ts
 import { textOf } from '../formats/txnlog/filter.ts'
 import { payloadLimit } from '../formats/txnlog/scan.ts'
 import { isCode, isKind, ZkopsError } from '../support/errors.ts'
-import type { Finding } from '../support/finding.ts'
+import { type Finding, hasError } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import { noProgress } from '../support/progress.ts'
 import {
@@ -111,7 +111,7 @@ async function verifyMoment(options: VerifySnapshotOptions): Promise<VerifySnaps
   const staleDigest = opened.replay.snapshotDigest === 'stale'
   const { result } = await examineSnapshot(snapshotFile(opened.snapshot.file), { ...options, staleDigest })
   const findings = [...opened.findings, ...result.findings]
-  const verdict = findings.some(({ severity }) => severity === 'error') ? 'damaged' : 'valid'
+  const verdict = hasError(findings) ? 'damaged' : 'valid'
   return { ...result, verdict, proof: treeProof(opened), findings }
 }
 
@@ -171,7 +171,7 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     ...digestFindings(file, digest, end.summary.digest, options.staleDigest ?? false),
     ...nameFindings(snapshot, compression),
   ]
-  const verdict = findings.some(({ severity }) => severity === 'error') ? 'damaged' : 'valid'
+  const verdict = hasError(findings) ? 'damaged' : 'valid'
   const result: VerifySnapshotResult = {
     verdict,
     file,

@@ -25,6 +25,8 @@ export interface Finding {
   readonly remedy?: string
 }
 
+export const hasError = (findings: readonly Finding[]): boolean => findings.some(({ severity }) => severity === 'error')
+
 /** What `zkops explain CODE` knows about a code. */
 export interface FindingExplanation {
   readonly summary: string

@@ -5,6 +5,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { juteMaxbuffer } from '../../cli/log-flags.ts'
 import { type CompareLogsResult, compareLogs } from '../../operations/compare-logs/compare.ts'
 import { diffText } from '../../render/log-diff.ts'
+import { hasError } from '../../support/finding.ts'
 
 export default class LogDiff extends ZkopsCommand {
   static override summary = "Compare two members' logs, record by record."
@@ -49,6 +50,6 @@ export default class LogDiff extends ZkopsCommand {
 
 function exitCode({ verdict, sides, findings }: CompareLogsResult): number {
   if (sides.some(({ records, tail }) => records === 0 && tail === 'damaged')) return ExitCode.Input
-  const whole = findings.every(({ severity }) => severity !== 'error')
+  const whole = !hasError(findings)
   return verdict === 'identical' && whole ? ExitCode.Ok : ExitCode.Findings
 }

@@ -8,7 +8,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { servedChain } from '../../cluster/served-chain.ts'
 import { type Member, memberId } from '../../config/member.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import { targetName, tlsMaterial } from '../ensemble/observe-target.ts'
 import { type FoundTarget, findTarget, type LiveOptions } from '../inventory/target.ts'
 import { type MemberStore, storesOf } from '../zoo-cfg/member-store.ts'
@@ -137,7 +137,7 @@ function statusOf(
   ports: readonly AskedPort[],
   stores: readonly OwnStore[],
 ): CertsResult['status'] {
-  if (findings.some(({ severity }) => severity === 'error')) return 'critical'
+  if (hasError(findings)) return 'critical'
   if (findings.some(({ severity }) => severity === 'warning')) return 'warning'
   const seen = ports.some(({ served }) => served.state === 'tls') || stores.length > 0
   return seen ? 'ok' : 'unknown'

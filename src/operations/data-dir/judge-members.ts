@@ -1,7 +1,7 @@
 /* Who would win an election, what was never committed, and which directory is the one to go on with. */
 import { counterOf } from '../../formats/zxid.ts'
 import { minOf } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { DAMAGED_LOGS } from '../doctor/log-refusals.ts'
 import type { CompareDataResult, ComparedDirectory, ComparedMember, MemberPair } from './compare.ts'
@@ -32,7 +32,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
       ...others.map((other) => mayShare(member, other, pairWith(other))),
     ])
     const lacks = own.some(({ logs }) => logs.only.some(({ kind, where }) => kind === 'hole' && where !== place.logs))
-    const damaged = reach.findings.some(({ severity }) => severity === 'error')
+    const damaged = hasError(reach.findings)
     const side = own[0]?.logs.sides.find(({ where }) => where === place.logs)
     return {
       ...row,

@@ -13,7 +13,7 @@ import { logsFrom, type SnapshotFile, snapshotFile } from '../../datadir/snapsho
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
 import { isKind } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import { holeBetween } from '../log-repair/chain.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import { verifyLogs } from '../verify-log.ts'
@@ -126,7 +126,7 @@ async function listedLog(common: Listed['file'], options: DataLsOptions): Promis
   }
   const { files, findings } = await verifyLogs({ ...options, places: [common.file] })
   const { usedBytes, firstZxid, lastZxid, records, tail } = files[0]!
-  const usable = tail !== 'damaged' && !findings.some(({ severity }) => severity === 'error')
+  const usable = tail !== 'damaged' && !hasError(findings)
   const file = { ...common, usedBytes, firstZxid, lastZxid, records, end: tail, usable }
   return { file, problems: findings.filter(({ severity }) => severity !== 'info') }
 }

@@ -2,7 +2,7 @@
 import { idOf, type ObservedMember, placeKey, stateOf } from '../../cluster/observe/model.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { maxOf } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { lagOf } from '../ensemble/member-status.ts'
 import { memberKey } from '../ensemble/overview.ts'
@@ -44,7 +44,7 @@ function findingOf(rule: Rule, issue: Issue, silence: Silence | null): Finding {
 }
 
 export function statusOf(view: HealthView, findings: readonly Finding[]): HealthStatus {
-  if (findings.some(({ severity }) => severity === 'error')) return 'critical'
+  if (hasError(findings)) return 'critical'
   // whoever may not be asked anything can be neither well nor ill
   if (view.members.every((member) => stateOf(member) === 'unknown')) return 'unknown'
   return findings.some(({ severity }) => severity === 'warning') ? 'warning' : 'ok'

@@ -1,5 +1,5 @@
 /* What came of the canaries, as findings, and the status that they add up to. */
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, hasError } from '../../../support/finding.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { HealthStatus } from '../judge.ts'
 import { type Limits, severityOf } from '../rule.ts'
@@ -63,7 +63,7 @@ export function leftFindings(path: string, removed: number, end: ParentEnd | 'un
 
 /** Unknown: nothing could be tried, because it is not allowed. */
 export function statusOf(members: readonly CanaryMember[], findings: readonly Finding[]): HealthStatus {
-  if (findings.some(({ severity }) => severity === 'error')) return 'critical'
+  if (hasError(findings)) return 'critical'
   const barred = findings.some(({ code }) => code === 'canary.not-allowed')
   if (barred && !members.some(({ ok }) => ok)) return 'unknown'
   return findings.some(({ severity }) => severity === 'warning') ? 'warning' : 'ok'
