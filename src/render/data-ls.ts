@@ -1,4 +1,5 @@
 import { basename } from 'node:path'
+import { epochOf } from '../formats/zxid.ts'
 import type { DataLsResult, ListedFile } from '../operations/data-dir/ls.ts'
 import { hex64 } from '../support/hex.ts'
 import { columns, countText, sizeText } from './amounts.ts'
@@ -79,7 +80,7 @@ function axis(files: readonly ListedFile[], chain: DataLsResult['chain']): (zxid
   for (const [i, zxid] of zxids.entries()) {
     const before = zxids[i - 1]
     // nobody knows how long an older epoch was
-    const oneStep = before === undefined || before >> 32n !== zxid >> 32n || inHole(zxid)
+    const oneStep = before === undefined || epochOf(before) !== epochOf(zxid) || inHole(zxid)
     place += oneStep ? 1 : Number(zxid - before)
     places.set(zxid, place)
   }

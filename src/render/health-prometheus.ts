@@ -2,6 +2,7 @@
  * For the textfile collector of the node exporter: names with `zkops_`, base units, `_total` for counters, no
  * timestamps. A zxid does not fit a sample: its epoch and counter are two.
  */
+import { counterOf, epochOf } from '../formats/zxid.ts'
 import type { MemberHealth } from '../operations/ensemble/member-status.ts'
 import type { QuorumView } from '../operations/ensemble/quorum.ts'
 import type { HealthResult } from '../operations/health/check.ts'
@@ -108,12 +109,12 @@ function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly 
     gauge(
       'member_epoch',
       'upper half of its zxid',
-      of(({ zxid }) => (zxid === null ? null : Number(zxid >> 32n))),
+      of(({ zxid }) => (zxid === null ? null : Number(epochOf(zxid)))),
     ),
     gauge(
       'member_epoch_transactions',
       'lower half of its zxid: transactions since its epoch began',
-      of(({ zxid }) => (zxid === null ? null : Number(zxid & 0xffff_ffffn))),
+      of(({ zxid }) => (zxid === null ? null : Number(counterOf(zxid)))),
     ),
   ]
 }

@@ -1,9 +1,11 @@
 /*
  * What the end of a snapshot tells: where reading stopped, seals, what lies behind them, name and blocks.
  */
+
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { unpackFirst } from '../compression/other-packers.ts'
+import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'
 import { fits } from './trailer.ts'
 
@@ -166,7 +168,7 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
   const { digest } = trailer
   const known = digest === null || digest.zxid <= 0n ? trailer.lastZxid : digest.zxid
   // the first zxid of an epoch, which names no transaction, is what a new leader begins with
-  if (nameZxid !== null && known !== null && known < nameZxid && (nameZxid & 0xffffffffn) !== 0n) {
+  if (nameZxid !== null && known !== null && known < nameZxid && counterOf(nameZxid) !== 0n) {
     findings.push({
       code: 'snapshot.name-mismatch',
       severity: 'warning',

@@ -1,7 +1,9 @@
 /* When zxids were written: the first record of each log, and the last one there is. */
+
 import { type LogFile, listLogs } from '../../datadir/log-files.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { FIELD, zxidAt } from '../../formats/txnlog/scan.ts'
+import { epochOf } from '../../formats/zxid.ts'
 import { type LogBatch, type ReadLogsOptions, readLog } from '../reading/read-logs.ts'
 
 export interface ZxidMoment {
@@ -73,5 +75,5 @@ export function momentAt(moments: readonly ZxidMoment[], zxid: bigint): number |
   if (before === undefined || after === undefined) return (before ?? after)?.atMs ?? null
   if (after.zxid === before.zxid) return before.atMs
   const share = Number(zxid - before.zxid) / Number(after.zxid - before.zxid)
-  return before.zxid >> 32n === after.zxid >> 32n ? before.atMs + share * (after.atMs - before.atMs) : before.atMs
+  return epochOf(before.zxid) === epochOf(after.zxid) ? before.atMs + share * (after.atMs - before.atMs) : before.atMs
 }

@@ -8,12 +8,14 @@
  *
  * A server that is told to trust an empty directory (snapshot.trust.empty) would not notice that logs are missing.
  */
+
 import { rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { aloneIn, type Unchanged } from '../../datadir/change-lock.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../datadir/swap-files.ts'
 import { temporaryFolder } from '../../datadir/temporary-folder.ts'
 import { undoCommand } from '../../datadir/undo-bundle.ts'
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import {
   type Applied,
   type Change,
@@ -125,7 +127,7 @@ function notComplete({ logs }: DataPlace, fromZxid: bigint | null): Refusal | un
   if (fromZxid === null) {
     return { code: 'refused.no-logs', why: `${logs} holds no transactions to make a snapshot of`, counterexample: null }
   }
-  if (fromZxid >> 32n <= 1n && (fromZxid & 0xffffffffn) <= 1n) return undefined
+  if (epochOf(fromZxid) <= 1n && counterOf(fromZxid) <= 1n) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: what came before is missing`
   return { code: 'refused.incomplete', why, counterexample: { firstZxid: fromZxid } }
 }

@@ -6,6 +6,7 @@
  * 3. Logs that are not opened, or that this release does not see, with records above the zxid reached in their epoch.
  * 4. Transactions that a snapshot's name claims and its content does not have, and snapshots named above the zxid reached.
  */
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import { type Folder, snapshotFilesIn } from './listing.ts'
@@ -68,7 +69,7 @@ function hiddenIn({ log, end, tail, lastZxid }: ReadLog, isMissing: IsMissing): 
   const { offset, bytes } = end
   const next = lastZxid === null ? log.nameZxid : lastZxid + 1n
   const losses: Loss[] = []
-  if (behind.offset > offset && next < first && next >> 32n === first >> 32n && isMissing(next, first - 1n)) {
+  if (behind.offset > offset && next < first && epochOf(next) === epochOf(first) && isMissing(next, first - 1n)) {
     losses.push({
       file: log.file,
       offset,
@@ -131,7 +132,7 @@ function without(range: Range, taken: readonly Loss[]): readonly Range[] {
 }
 
 function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' | 'lastZxid'> {
-  const sameEpoch = first >> 32n === last >> 32n
+  const sameEpoch = epochOf(first) === epochOf(last)
   return { records: sameEpoch ? Number(last - first) + 1 : null, firstZxid: first, lastZxid: last }
 }
 
@@ -141,7 +142,7 @@ function claimed({ picked }: Start): readonly Loss[] {
   if (!snapshot) return []
   const { file, nameZxid, digest, lastZxid } = snapshot
   const known = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  if (known === null || known >= nameZxid || (nameZxid & 0xffffffffn) === 0n) return []
+  if (known === null || known >= nameZxid || counterOf(nameZxid) === 0n) return []
   const why = `the snapshot was taken at ${hex64(known)}: servers go by its name and skip the transactions between`
   return [{ file, ...NOWHERE, ...span(known + 1n, nameZxid), silent: true, why }]
 }

@@ -1,8 +1,10 @@
 /* Files whose names put them where they do not belong. */
+
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { makeLogName, makeSnapshotName } from '../../datadir/names.ts'
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import type { Places } from './places.ts'
 import type { Start } from './predict.ts'
 import type { Case } from './proposals.ts'
@@ -34,7 +36,7 @@ export async function continuing({ start, losses, places, options }: Case): Prom
     if (firstZxid === null || opened.has(file) || !start.folders.logs.names?.includes(basename(file))) continue
     const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? null
     // a new epoch begins anywhere above
-    if (first === null || first <= 0n || (first > next && first >> 32n === next >> 32n)) continue
+    if (first === null || first <= 0n || (first > next && epochOf(first) === epochOf(next))) continue
     const to = join(places.logs, makeLogName(first))
     if (!existsSync(to) && !moves.some((move) => move.to === to)) moves.push({ from: file, to })
   }
@@ -64,7 +66,7 @@ export function overclaiming({ picked }: Start): { moves: readonly Move[]; block
   if (!snapshot) return { moves: [], blocked: [] }
   const { file, nameZxid, digest, lastZxid, stray } = snapshot
   const known = digest === null || digest.zxid <= 0n ? lastZxid : digest.zxid
-  const isOver = known !== null && known < nameZxid && (nameZxid & 0xffffffffn) !== 0n
+  const isOver = known !== null && known < nameZxid && counterOf(nameZxid) !== 0n
   if (!isOver || stray) return { moves: [], blocked: [] }
   const suffix = /\.(gz|snappy)$/i.exec(file)?.[0] ?? ''
   const to = join(dirname(file), makeSnapshotName(known, suffix))

@@ -1,4 +1,5 @@
 /* What is known of something that grows towards an end, whatever tells it. */
+import { counterOf } from '../../formats/zxid.ts'
 import { DAY_MS } from '../certs/certificate.ts'
 import type { Forecast } from './forecast.ts'
 import { type Trend, trendOf, writtenSince } from './trend.ts'
@@ -31,7 +32,7 @@ export interface Seen {
 const ALL = 2 ** 32
 
 export function zxidGiven(zxid: bigint, moments: readonly { readonly zxid: bigint; readonly atMs: number }[]): Given {
-  const value = Number(zxid & 0xffff_ffffn)
+  const value = Number(counterOf(zxid))
   return { what: 'zxid', value, limit: ALL, trend: trendOf(writtenSince(moments)) }
 }
 

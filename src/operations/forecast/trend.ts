@@ -1,4 +1,5 @@
 /* Rates from what was seen at some moments. */
+import { epochOf } from '../../formats/zxid.ts'
 import { DAY_MS } from '../certs/certificate.ts'
 
 export interface Point {
@@ -53,7 +54,7 @@ export function writtenSince(points: readonly { readonly atMs: number; readonly 
     .toSorted((a, b) => (a.zxid < b.zxid ? -1 : 1))
     .map(({ atMs, zxid }, i, all) => {
       const before = all[i - 1]?.zxid
-      const sameEpoch = before !== undefined && before >> 32n === zxid >> 32n
+      const sameEpoch = before !== undefined && epochOf(before) === epochOf(zxid)
       if (before !== undefined) value += Number((zxid & COUNTER) - (sameEpoch ? before & COUNTER : 0n))
       return { atMs, value }
     })

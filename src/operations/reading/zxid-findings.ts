@@ -1,4 +1,5 @@
 import { SERVERS } from '../../formats/txnlog/servers.ts'
+import { epochOf } from '../../formats/zxid.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 
@@ -17,8 +18,8 @@ const LOOK_APART =
  */
 export function missing(after: bigint, before: bigint, snapshots: readonly bigint[]): Said {
   const bridged = snapshots.some((snapshot) => snapshot >= before - 1n)
-  const epoch = before >> 32n
-  const newEpoch = epoch > after >> 32n
+  const epoch = epochOf(before)
+  const newEpoch = epoch > epochOf(after)
   const what = newEpoch
     ? `epoch ${epoch} begins with ${hex64(before)}: what came between ${hex64(after)} and that is missing`
     : `transactions between ${hex64(after)} and ${hex64(before)} are missing`
@@ -65,7 +66,7 @@ export function duplicate(zxid: bigint): Said {
 }
 
 export function outOfOrder(before: bigint, zxid: bigint): Said {
-  const epochs = zxid >> 32n < before >> 32n ? `, epoch ${zxid >> 32n} after epoch ${before >> 32n}` : ''
+  const epochs = epochOf(zxid) < epochOf(before) ? `, epoch ${epochOf(zxid)} after epoch ${epochOf(before)}` : ''
   return {
     code: 'log.out-of-order',
     severity: 'error',

@@ -2,7 +2,9 @@
  * recover verify after the start: the new members have agreed on themselves and nobody else, in an epoch that no lost
  * member was in; a majority writes, and all hold the same.
  */
+
 import { parseMembership } from '../../cluster/quorum/membership.ts'
+import { epochOf } from '../../formats/zxid.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -72,7 +74,7 @@ function raised({ members }: Divergence, made: readonly MadeFolder[]): Check {
   const accepted = made[0]?.acceptedEpoch ?? null
   const detail = `the last zxid is ${hex64(zxid)}`
   if (accepted === null) return { check, ok: null, detail: `${detail}: name what recover apply has made to compare` }
-  return { check, ok: zxid >> 32n > accepted, detail: `${detail}, the epoch was raised to ${accepted}` }
+  return { check, ok: epochOf(zxid) > accepted, detail: `${detail}, the epoch was raised to ${accepted}` }
 }
 
 function same({ verdict, compared, firstDifference }: Divergence): Check {

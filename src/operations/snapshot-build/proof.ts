@@ -1,7 +1,7 @@
 /*
  * What replaying proved, and what stands against calling the result the tree of that moment.
  */
-import { counterOf, follows } from '../../formats/zxid.ts'
+import { counterOf, epochOf, follows } from '../../formats/zxid.ts'
 import type { Loss, Refusal } from '../../support/change.ts'
 import { LOSES_NOTHING } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -190,7 +190,7 @@ export function missingTxns(doubts: readonly Doubt[]): Loss {
   if (holes.length === 0) return LOSES_NOTHING
   // how many an epoch had is not known: the transactions of the later one are counted
   const txns = holes.reduce((sum, { after, before }) => {
-    const first = after >> 32n === before >> 32n ? after : (before >> 32n) << 32n
+    const first = epochOf(after) === epochOf(before) ? after : epochOf(before) << 32n
     return sum + Number(before - first) - 1
   }, 0)
   return { ...LOSES_NOTHING, txns, firstZxid: holes[0]!.after + 1n, lastZxid: holes.at(-1)!.before - 1n }

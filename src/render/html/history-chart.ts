@@ -2,6 +2,7 @@
  * The zxids that each directory holds, one below the other. Not to scale: what lies between two zxids where something
  * begins or ends is as wide as the logarithm of their distance, so that a tail of three records is seen beside a million.
  */
+import { counterOf, epochOf } from '../../formats/zxid.ts'
 import type { CompareDataResult, ComparedDirectory } from '../../operations/data-dir/compare.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -81,7 +82,7 @@ function scaleOf(zxids: readonly bigint[]): ((zxid: bigint) => number) | null {
 
 /** Across epochs only the later one tells how many there were. */
 function gapWidth(before: bigint, zxid: bigint): number {
-  const distance = before >> 32n === zxid >> 32n ? zxid - before : zxid & 0xffffffffn
+  const distance = epochOf(before) === epochOf(zxid) ? zxid - before : counterOf(zxid)
   return Math.log2(2 + Number(distance))
 }
 

@@ -1,4 +1,4 @@
-import { counterOf } from '../../../formats/zxid.ts'
+import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { rounded, rule, severityOf } from '../rule.ts'
 
 const ALL = 2 ** 32
@@ -23,7 +23,7 @@ export const zxidRollover = rule(
     const percent = (counter * 100) / ALL
     const then = view.remembered(leader)?.metrics
     const elapsedMs = view.elapsedMs(leader) ?? 0
-    const sameEpoch = then?.epoch === Number(zxid >> 32n)
+    const sameEpoch = then?.epoch === Number(epochOf(zxid))
     const grown = sameEpoch && elapsedMs > 0 ? counter - (then?.counter ?? counter) : 0
     const daysLeft = grown > 0 ? ((ALL - counter) / grown) * (elapsedMs / DAY_MS) : null
     const soon = daysLeft === null ? null : daysLeft < 1 ? 'error' : daysLeft < 7 ? 'warning' : null
