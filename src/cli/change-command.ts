@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { changeText, planText } from '../render/plan.ts'
-import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
+import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult } from '../support/change.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { confirmed } from './confirm.ts'
 import { ExitCode } from './exit-codes.ts'
@@ -26,13 +26,12 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const planned: PlanResult = { plan, refused, findings }
     const { style } = this.stdoutTerminal
     this.print(planText(planned, style))
-    const nothing = { stepsDone: 0, verified: [], journal: null, undo: null }
     if (refused !== null) {
       process.exitCode = ExitCode.Refused
-      return flags.execute ? { ...planned, outcome: 'refused', ...nothing } : planned
+      return flags.execute ? { ...planned, outcome: 'refused', ...NOTHING_APPLIED } : planned
     }
     if (flags['dry-run']) return planned
-    if (plan.steps.length === 0) return { ...planned, outcome: 'nothing', ...nothing }
+    if (plan.steps.length === 0) return { ...planned, outcome: 'nothing', ...NOTHING_APPLIED }
     if (!flags.execute && !(await this.confirm(typed))) {
       process.exitCode = ExitCode.Refused
       return planned

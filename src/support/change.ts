@@ -66,6 +66,8 @@ export interface Applied {
   readonly stopped?: Stopped
 }
 
+export const NOTHING_APPLIED: Applied = { stepsDone: 0, verified: [], journal: null, undo: null }
+
 export interface Stopped {
   readonly code: string
   readonly why: string
@@ -100,6 +102,16 @@ export function makePlan({ kind, base, steps, loses, undo }: PlanParts): Plan {
   const parts = { kind, base, steps: numbered, loses, undo }
   const text = JSON.stringify(parts, (_, value: unknown) => (typeof value === 'bigint' ? hex64(value) : value))
   return { id: `sha256:${createHash('sha256').update(text).digest('hex')}`, ...parts }
+}
+
+/** The plan of a change that has nothing to do, or that is refused before it has steps. */
+export function emptyPlan(kind: string, base: Plan['base'], undo = 'Nothing is changed.'): Plan {
+  return makePlan({ kind, base, steps: [], loses: LOSES_NOTHING, undo })
+}
+
+/** A change that has nothing to do. */
+export function idleChange(plan: Plan, findings: readonly Finding[] = []): Change {
+  return { plan, refused: null, findings, apply: async () => NOTHING_APPLIED }
 }
 
 /** A change that is not made. */

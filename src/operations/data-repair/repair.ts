@@ -11,6 +11,8 @@ import { type Alone, aloneIn } from '../../datadir/change-lock.ts'
 import { bundleState, movedWhy, notMeant, undoCommand } from '../../datadir/undo-bundle.ts'
 import {
   type Change,
+  emptyPlan,
+  idleChange,
   LOSES_NOTHING,
   type Loss,
   makePlan,
@@ -213,20 +215,16 @@ function choose({ proposals, places }: Examination, options: RepairOptions): Pro
 }
 
 function nothing(examination: Examination): Change {
-  const plan = makePlan({ ...empty(examination, null), undo: 'Nothing is changed.' })
-  return { plan, refused: null, findings: examination.result.findings, apply: notApplied }
+  return idleChange(noRepair(examination), examination.result.findings)
 }
 
-const notApplied = () => Promise.resolve({ stepsDone: 0, verified: [], journal: null, undo: null })
-
-function empty(examination: Examination, code: string | null): Omit<Plan, 'id' | 'undo' | 'steps'> & { steps: [] } {
-  return { kind: 'data repair', base: baseOf(examination, code, { reaches: null }), steps: [], loses: LOSES_NOTHING }
+function noRepair(examination: Examination): Plan {
+  return emptyPlan('data repair', baseOf(examination, null, { reaches: null }))
 }
 
 /** A remedy that is the work of another program. */
 function elsewhere({ command, why }: Proposal, examination: Examination): Change {
-  const plan = makePlan({ ...empty(examination, null), undo: 'Nothing is changed.' })
-  return refusedChange(plan, {
+  return refusedChange(noRepair(examination), {
     code: 'refused.other-command',
     why: `that is another command's work: ${command} (${why})`,
     counterexample: null,

@@ -19,6 +19,7 @@ import { counterOf, epochOf } from '../../formats/zxid.ts'
 import {
   type Applied,
   type Change,
+  emptyPlan,
   LOSES_NOTHING,
   makePlan,
   type Plan,
@@ -57,8 +58,8 @@ export async function planSeed(options: SeedOptions): Promise<Change> {
     throw new ZkopsError('input.unreadable', `${place.snapshots} cannot be listed`, { file: place.snapshots })
   }
   const snapshots = snapshotFilesIn(folder)
-  const none = { kind: 'data seed', base: baseOf(place), steps: [], loses: LOSES_NOTHING, undo: 'Nothing is changed.' }
-  const no = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(makePlan(none), refused, findings)
+  const none = emptyPlan('data seed', baseOf(place))
+  const no = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
   const blocked = (await serverOn(place.directory, [place.snapshots, place.logs])) ?? (await unfinishedRefusal(root))
   if (blocked !== undefined) return no(blocked)
   for (const snapshot of snapshots) {

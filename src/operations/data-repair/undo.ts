@@ -16,7 +16,15 @@ import {
   undoCommand,
 } from '../../datadir/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../datadir/undo-files.ts'
-import { type Change, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  idleChange,
+  LOSES_NOTHING,
+  makePlan,
+  type Refusal,
+  refusedChange,
+} from '../../support/change.ts'
 import { fileError, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { serverOn } from '../data-dir/guard.ts'
@@ -67,21 +75,7 @@ export async function planUndo(place: UndoPlace): Promise<Change> {
   const bundles = await listBundles(directory)
   const bundle = id === undefined ? bundles.at(-1) : bundles.find((one) => one.id === id)
   if (bundle === undefined) {
-    if (id === undefined) {
-      const plan = makePlan({
-        kind: 'data undo',
-        base: { directory },
-        steps: [],
-        loses: LOSES_NOTHING,
-        undo: 'Nothing is changed.',
-      })
-      return {
-        plan,
-        refused: null,
-        findings: [],
-        apply: () => Promise.reject(new ZkopsError('bug', 'nothing to undo')),
-      }
-    }
+    if (id === undefined) return idleChange(emptyPlan('data undo', { directory }))
     throw new ZkopsError('usage', `There is no ${id} in ${join(directory, UNDO_FOLDER)}`, {
       hint: `zkops data undo --list ${quoted(directory)} lists what can be taken back.`,
     })

@@ -6,7 +6,7 @@
  * 3. What stands against it is why it is refused: a joiner that is not what it should be, the plan itself, a check.
  */
 import { idOf, type ObservedMember } from '../../cluster/observe/model.ts'
-import { type Change, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, emptyPlan, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { LiveOptions } from '../inventory/target.ts'
@@ -163,7 +163,7 @@ export async function refusedUnfinished({ name, target, sessions }: NamedEnsembl
 
 /** These servers cannot be changed while they run. */
 export function notKept(kind: string, { name, overview, findings }: SeenEnsemble): Change {
-  const plan = makePlan({ kind, base: { ensemble: name }, steps: [], loses: LOSES_NOTHING, undo: 'nothing to undo' })
+  const plan = emptyPlan(kind, { ensemble: name }, 'nothing to undo')
   const versions = overview.members.flatMap(({ answer }) => answer?.version ?? [])
   const old = versions.find((version) => version.startsWith('3.4.'))
   const why =

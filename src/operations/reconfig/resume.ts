@@ -7,7 +7,16 @@
  * 3. At the last one there is nothing left but to verify it.
  */
 import { type GivenMembership, parseMembership } from '../../cluster/quorum/membership.ts'
-import { type Change, LOSES_NOTHING, makePlan, type Plan, type Refusal, refusedChange } from '../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  idleChange,
+  LOSES_NOTHING,
+  makePlan,
+  type Plan,
+  type Refusal,
+  refusedChange,
+} from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { LiveOptions } from '../inventory/target.ts'
 import { isWorkedOn, type Journal, unfinishedChange } from '../journal/journal.ts'
@@ -88,9 +97,7 @@ const refusal = (code: string, why: string): Refusal => ({ code: `refused.${code
 
 function nothingLeft({ name, access: { agreed }, findings }: SeenEnsemble): Change {
   const base = { ensemble: name, version: agreed!.version }
-  const plan = makePlan({ kind: 'reconfig resume', base, steps: [], loses: LOSES_NOTHING, undo: 'nothing to undo' })
-  const apply = () => Promise.resolve({ stepsDone: 0, verified: [], journal: null, undo: null })
-  return { plan, refused: null, findings, apply }
+  return idleChange(emptyPlan('reconfig resume', base, 'nothing to undo'), findings)
 }
 
 /** The first is the one that it was planned on. */

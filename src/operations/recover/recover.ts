@@ -12,7 +12,7 @@
  * The surviving directories are only read.
  */
 import { join } from 'node:path'
-import { type Change, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, emptyPlan, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 import { dataPlaces } from '../data-dir/place.ts'
@@ -100,7 +100,7 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
 
 function refusedBefore({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
   const undo = 'Nothing was changed.'
-  const plan = makePlan({ kind: 'recover apply', base: { directories }, steps: [], loses: LOSES_NOTHING, undo })
+  const plan = emptyPlan('recover apply', { directories }, undo)
   return { change: refusedChange(plan, refused, survivors?.findings ?? []), next: [] }
 }
 

@@ -6,7 +6,15 @@
  *    repeated, which does no harm.
  * 3. From there on it is a roll as any other, under the same journal.
  */
-import { type Change, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  idleChange,
+  LOSES_NOTHING,
+  makePlan,
+  type Refusal,
+  refusedChange,
+} from '../../support/change.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import type { FoundTarget, LiveOptions } from '../inventory/target.ts'
@@ -79,11 +87,7 @@ const VERIFY = {
 }
 
 function nothingLeft(ensemble: string, { findings }: FoundTarget): Change {
-  const plan = makePlan({
-    ...{ kind: 'roll resume', base: { ensemble }, steps: [], loses: LOSES_NOTHING, undo: 'nothing to undo' },
-  })
-  const apply = () => Promise.resolve({ stepsDone: 0, verified: [], journal: null, undo: null })
-  return { plan, refused: null, findings, apply }
+  return idleChange(emptyPlan('roll resume', { ensemble }, 'nothing to undo'), findings)
 }
 
 /** Those of the journal, and the one that was begun if it shows that it is done. */

@@ -17,6 +17,8 @@ import { snapshotFile } from '../../datadir/snapshot-files.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import {
   type Change,
+  emptyPlan,
+  idleChange,
   LOSES_NOTHING,
   makePlan,
   type PlanStep,
@@ -105,15 +107,7 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
 const PROVED = { complete: true, replayed: null, unproved: null, incomplete: false } as const
 
 function nothingToDo({ file }: SalvageSnapshotOptions, findings: readonly Finding[]): Change {
-  const plan = makePlan({
-    kind: 'snapshot salvage',
-    base: { snapshot: file },
-    steps: [],
-    loses: LOSES_NOTHING,
-    undo: 'Nothing was changed.',
-  })
-  const apply = async () => ({ stepsDone: 0, verified: [], journal: null, undo: null })
-  return { plan, refused: null, findings, apply }
+  return idleChange(emptyPlan('snapshot salvage', { snapshot: file }, 'Nothing was changed.'), findings)
 }
 
 /** Access lists that nodes have and nothing defines; in a fuzzy snapshot whose table is whole they came up later. */
