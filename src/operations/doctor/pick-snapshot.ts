@@ -7,6 +7,7 @@
  *
  * A whole snapshot is read once; only one that is not simply whole is looked at a second time.
  */
+
 import { basename } from 'node:path'
 import { openSource } from '../../datadir/byte-source.ts'
 import { notACandidate } from '../../datadir/candidate-snapshot.ts'
@@ -17,6 +18,7 @@ import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import { isCode } from '../../support/errors.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
+import { startReading } from '../reading/unpacked.ts'
 import { isInvalid, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
 import type { LoaderSettings } from './settings.ts'
 
@@ -103,7 +105,7 @@ async function tryLoad(
   try {
     // a server unpacks by the name
     if (source.compression !== namedForm) return undefined
-    progress.start(file, source.compression === 'none' ? source.sizeBytes : undefined, 'bytes')
+    startReading(progress, file, source)
     let done = 0
     const read = async (into: Uint8Array) => {
       try {

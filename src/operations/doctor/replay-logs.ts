@@ -9,6 +9,7 @@
  *
  * Nothing is put right on the way: a mismatch of digests is only told.
  */
+
 import { openSource } from '../../datadir/byte-source.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
 import { FIELD, type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
@@ -18,6 +19,7 @@ import type { Finding } from '../../support/finding.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
 import type { SnapshotDigest } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
+import { startReading } from '../reading/unpacked.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
@@ -106,7 +108,7 @@ export async function replayLogs(
         refusal = packedRefusal(log)
         break
       }
-      progress.start(log.file, source.sizeBytes, 'bytes')
+      startReading(progress, log.file, source)
       let done = 0
       const batches = scanLog(
         kernel.log,

@@ -10,7 +10,7 @@ import { FIELD, payloadLimit, type RecordBatch, zxidAt } from '../../formats/txn
 import { type Damage, type MendedRecord, surveyLog } from '../../formats/txnlog/survey.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
-import { unpackedBytes } from '../reading/unpacked.ts'
+import { startReading, unpackedBytes } from '../reading/unpacked.ts'
 import type { Piece } from './drafts.ts'
 
 /** A record of a run whose payload is proven, and what was wrong around it. */
@@ -55,7 +55,7 @@ export async function surveyFile(
 ): Promise<Survey> {
   const source = await openSource(log.file, signal)
   try {
-    progress.start(log.file, source.compression === 'none' ? source.sizeBytes : undefined, 'bytes')
+    startReading(progress, log.file, source)
     const { read, broken } = unpackedBytes(source, progress)
     const runs = runBuilder(log.file)
     const damages: Damage[] = []

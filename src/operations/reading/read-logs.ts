@@ -17,7 +17,7 @@ import {
 import { brokenFinding, endFindings, isWhole, mayBeUnderWay, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
-import { unpackedBytes } from './unpacked.ts'
+import { startReading, unpackedBytes } from './unpacked.ts'
 
 /** What every command that reads logs takes. */
 export interface ReadLogsOptions {
@@ -105,8 +105,7 @@ export async function* readLog(
   let source: Pick<ByteSource, 'read' | 'close'> = opened
   try {
     const plain = opened.compression === 'none' && opened.sizeBytes !== undefined
-    // what a compressed file unpacks to is not known before
-    progress.start(log.file, plain ? opened.sizeBytes : undefined, 'bytes')
+    startReading(progress, log.file, opened)
     const { read, broken } = unpackedBytes({ read: (into) => source.read(into) }, progress)
     // memory that is not needed is not free: V8 collects garbage for it
     const chunkBytes = plain ? Math.min(CHUNK_BYTES, opened.sizeBytes + LEAST_CHUNK_BYTES) : undefined

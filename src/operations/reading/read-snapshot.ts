@@ -7,7 +7,7 @@ import type { InputEnd } from '../../formats/snapshot/server.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
-import { unpackedBytes } from './unpacked.ts'
+import { startReading, unpackedBytes } from './unpacked.ts'
 
 /** What every command that reads a snapshot takes. */
 export interface ReadSnapshotOptions {
@@ -48,8 +48,7 @@ export async function* readSnapshot(
   const source = open?.(signal) ?? (await openSource(file, signal))
   const kernel = takeKernel()
   try {
-    // what a compressed file unpacks to is not known before
-    progress.start(file, source.compression === 'none' ? source.sizeBytes : undefined, 'bytes')
+    startReading(progress, file, source)
     const { read, broken } = unpackedBytes(source, progress)
     const options = { limit: payloadLimit(juteMaxbuffer), digest, readAt: source.readAt }
     const parts = scanSnapshot(kernel, read, options)

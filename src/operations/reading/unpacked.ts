@@ -29,3 +29,12 @@ export function unpackedBytes(source: Pick<ByteSource, 'read'>, progress: Progre
     broken: () => broken,
   }
 }
+
+/** Begins the progress of a file. What a compressed one unpacks to is not known before. */
+export function startReading(
+  progress: Progress,
+  file: string,
+  { compression, sizeBytes }: Pick<ByteSource, 'compression' | 'sizeBytes'>,
+): void {
+  progress.start(file, compression === 'none' ? sizeBytes : undefined, 'bytes')
+}

@@ -1,6 +1,7 @@
 /*
  * What is intact in a damaged snapshot, and what its seals prove of it.
  */
+
 import { openSalvage, type PackedDamage } from '../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import type { Compression } from '../../datadir/unpacking.ts'
@@ -10,6 +11,7 @@ import { type SnapshotSurvey, surveySnapshot } from '../../formats/snapshot/salv
 import { type DigestBlock, fits, readTrailer, SEAL_BYTES, type Trailer } from '../../formats/snapshot/trailer.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
+import { startReading } from '../reading/unpacked.ts'
 
 export interface Intact {
   readonly snapshot: SnapshotFile
@@ -52,7 +54,7 @@ async function surveyed(snapshot: SnapshotFile, options: ReadSnapshotOptions, tr
   const source = await openSalvage(snapshot.file, snapshot.namedForm, signal)
   const kernel = takeKernel()
   try {
-    progress.start(snapshot.file, source.compression === 'none' ? source.sizeBytes : undefined, 'bytes')
+    startReading(progress, snapshot.file, source)
     let bytesRead = 0
     const read = async (into: Uint8Array): Promise<number> => {
       const count = await source.read(into)
