@@ -1,4 +1,4 @@
-import type { VerifySnapshotResult } from '../operations/verify-snapshot.ts'
+import type { VerifySnapshotResult } from '../operations/reading/examine-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
 import { findingText } from './findings.ts'
 import { proofText } from './snapshot-show.ts'

@@ -1,4 +1,5 @@
-import { type VerifySnapshotResult, verifySnapshot } from '../../src/operations/verify-snapshot.ts'
+import type { VerifySnapshotResult } from '../../src/operations/reading/examine-snapshot.ts'
+import { verifySnapshot } from '../../src/operations/verify-snapshot.ts'
 import { noProgress } from '../../src/support/progress.ts'
 
 /** `snapshot verify` in this process. */

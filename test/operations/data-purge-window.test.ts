@@ -2,14 +2,15 @@
  * data purge on directories of real servers and on damaged ones: whatever it leaves, every moment that it promises can
  * still be restored to the same tree, and what is not the server's own is not touched.
  */
+
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
 import { snapshotFile } from '../../src/datadir/snapshot-files.ts'
 import { planPurge } from '../../src/operations/data-dir/purge.ts'
+import { examineSnapshot } from '../../src/operations/reading/examine-snapshot.ts'
 import { restore } from '../../src/operations/reading/restore.ts'
-import { examineSnapshot } from '../../src/operations/verify-snapshot.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { randomDamage, Victim } from '../helpers/damages.ts'
 import { copyTogether, historyOf } from '../helpers/doctor.ts'

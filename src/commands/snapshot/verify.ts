@@ -3,7 +3,8 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { SNAPSHOT_PLACE } from '../../cli/snapshot-flags.ts'
 import { TREE, treeOf } from '../../cli/tree-flags.ts'
-import { type VerifySnapshotResult, verifySnapshot } from '../../operations/verify-snapshot.ts'
+import type { VerifySnapshotResult } from '../../operations/reading/examine-snapshot.ts'
+import { verifySnapshot } from '../../operations/verify-snapshot.ts'
 import { snapshotVerifyText } from '../../render/snapshot-verify.ts'
 
 export default class SnapshotVerify extends ZkopsCommand {

@@ -9,6 +9,7 @@
  *
  * The given file is only read. Stats stay as they are stored, so do the counters of parents whose children go.
  */
+
 import { join } from 'node:path'
 import { releaseOf } from '../../config/release.ts'
 import { makeSnapshotName } from '../../datadir/names.ts'
@@ -21,13 +22,13 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../suppor
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { examineSnapshot, type VerifySnapshotResult } from '../reading/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
 import { snapshotZxid } from '../reading/snapshot-zxid.ts'
 import type { TreePlace } from '../reading/tree-place.ts'
 import { usableSnapshot } from '../reading/usable-snapshot.ts'
 import { packed, SUFFIX } from '../snapshot-build/packed.ts'
 import { verifyWritten } from '../snapshot-build/verify-written.ts'
-import { examineSnapshot, type VerifySnapshotResult } from '../verify-snapshot.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
 import { type Census, takeCensus } from './census.ts'
 import { type Selection, selector } from './selection.ts'

@@ -4,6 +4,7 @@
  * Without --verify nothing is read in full: of logs the header and both ends (datadir/log-ends.ts), of snapshots the
  * bytes that a server looks at before it reads one. A log whose end is not a record is read, to say what it is.
  */
+
 import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { notACandidate } from '../../datadir/candidate-snapshot.ts'
@@ -15,9 +16,9 @@ import type { Tail } from '../../formats/txnlog/tail.ts'
 import { isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { holeBetween } from '../log-repair/chain.ts'
+import { examineSnapshot } from '../reading/examine-snapshot.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import { verifyLogs } from '../verify-log.ts'
-import { examineSnapshot } from '../verify-snapshot.ts'
 import { type DataEntry, dataEntries } from './entries.ts'
 import { type DataPlace, dataPlace, type PlaceOptions } from './place.ts'
 

@@ -12,6 +12,7 @@
  * A running server is no obstacle, it purges itself like this: it neither writes nor needs anything below the anchor. A
  * file that some process has open is left. Repairs wait, and one that was interrupted comes first.
  */
+
 import { realpath, stat, unlink } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { aloneIn } from '../../datadir/change-lock.ts'
@@ -28,10 +29,10 @@ import { quoted } from '../../support/shell-words.ts'
 import { readFolder, snapshotsIn } from '../doctor/listing.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { holeBetween } from '../log-repair/chain.ts'
+import { examineSnapshot } from '../reading/examine-snapshot.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import { HOLES } from '../reading/zxid-findings.ts'
 import { type VerifyLogResult, verifyLogs } from '../verify-log.ts'
-import { examineSnapshot } from '../verify-snapshot.ts'
 import { zxidAtTime } from './moments.ts'
 import { type DataPlace, dataPlace, type PlaceOptions, rootOf } from './place.ts'
 

@@ -3,6 +3,7 @@
  * memory when it goes on to an older one: DataTree.deserialize clears nodes and access lists only, so sessions and the
  * paths of ephemerals leak into what is loaded next.
  */
+
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, pathAt, STAT } from '../../formats/snapshot/node.ts'
@@ -12,8 +13,8 @@ import { type ServerVerdict, serverVerdict } from '../../formats/snapshot/server
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
 import type { Progress } from '../../support/progress.ts'
+import { trueOrphans } from '../reading/examine-snapshot.ts'
 import { readSnapshot, type SnapshotDone } from '../reading/read-snapshot.ts'
-import { trueOrphans } from '../verify-snapshot.ts'
 import type { LoaderSettings } from './settings.ts'
 
 /** What earlier attempts left in memory. */

@@ -3,15 +3,16 @@
  * second one when there are quotas. Where logs were replayed the tree is in memory, and nothing in it has a place in a
  * file.
  */
+
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'
 import type { Finding, Severity } from '../../support/finding.ts'
 import { noProgress } from '../../support/progress.ts'
+import { fuzzySpan } from '../reading/examine-snapshot.ts'
 import { type ReadSnapshotOptions, readSnapshot } from '../reading/read-snapshot.ts'
 import type { TreePlace } from '../reading/tree-place.ts'
 import { usableSnapshot } from '../reading/usable-snapshot.ts'
 import { requireWhole } from '../reading/whole-snapshot.ts'
-import { fuzzySpan } from '../verify-snapshot.ts'
 import { Found, type Omitted } from './found.ts'
 import { NodeLint } from './node-lint.ts'
 import { Quotas } from './quotas.ts'

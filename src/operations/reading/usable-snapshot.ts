@@ -2,7 +2,7 @@ import { isDirectory, listLogs, versionFolder } from '../../datadir/log-files.ts
 import { findSnapshots } from '../../datadir/snapshot-files.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { examineSnapshot } from '../verify-snapshot.ts'
+import { examineSnapshot } from './examine-snapshot.ts'
 import { passedOver } from './open-tree.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from './read-snapshot.ts'
 import { type NamedTree, namedTree, type TreePlace } from './tree-place.ts'

@@ -1,8 +1,8 @@
 import { findSnapshots } from '../../datadir/snapshot-files.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { examineSnapshot, type VerifySnapshotResult } from '../reading/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
-import { examineSnapshot, type VerifySnapshotResult } from '../verify-snapshot.ts'
 
 /** Reads a snapshot that was just written. Throws `input.*`, `stopped.verify`. */
 export async function verifyWritten(

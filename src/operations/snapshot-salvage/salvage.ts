@@ -9,6 +9,7 @@
  *
  * Guarantees: no node is made up; a digest is written only where it is proved. The given files are only read.
  */
+
 import { basename, dirname, join } from 'node:path'
 import { isDirectory } from '../../datadir/log-files.ts'
 import { makeSnapshotName } from '../../datadir/names.ts'
@@ -28,9 +29,9 @@ import {
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { examineSnapshot } from '../reading/examine-snapshot.ts'
 import { snapshotZxid } from '../reading/snapshot-zxid.ts'
 import { memberTexts } from '../snapshot-build/member-texts.ts'
-import { examineSnapshot } from '../verify-snapshot.ts'
 import { type Choice, choose, closeLists } from './choose.ts'
 import { salvageFindings } from './findings.ts'
 import { type Intact, intactOf } from './intact.ts'

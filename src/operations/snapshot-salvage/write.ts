@@ -1,10 +1,10 @@
 import { join } from 'node:path'
 import { newDirectory } from '../../datadir/new-directory.ts'
 import type { Check } from '../../support/change.ts'
+import type { VerifySnapshotResult } from '../reading/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
 import type { MemberText } from '../snapshot-build/member-texts.ts'
 import { verifyWritten } from '../snapshot-build/verify-written.ts'
-import type { VerifySnapshotResult } from '../verify-snapshot.ts'
 import { contentBytes, type SalvagedContent } from './content.ts'
 import { openQuarantined, type Quarantined } from './quarantine.ts'
 
