@@ -1,4 +1,5 @@
 /* Remedies that write logs anew: from their own valid records, with those of another member, or up to the damage. */
+
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { logFile } from '../../datadir/log-files.ts'
@@ -16,7 +17,9 @@ import { planChop } from '../log-repair/chop.ts'
 import { type Piece, writeDrafts, writePieces } from '../log-repair/drafts.ts'
 import { planPatch } from '../log-repair/patch.ts'
 import { addPaths } from '../log-repair/run-paths.ts'
-import { draftsOf, salvageAll, salvageFindings, stepsOf } from '../log-repair/salvaged.ts'
+import { draftsOf, stepsOf } from '../log-repair/salvage-drafts.ts'
+import { salvageFindings } from '../log-repair/salvage-findings.ts'
+import { salvageAll } from '../log-repair/salvaged.ts'
 import { namedZxids } from './named-zxids.ts'
 import { lossOf, moveAway, refusedTreatment, type Treated, type Work } from './treated.ts'
 

@@ -1,10 +1,12 @@
 /* Whether damaged logs can be put right from what is there, or from other members, so that nothing is lost. */
+
 import { logFile } from '../../datadir/log-files.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
+import { holesOf } from '../log-repair/holes.ts'
 import { isCutShort } from '../log-repair/open-end.ts'
 import { planPatch } from '../log-repair/patch.ts'
-import { holesOf, type Salvaged, salvageAll } from '../log-repair/salvaged.ts'
+import { type Salvaged, salvageAll } from '../log-repair/salvaged.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 
 type Options = Omit<ReadLogsOptions, 'places'>

@@ -2,14 +2,15 @@
  * Damaged records from a peer: each still tells its length and the checksum of what it was, so the peer's record with the
  * same zxid, length and checksum, in the same place of the order, is that record.
  */
+
 import { openRanges, type RangeReader } from '../../datadir/range-reader.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { logPlaces } from '../reading/log-places.ts'
 import { type LogBatch, openLogs, type ReadLogsOptions } from '../reading/read-logs.ts'
 import { holeBetween } from './chain.ts'
+import type { LostStart } from './holes.ts'
 import type { OpenEnd } from './open-end.ts'
 import { addRecord, bytesAt, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
-import type { LostStart } from './salvaged.ts'
 
 export interface PeerFill extends Fill {
   readonly peer: string

@@ -7,6 +7,7 @@
  * 3. Before the first valid record and behind the last may lie damaged ones: see fill-damaged.ts.
  * 4. The logs are written with the peer's records in the holes; a hole between two logs becomes a log of its own.
  */
+
 import { findLogs } from '../../datadir/log-files.ts'
 import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
@@ -20,24 +21,13 @@ import { type LogBatch, openLogs, type ReadLogsOptions } from '../reading/read-l
 import { holeBetween } from './chain.ts'
 import { writeDrafts } from './drafts.ts'
 import { fillEnd, fillStart, type PeerFill } from './fill-damaged.ts'
+import { holesOf, isLost, type LostStart, lossOf, lostStart, type PlacedHole } from './holes.ts'
 import { inOrder } from './in-order.ts'
 import { isOpen, lostEndFinding, type OpenEnd, openEnd, withEnd } from './open-end.ts'
 import { addRecord, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
-import {
-  draftsOf,
-  holeFinding,
-  holesOf,
-  isLost,
-  type LostStart,
-  lossOf,
-  lostStart,
-  type PlacedHole,
-  quarantineDrafts,
-  type Salvaged,
-  salvageFindings,
-  salvageLong,
-  stepsOf,
-} from './salvaged.ts'
+import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
+import { holeFinding, salvageFindings } from './salvage-findings.ts'
+import { type Salvaged, salvageLong } from './salvaged.ts'
 
 export interface PatchOptions extends ReadLogsOptions {
   /** Logs or directories of other members, one peer each. */

@@ -11,6 +11,7 @@
  *
  * Guarantee: every record that is written carries the checksum that was stored for these bytes; none is recomputed.
  */
+
 import { findLogs } from '../../datadir/log-files.ts'
 import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
@@ -18,22 +19,13 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../suppor
 import { nameFindings } from '../reading/file-findings.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import { type LogDraft, writeDrafts } from './drafts.ts'
+import { holesOf, isHeadless, isLost, lossOf, lostStart } from './holes.ts'
 import { inOrder } from './in-order.ts'
 import { lostEndFinding, openEnd, withEnd } from './open-end.ts'
 import { isWhole } from './runs.ts'
-import {
-  draftsOf,
-  holeFinding,
-  holesOf,
-  isHeadless,
-  isLost,
-  lossOf,
-  lostStart,
-  quarantineDrafts,
-  salvageFindings,
-  salvageLong,
-  stepsOf,
-} from './salvaged.ts'
+import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
+import { holeFinding, salvageFindings } from './salvage-findings.ts'
+import { salvageLong } from './salvaged.ts'
 
 export interface SalvageOptions extends ReadLogsOptions {
   readonly output: string
