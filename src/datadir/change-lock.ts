@@ -3,11 +3,13 @@
  * before another one was made, or taken back, is refused, and so is one whose files are not what they were: a server that
  * was started meanwhile takes no lock.
  */
+
 import { lchown, mkdir, readdir, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { withLock } from '../support/lock.ts'
-import { LEFTOVER, listBundles, lstatOf, UNDO_FOLDER } from './undo-bundle.ts'
+import { LEFTOVER, listBundles, UNDO_FOLDER } from './undo-bundle.ts'
+import { lstatOf } from './undo-state.ts'
 
 /** For one that is just ending. */
 const WAIT_MS = 300

@@ -7,6 +7,7 @@
  *
  * Killed at any point, the bundle tells what is left to do (finish) or to take back (undo-files.ts).
  */
+
 import { constants, createReadStream, type Stats } from 'node:fs'
 import {
   copyFile,
@@ -34,18 +35,14 @@ import {
   type BundleEntry,
   type BundleFolder,
   bundleText,
-  contentOf,
-  entryState,
   HALF_MADE,
   LEFTOVER,
-  lstatOf,
-  othersIn,
   rootOfBundle,
-  sameContent,
   UNDO_FOLDER,
   undoCommand,
 } from './undo-bundle.ts'
 import { mayBeChanged } from './undo-paths.ts'
+import { contentOf, entryState, lstatOf, othersIn, sameContent } from './undo-state.ts'
 
 export type FileChange =
   | { readonly kind: 'remove'; readonly target: string }

@@ -6,23 +6,14 @@
  * 2. Files get their old place by rename, then what the change made is unlinked: each is old or new at any time.
  * 3. The bundle goes last, so that all of this can be done again.
  */
+
 import { link, rename, rm, rmdir, unlink, utimes } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { syncFolder } from './replace-file.ts'
 import { bring, cannotLink, removeLeftovers, stopped } from './swap-files.ts'
-import {
-  type Bundle,
-  type BundleEntry,
-  bundleState,
-  changedBeside,
-  contentOf,
-  entryState,
-  lstatOf,
-  movedWhy,
-  notMeant,
-  sameContent,
-} from './undo-bundle.ts'
+import { type Bundle, type BundleEntry, movedWhy, notMeant } from './undo-bundle.ts'
+import { bundleState, changedBeside, contentOf, entryState, lstatOf, sameContent } from './undo-state.ts'
 
 export interface UndoObstacle {
   readonly why: string

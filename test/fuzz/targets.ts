@@ -1,4 +1,5 @@
 /* What is fuzzed: readers of bytes and text that somebody else wrote, with inputs to begin with. */
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -26,7 +27,8 @@ import { parseJvmEnv } from '../../src/config/jvm-env.ts'
 import { releaseOf } from '../../src/config/release.ts'
 import { shownLines } from '../../src/config/shown-lines.ts'
 import { judgeUnwritten } from '../../src/config/verdict/memory-view.ts'
-import { bundleState, changedBeside, listBundles, notMeant } from '../../src/datadir/undo-bundle.ts'
+import { listBundles, notMeant } from '../../src/datadir/undo-bundle.ts'
+import { bundleState, changedBeside } from '../../src/datadir/undo-state.ts'
 import { parseAuditLine } from '../../src/formats/audit/line.ts'
 import { adler32 } from '../../src/formats/checksum/adler32.ts'
 import { gunzip } from '../../src/formats/compression/gunzip.ts'

@@ -2,13 +2,12 @@
  * data undo: takes back what a change to a data directory did, byte for byte, with modes, owners and times; and lists
  * what can be taken back.
  */
+
 import { stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { aloneIn } from '../../datadir/change-lock.ts'
 import {
   type Bundle,
-  bundleState,
-  changedBeside,
   listBundles,
   notMeant,
   rootOfBundle,
@@ -16,6 +15,7 @@ import {
   undoCommand,
 } from '../../datadir/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../datadir/undo-files.ts'
+import { bundleState, changedBeside } from '../../datadir/undo-state.ts'
 import {
   type Change,
   emptyPlan,

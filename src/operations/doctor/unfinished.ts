@@ -1,5 +1,7 @@
 /* A repair that was interrupted: some files are old, some new. */
-import { type Bundle, bundleState, changedBeside, listBundles, undoCommand } from '../../datadir/undo-bundle.ts'
+
+import { type Bundle, listBundles, undoCommand } from '../../datadir/undo-bundle.ts'
+import { bundleState, changedBeside } from '../../datadir/undo-state.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
