@@ -17,17 +17,19 @@ import { afterAll, beforeEach, expect, test, vi } from 'vitest'
 import { stateFileOf } from '../../src/operations/health/state.ts'
 import { withEnsembleLock } from '../../src/operations/journal/ensemble-lock.ts'
 import {
-  createJournal,
   findJournal,
-  isWorkedOn,
-  journalsFolder,
   journalsOf,
   listJournals,
+  unfinishedChange,
+  unfinishedOf,
+} from '../../src/operations/journal/find.ts'
+import {
+  createJournal,
+  isWorkedOn,
+  journalsFolder,
   progressOf,
   readJournal,
   resumeJournal,
-  unfinishedChange,
-  unfinishedOf,
 } from '../../src/operations/journal/journal.ts'
 import { forgetEnsemble } from '../../src/operations/live/forget.ts'
 import { LOSES_NOTHING, makePlan } from '../../src/support/change.ts'

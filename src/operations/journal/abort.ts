@@ -3,7 +3,8 @@ import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
-import { isWorkedOn, progressOf, resumeJournal, unfinishedChange } from './journal.ts'
+import { unfinishedChange } from './find.ts'
+import { isWorkedOn, progressOf, resumeJournal } from './journal.ts'
 import { type ChangeStatus, changeStatus } from './status.ts'
 
 export interface AbortOptions {

@@ -14,9 +14,9 @@
  * Passwords never get here: neither a plan nor evidence holds any.
  */
 import { randomBytes } from 'node:crypto'
-import { mkdir, open, readdir, readFile, truncate } from 'node:fs/promises'
+import { mkdir, open, readFile, truncate } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { putOwnFile } from '../../datadir/replace-file.ts'
 import type { Plan } from '../../support/change.ts'
 import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
@@ -26,7 +26,7 @@ import { stateFolder } from '../../support/state-folder.ts'
 import { userName } from '../../support/user.ts'
 
 const FORM = 1
-const SUFFIX = '.jsonl'
+export const SUFFIX = '.jsonl'
 
 export interface JournalAuthor {
   readonly user: string
@@ -208,59 +208,4 @@ export function progressOf({ entries }: Journal): JournalProgress {
 export function isWorkedOn({ by, entries }: Journal): boolean | undefined {
   const last = entries.flatMap((entry) => (entry.event === 'resume' ? [entry.by] : [])).at(-1) ?? by
   return last.host === hostname() ? isRunning(last) : undefined
-}
-
-/** All of this user, oldest first; what cannot be understood is none. */
-export async function listJournals(folder: string = journalsFolder()): Promise<readonly Journal[]> {
-  const names = await readdir(folder).catch((error) => {
-    if (systemErrorCode(error) === 'ENOENT') return []
-    throw fileError(error, folder)
-  })
-  const files = names.filter((name) => name.endsWith(SUFFIX) && !name.startsWith('.')).sort()
-  const read = await Promise.allSettled(files.map((name) => readJournal(join(folder, name))))
-  return read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
-}
-
-export interface EnsembleName {
-  readonly ensemble: string
-  readonly members: readonly string[]
-}
-
-/** Those of an ensemble, by its name or by a member that they share; oldest first. */
-export async function journalsOf({ ensemble, members }: EnsembleName): Promise<readonly Journal[]> {
-  const known = new Set(members)
-  const all = await listJournals()
-  return all.filter((one) => one.ensemble === ensemble || one.members.some((member) => known.has(member)))
-}
-
-/** Changes of an ensemble that nobody ended, of any kind; oldest first. */
-export async function unfinishedOf(ensemble: EnsembleName): Promise<readonly Journal[]> {
-  return (await journalsOf(ensemble)).filter((journal) => progressOf(journal).outcome === null)
-}
-
-/** By the name of its file, with or without its end. Throws `usage` when there is none. */
-export async function findJournal(id: string): Promise<Journal> {
-  const name = basename(id, SUFFIX)
-  const found = (await listJournals()).find((one) => one.id === name)
-  if (found !== undefined) return found
-  throw new ZkopsError('usage', `There is no journal ${id} in ${journalsFolder()}`)
-}
-
-/**
- * The change of an ensemble that is gone on with, or given up: the newest one, or the one that is named. Undefined: nothing
- * is unfinished. Throws `usage` for the name of anything else.
- */
-export async function unfinishedChange(
-  kind: 'reconfig' | 'roll',
-  ensemble: EnsembleName,
-  id: string | undefined,
-): Promise<Journal | undefined> {
-  const open = (await unfinishedOf(ensemble)).filter((one) => one.kind === kind)
-  if (id === undefined) return open.at(-1)
-  const named = await findJournal(id)
-  const found = open.find((one) => one.id === named.id)
-  if (found !== undefined) return found
-  throw new ZkopsError('usage', `${named.id} is no unfinished ${kind} of ${ensemble.ensemble}`, {
-    hint: `zkops ${kind} status shows what there is.`,
-  })
 }

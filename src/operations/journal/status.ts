@@ -1,9 +1,11 @@
 /* Changes that were begun from this machine, as their journals tell them, and how far they came. */
+
 import type { Finding } from '../../support/finding.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
-import { isWorkedOn, type Journal, type JournalOutcome, journalsOf, progressOf } from './journal.ts'
+import { journalsOf } from './find.ts'
+import { isWorkedOn, type Journal, type JournalOutcome, progressOf } from './journal.ts'
 
 export interface StepStatus {
   readonly n: number

@@ -1,7 +1,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { stateFileOf } from '../health/state.ts'
-import { type EnsembleName, journalsOf } from '../journal/journal.ts'
+import { type EnsembleName, journalsOf } from '../journal/find.ts'
 
 /** An ensemble that is gone for good: the next one of its name or at its ports is another one. */
 export async function forgetEnsemble(name: EnsembleName): Promise<void> {

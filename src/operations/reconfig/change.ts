@@ -5,12 +5,14 @@
  * 2. The plan is made (plan.ts), and everything that has to be right before is checked (prechecks.ts, joiner-checks.ts).
  * 3. What stands against it is why it is refused: a joiner that is not what it should be, the plan itself, a check.
  */
+
 import { idOf, type ObservedMember } from '../../cluster/observe/model.ts'
 import { type Change, emptyPlan, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { LiveOptions } from '../inventory/target.ts'
-import { isWorkedOn, unfinishedOf } from '../journal/journal.ts'
+import { unfinishedOf } from '../journal/find.ts'
+import { isWorkedOn } from '../journal/journal.ts'
 import { findTargetToChange } from '../journal/maintenance.ts'
 import type { LiveContext } from '../live/session.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'

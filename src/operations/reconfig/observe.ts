@@ -6,6 +6,7 @@
  * 2. Joiners are asked apart from the members: one of another ensemble may have a configuration of a higher version.
  * 3. Ids that earlier changes from this machine took away are known from their journals.
  */
+
 import type { Acl, Identity, Session } from '../../cluster/client/session.ts'
 import { observeEnsemble } from '../../cluster/observe/ensemble.ts'
 import { askMember } from '../../cluster/observe/member.ts'
@@ -25,7 +26,8 @@ import type { Finding } from '../../support/finding.ts'
 import { placesOf, targetName } from '../ensemble/observe-target.ts'
 import { type Overview, overviewOf } from '../ensemble/overview.ts'
 import type { FoundTarget, Target } from '../inventory/target.ts'
-import { journalsOf, progressOf } from '../journal/journal.ts'
+import { journalsOf } from '../journal/find.ts'
+import { progressOf } from '../journal/journal.ts'
 import { type LockHolder, lockHolder } from '../journal/lock-znode.ts'
 import { identified } from './identified.ts'
 import { configOf, isSynced, type MemberConfig } from './member-configs.ts'

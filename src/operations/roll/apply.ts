@@ -12,6 +12,7 @@
  * Never is a second member touched while one is away. Whatever does not go as planned ends it: the journal keeps what is
  * done, and nothing is undone.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Check, type Stopped, undoCommand } from '../../support/change.ts'
 import { errorKind, ZkopsError } from '../../support/errors.ts'
@@ -19,14 +20,8 @@ import { hostPort } from '../../support/host-port.ts'
 import { maintenanceOf } from '../health/maintenance.ts'
 import type { Target } from '../inventory/target.ts'
 import { withEnsembleLock } from '../journal/ensemble-lock.ts'
-import {
-  createJournal,
-  isWorkedOn,
-  type OpenJournal,
-  progressOf,
-  resumeJournal,
-  unfinishedOf,
-} from '../journal/journal.ts'
+import { unfinishedOf } from '../journal/find.ts'
+import { createJournal, isWorkedOn, type OpenJournal, progressOf, resumeJournal } from '../journal/journal.ts'
 import { refuseAfter } from '../journal/maintenance.ts'
 import { blockedBy, nextOf } from './gates.ts'
 import { type RollLock, withRollLock } from './lock.ts'

@@ -2,6 +2,7 @@
  * From what was typed to a roll that can be shown, confirmed and carried out: the ensemble is observed, what restarts
  * its members is found, what stands against it is said, and the order is planned. It is planned anew at every step.
  */
+
 import {
   type Change,
   LOSES_NOTHING,
@@ -17,7 +18,8 @@ import { quoted } from '../../support/shell-words.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import type { Target } from '../inventory/target.ts'
-import { isWorkedOn, type Journal, unfinishedOf } from '../journal/journal.ts'
+import { unfinishedOf } from '../journal/find.ts'
+import { isWorkedOn, type Journal } from '../journal/journal.ts'
 import { findTargetToChange } from '../journal/maintenance.ts'
 import { memberActions } from '../live/member-actions.ts'
 import { applyRoll, forgetful } from './apply.ts'

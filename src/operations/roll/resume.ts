@@ -6,6 +6,7 @@
  *    repeated, which does no harm.
  * 3. From there on it is a roll as any other, under the same journal.
  */
+
 import {
   type Change,
   emptyPlan,
@@ -18,7 +19,8 @@ import {
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import type { FoundTarget, LiveOptions } from '../inventory/target.ts'
-import { isWorkedOn, type Journal, progressOf, unfinishedChange } from '../journal/journal.ts'
+import { unfinishedChange } from '../journal/find.ts'
+import { isWorkedOn, type Journal, progressOf } from '../journal/journal.ts'
 import { findTargetToChange } from '../journal/maintenance.ts'
 import { memberActions } from '../live/member-actions.ts'
 import { applyRoll } from './apply.ts'
