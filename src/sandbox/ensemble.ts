@@ -10,27 +10,21 @@
  * Guarantees: a server runs only while its sandbox is written down; only processes whose pid and start time are known
  * are ever signalled; only files that a sandbox made are removed.
  */
-import { existsSync, rmSync } from 'node:fs'
+
+import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
-import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
+import { removeFiles, serverFiles, writeFiles } from './files.ts'
 import { identityOf } from './identity.ts'
+import { launch } from './launch.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
 import { isServing, observe, type SandboxStatus } from './observe.ts'
 import { sandboxesFolder } from './places.ts'
-import {
-  forbidStart,
-  isPaused,
-  isRunning,
-  type ProcessIdentity,
-  signalProcess,
-  spawnServer,
-  waitForExit,
-} from './process.ts'
+import { forbidStart, isPaused, isRunning, type ProcessIdentity, signalProcess, waitForExit } from './process.ts'
 import { findJava } from './programs.ts'
 import { listSandboxes, removeState, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
 
@@ -52,8 +46,6 @@ export interface UpOptions {
 
 const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
-/** Small and quick to start: these servers hold little. */
-const JVM_FLAGS = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Djava.awt.headless=true']
 
 /** Throws `refused.*` for a name or folder that is taken, `server.start-failed`, `environment.*`. */
 export async function up(options: UpOptions): Promise<SandboxStatus> {
@@ -115,30 +107,6 @@ function freeName(taken: readonly string[]): string {
     const name = n === 1 ? 'sandbox' : `sandbox-${n}`
     if (!taken.includes(name) && !existsSync(join(sandboxesFolder(), name))) return name
   }
-}
-
-function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
-  const { folder, config, pidFile, logFile } = serverFiles(spec, server)
-  // that of an earlier run says nothing about this one
-  rmSync(pidFile, { force: true })
-  restoreMembership(spec, server)
-  spawnServer({
-    cwd: folder,
-    pidFile,
-    logFile,
-    command: [
-      java,
-      ...JVM_FLAGS,
-      // each finds its own; which logger is there depends on release and origin
-      `-Dlog4j.configuration=file:${join(folder, 'log4j.properties')}`,
-      `-Dlogback.configurationFile=${join(folder, 'logback.xml')}`,
-      ...spec.jvmFlags,
-      '-cp',
-      (server.upgraded ?? spec).classPath.join(':'),
-      'org.apache.zookeeper.server.quorum.QuorumPeerMain',
-      config,
-    ],
-  })
 }
 
 /** Asks until all serve. Throws `server.start-failed` with the reason from the log of the server that stands in the way. */

@@ -12,6 +12,7 @@
  * 3. Nobody speaks TLS before every port has shown a certificate that the others take, and nobody ends plain or TLS
  *    before all have left it.
  */
+
 import { parseProperties } from '../../config/java/properties.ts'
 import { isSince, releaseOf } from '../../config/release.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
@@ -19,10 +20,11 @@ import type { Check, Refusal } from '../../support/change.ts'
 import type { OwnStore } from '../certs/check.ts'
 import { passwordIn } from '../inventory/target.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
-import { draftPhase, judgeDrafts, keysOf, type MemberDraft } from './draft.ts'
+import { draftPhase, judgeDrafts, type MemberDraft } from './draft.ts'
 import { keepFiles, keptDrafts, keptFolder } from './kept-files.ts'
 import { configOf, readConfig } from './member-config.ts'
 import { askedPorts, type MemberPort, memberPorts } from './tls-ports.ts'
+import { goal, isBefore, SETTINGS, type Stage, stagesFrom, standsAt, takesTls, WORDS } from './tls-stages.ts'
 import { judgedCertificates, judgeStores, storesOf } from './tls-stores.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { RollKind, RollKindOf, RollPhase, RollScene } from './work.ts'
@@ -35,34 +37,6 @@ export interface TlsOptions {
   readonly trustStore: string | undefined
   /** A file of this machine; the password goes into the members' files and nowhere else. */
   readonly storePasswordFile: string | undefined
-}
-
-type Stage = 0 | 1 | 2 | 3
-
-const SETTINGS: Readonly<Record<Stage, readonly (readonly [string, string | null])[]>> = {
-  0: [
-    ['sslQuorum', null],
-    ['portUnification', null],
-  ],
-  1: [
-    ['sslQuorum', 'false'],
-    ['portUnification', 'true'],
-  ],
-  2: [
-    ['sslQuorum', 'true'],
-    ['portUnification', 'true'],
-  ],
-  3: [
-    ['sslQuorum', 'true'],
-    ['portUnification', 'false'],
-  ],
-}
-
-const WORDS: Readonly<Record<Stage, string>> = {
-  0: 'plain only',
-  1: 'speak plain, take both',
-  2: 'speak TLS, take both',
-  3: 'TLS only',
 }
 
 /** What changes in the file of a member, and in which phase, from 1. */
@@ -117,8 +91,6 @@ export function resumedTls(data: unknown): RollKindOf {
   }
 }
 
-const goal = ({ off }: Pick<TlsOptions, 'off'>): Stage => (off ? 0 : 3)
-
 function kindOf(phases: readonly Phase[], off: boolean, scene: RollScene): RollKind {
   let read: Promise<readonly OwnStore[]> | undefined
   const stores = () => (read ??= storesOf(lastDrafts(phases), scene))
@@ -149,34 +121,6 @@ function portsOf(
   const { timeoutMs } = found.target
   return memberPorts(view, view.members, { timeoutMs, signal, silenceMs, takesTls: ({ id }) => takesTls(id) })
 }
-
-function takesTls(file: Uint8Array): boolean {
-  const keys = keysOf(file)
-  return ['sslQuorum', 'portUnification'].some((key) => keys.get(key)?.toLowerCase() === 'true')
-}
-
-function fileStage(file: Uint8Array): Stage {
-  const keys = keysOf(file)
-  const speaks = keys.get('sslQuorum')?.toLowerCase() === 'true'
-  const both = keys.get('portUnification')?.toLowerCase() === 'true'
-  return speaks ? (both ? 2 : 3) : both ? 1 : 0
-}
-
-/** Of what a port does not show, what leaves more to do: a file may have been changed without a restart. */
-function standsAt({ speaks }: MemberPort, file: Uint8Array, off: boolean): Stage {
-  if (speaks === 'plain') return 0
-  if (speaks === 'tls') return 3
-  if (speaks === 'both') return off ? 2 : 1
-  const stage = fileStage(file)
-  return stage === goal({ off }) ? stage : off ? 3 : 0
-}
-
-function stagesFrom(present: readonly Stage[], off: boolean): readonly Stage[] {
-  const all = (off ? [2, 1, 0] : [1, 2, 3]) as readonly Stage[]
-  return all.filter((stage) => present.some((one) => isBefore(one, stage, off)))
-}
-
-const isBefore = (one: Stage, stage: Stage, off: boolean): boolean => (off ? one > stage : one < stage)
 
 function phasesOf(
   stages: readonly Stage[],

@@ -1,0 +1,62 @@
+/* The stages between plain and TLS among members, and at which of them a member stands. */
+
+import { keysOf } from './draft.ts'
+import type { MemberPort } from './tls-ports.ts'
+
+export type Stage = 0 | 1 | 2 | 3
+
+export const SETTINGS: Readonly<Record<Stage, readonly (readonly [string, string | null])[]>> = {
+  0: [
+    ['sslQuorum', null],
+    ['portUnification', null],
+  ],
+  1: [
+    ['sslQuorum', 'false'],
+    ['portUnification', 'true'],
+  ],
+  2: [
+    ['sslQuorum', 'true'],
+    ['portUnification', 'true'],
+  ],
+  3: [
+    ['sslQuorum', 'true'],
+    ['portUnification', 'false'],
+  ],
+}
+
+export const WORDS: Readonly<Record<Stage, string>> = {
+  0: 'plain only',
+  1: 'speak plain, take both',
+  2: 'speak TLS, take both',
+  3: 'TLS only',
+}
+
+export const goal = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
+
+export function takesTls(file: Uint8Array): boolean {
+  const keys = keysOf(file)
+  return ['sslQuorum', 'portUnification'].some((key) => keys.get(key)?.toLowerCase() === 'true')
+}
+
+function fileStage(file: Uint8Array): Stage {
+  const keys = keysOf(file)
+  const speaks = keys.get('sslQuorum')?.toLowerCase() === 'true'
+  const both = keys.get('portUnification')?.toLowerCase() === 'true'
+  return speaks ? (both ? 2 : 3) : both ? 1 : 0
+}
+
+/** Of what a port does not show, what leaves more to do: a file may have been changed without a restart. */
+export function standsAt({ speaks }: MemberPort, file: Uint8Array, off: boolean): Stage {
+  if (speaks === 'plain') return 0
+  if (speaks === 'tls') return 3
+  if (speaks === 'both') return off ? 2 : 1
+  const stage = fileStage(file)
+  return stage === goal({ off }) ? stage : off ? 3 : 0
+}
+
+export function stagesFrom(present: readonly Stage[], off: boolean): readonly Stage[] {
+  const all = (off ? [2, 1, 0] : [1, 2, 3]) as readonly Stage[]
+  return all.filter((stage) => present.some((one) => isBefore(one, stage, off)))
+}
+
+export const isBefore = (one: Stage, stage: Stage, off: boolean): boolean => (off ? one > stage : one < stage)
