@@ -1,6 +1,4 @@
-import { COUNT } from './values.ts'
-
-const TEXT = { type: 'string' } as const
+import { COUNT, TEXT } from './values.ts'
 
 /** A change of an ensemble, as its journal tells it. */
 export const CHANGE_STATUS = {

@@ -1,7 +1,6 @@
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64_OR_NULL, TEXT } from './values.ts'
 
-const TEXT = { type: 'string' } as const
 const TEXT_OR_NULL = { anyOf: [TEXT, { type: 'null' }] } as const
 
 export const VERIFIED = {

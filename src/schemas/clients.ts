@@ -1,9 +1,15 @@
 import { MEMBERS, WHOLE } from './ensemble.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME, TIME_OR_NULL } from './values.ts'
-
-const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
-const NUMBER_OR_NULL = { type: ['number', 'null'] } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
+import {
+  COUNT,
+  COUNT_OR_NULL,
+  DRAFT,
+  HEX64,
+  HEX64_OR_NULL,
+  NUMBER_OR_NULL,
+  TEXT_OR_NULL,
+  TIME,
+  TIME_OR_NULL,
+} from './values.ts'
 
 const { id, host, clientPort, state, version } = MEMBERS.items.properties
 

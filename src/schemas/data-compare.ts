@@ -1,10 +1,8 @@
 import { EPOCH_ROW } from './epoch.ts'
 import { FINDINGS } from './finding.ts'
 import { schema as logDiff } from './log-diff.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TEXT, TEXT_OR_NULL } from './values.ts'
 
-const TEXT = { type: 'string' } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
 const { verdict, common, only, firstDifference } = logDiff.properties
 const RANGE = {
   type: 'object',

@@ -1,8 +1,5 @@
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64_OR_NULL } from './values.ts'
-
-const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
+import { COUNT, COUNT_OR_NULL, DRAFT, HEX64_OR_NULL, TEXT_OR_NULL } from './values.ts'
 
 /** `data doctor --json`. */
 export const schema = {

@@ -1,8 +1,6 @@
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL } from './values.ts'
+import { COUNT_OR_NULL, DRAFT, HEX64, HEX64_OR_NULL, TEXT } from './values.ts'
 
-const TEXT = { type: 'string' } as const
-const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
 const BOOLEAN = { type: 'boolean' } as const
 
 /** `data ls --json`. */

@@ -1,6 +1,4 @@
-import { COUNT } from './values.ts'
-
-const TEXT = { type: 'string' } as const
+import { COUNT, TEXT } from './values.ts'
 
 /** `data undo --list --json`. */
 export const listing = {

@@ -1,9 +1,5 @@
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME } from './values.ts'
-
-const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
-const NUMBER_OR_NULL = { type: ['number', 'null'] } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
+import { COUNT, COUNT_OR_NULL, DRAFT, HEX64, HEX64_OR_NULL, NUMBER_OR_NULL, TEXT_OR_NULL, TIME } from './values.ts'
 
 export const STATE = {
   enum: [

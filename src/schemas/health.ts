@@ -1,9 +1,6 @@
-import { MEMBERS, QUORUM, STATE, WHOLE } from './ensemble.ts'
+import { MEMBERS, QUORUM, WHOLE } from './ensemble.ts'
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, TIME, TIME_OR_NULL } from './values.ts'
-
-const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
-const NUMBER_OR_NULL = { type: ['number', 'null'] } as const
+import { COUNT, COUNT_OR_NULL, DRAFT, NUMBER_OR_NULL, TEXT_OR_NULL, TIME, TIME_OR_NULL } from './values.ts'
 
 const MS = { type: 'number', minimum: 0 } as const
 
@@ -126,68 +123,7 @@ export const silence = {
   properties: { ensemble: { type: 'string' }, file: { type: 'string' }, silence: SILENCE },
 } as const
 
-const CERTIFICATES = {
-  type: 'array',
-  items: {
-    type: 'object',
-    required: [
-      ...['subject', 'issuer', 'serial', 'fingerprint', 'validFrom', 'validTo', 'daysLeft', 'names', 'authority'],
-    ],
-    properties: {
-      subject: { type: 'string' },
-      issuer: { type: 'string' },
-      serial: { type: 'string' },
-      fingerprint: { type: 'string', description: 'SHA-256' },
-      validFrom: TIME,
-      validTo: TIME,
-      daysLeft: { type: 'number', description: 'below 0: it has expired' },
-      names: { type: 'array', items: { type: 'string' } },
-      authority: { type: 'boolean' },
-    },
-  },
-} as const
-
-const PORT = {
-  member: COUNT_OR_NULL,
-  kind: { enum: ['client', 'quorum', 'election', 'admin'] },
-  host: { type: 'string' },
-  port: COUNT,
-  state: { enum: ['tls', 'plain', 'closed', 'silent', 'unreachable'] },
-  protocol: { type: ['string', 'null'] },
-  refusedUs: { type: 'boolean', description: 'it takes no client without a certificate that it trusts' },
-  reason: { type: ['string', 'null'], description: 'why there is no certificate' },
-  chain: { ...CERTIFICATES, description: 'as it was sent, the own one first' },
-} as const
-
-const STORE = {
-  member: COUNT_OR_NULL,
-  config: { type: 'string', description: 'the zoo.cfg' },
-  key: { type: 'string' },
-  file: { type: 'string' },
-  kind: { enum: ['PEM', 'PKCS12', 'JKS', null] },
-  state: { enum: ['opened', 'missing', 'password-file', 'password', 'damaged', 'unknown'] },
-  certificates: CERTIFICATES,
-} as const
-
-const CERTS = {
-  ensemble: { type: ['string', 'null'], description: 'null: files alone were looked at' },
-  status: { enum: ['ok', 'warning', 'critical', 'unknown'], description: 'unknown: there was nothing to look at' },
-  at: TIME,
-  ports: { type: 'array', items: { type: 'object', required: Object.keys(PORT), properties: PORT } },
-  stores: { type: 'array', items: { type: 'object', required: Object.keys(STORE), properties: STORE } },
-  findings: FINDINGS,
-} as const
-
-export const certs = {
-  $schema: DRAFT,
-  title: 'health certs',
-  type: 'object',
-  required: Object.keys(CERTS),
-  properties: CERTS,
-} as const
-
 const WHAT = { enum: ['zxid', 'sequence', 'disk', 'init-limit', 'heap', 'certificate'] } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
 
 const ONE_FORECAST = {
   what: WHAT,
@@ -233,84 +169,6 @@ export const forecast = {
   type: 'object',
   required: Object.keys(FORECAST),
   properties: FORECAST,
-} as const
-
-const OUTCOME = { enum: ['open', 'refused', 'timeout', 'unreachable', 'unresolved', 'failed'] } as const
-const FROM = { type: 'string', description: 'here: this machine; else a member' } as const
-const ADDRESS = { host: { type: 'string' }, port: COUNT } as const
-
-const NETWORK_MEMBER = {
-  name: { type: 'string', description: 'its id, or where it was asked' },
-  id: COUNT_OR_NULL,
-  role: { enum: ['participant', 'observer', null] },
-  state: STATE,
-  client: { type: ['object', 'null'], required: Object.keys(ADDRESS), properties: ADDRESS },
-  peers: {
-    type: 'array',
-    description: 'where other members reach it; empty: not known',
-    items: {
-      type: 'object',
-      required: ['host', 'quorumPort', 'electionPort'],
-      properties: { host: { type: 'string' }, quorumPort: COUNT, electionPort: COUNT_OR_NULL },
-    },
-  },
-  silent: { ...TEXT_OR_NULL, description: 'how its sources failed, where it takes connections and answers nobody' },
-} as const
-
-const NETWORK_LINK = {
-  from: FROM,
-  to: { type: 'string' },
-  port: { enum: ['client', 'quorum', 'election'] },
-  host: { type: 'string' },
-  number: COUNT,
-  outcome: OUTCOME,
-  ms: { ...NUMBER_OR_NULL, description: 'of the handshake; null from members' },
-  detail: TEXT_OR_NULL,
-  verdict: {
-    enum: ['ok', 'idle', 'fault', 'unjudged'],
-    description:
-      'idle: a quorum port whose member does not lead; unjudged: not needed from there, or its member is down',
-  },
-} as const
-
-const NETWORK_VIEW = { from: FROM, looked: { type: 'boolean' }, reason: TEXT_OR_NULL } as const
-
-const NETWORK_NAME = {
-  name: { type: 'string' },
-  seen: {
-    type: 'array',
-    items: {
-      type: 'object',
-      required: ['from', 'addresses'],
-      properties: {
-        from: FROM,
-        addresses: { type: ['array', 'null'], items: { type: 'string' }, description: 'null: not told' },
-      },
-    },
-  },
-  same: { type: ['boolean', 'null'], description: 'between members; null: fewer than two of them tell' },
-} as const
-
-const listOf = <T extends object>(properties: T) =>
-  ({ type: 'array', items: { type: 'object', required: Object.keys(properties), properties } }) as const
-
-const NETWORK = {
-  ...{ ensemble: WHOLE.ensemble, at: TIME, tookMs: COUNT },
-  verdict: { enum: ['ok', 'faulty'] },
-  leader: { ...TEXT_OR_NULL, description: 'null: nobody led all the time' },
-  members: listOf(NETWORK_MEMBER),
-  views: listOf(NETWORK_VIEW),
-  links: listOf(NETWORK_LINK),
-  names: listOf(NETWORK_NAME),
-  findings: FINDINGS,
-} as const
-
-export const network = {
-  $schema: DRAFT,
-  title: 'health network',
-  type: 'object',
-  required: Object.keys(NETWORK),
-  properties: NETWORK,
 } as const
 
 export const maintenance = {

@@ -13,7 +13,7 @@ const sandboxStatus = async () => (await sandbox()).status
  */
 export const SCHEMAS: Readonly<Record<string, () => Promise<object>>> = {
   'config-convert': async () => (await config()).convert(await change()),
-  'config-detect': async () => (await config()).detect,
+  'config-detect': async () => (await import('./config-detect.ts')).detect,
   'config-diff': async () => (await config()).diff,
   'config-explain': async () => (await config()).explain,
   'config-fmt': async () => ({ anyOf: [await change(), (await config()).formatted] }),
@@ -46,10 +46,10 @@ export const SCHEMAS: Readonly<Record<string, () => Promise<object>>> = {
   explain: async () => (await import('./explain.ts')).schema,
   finding: async () => (await import('./finding.ts')).schema,
   'health-canary': async () => (await import('./health.ts')).canary,
-  'health-certs': async () => (await import('./health.ts')).certs,
+  'health-certs': async () => (await import('./health-certs.ts')).certs,
   'health-check': async () => (await import('./health.ts')).check,
   'health-forecast': async () => (await import('./health.ts')).forecast,
-  'health-network': async () => (await import('./health.ts')).network,
+  'health-network': async () => (await import('./health-network.ts')).network,
   'health-silence': async () => (await import('./health.ts')).silence,
   help: async () => (await import('./help.ts')).schema,
   inventory: async () => (await import('./inventory.ts')).schema,

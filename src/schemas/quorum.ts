@@ -1,7 +1,5 @@
-import { COUNT, DRAFT } from './values.ts'
+import { COUNT, DRAFT, TEXT, TEXT_OR_NULL } from './values.ts'
 
-const TEXT = { type: 'string' } as const
-const TEXT_OR_NULL = { type: ['string', 'null'] } as const
 const ID = { type: 'integer' } as const
 const IDS = { type: 'array', items: ID } as const
 

@@ -1,9 +1,7 @@
 import { CHANGE_STATUS } from './change-status.ts'
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64_OR_NULL, INT, TEXT } from './values.ts'
 
-const TEXT = { type: 'string' } as const
-const INT = { type: 'integer' } as const
 const INT_OR_NULL = { type: ['integer', 'null'] } as const
 
 /** `reconfig show --json`. */

@@ -1,8 +1,6 @@
 import { CHANGE_STATUS } from './change-status.ts'
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT } from './values.ts'
-
-const TEXT = { type: 'string' } as const
+import { COUNT, DRAFT, TEXT } from './values.ts'
 
 /** `roll restart --json` and all others that restart: a change, and how it went. */
 export const roll = <T extends { readonly properties: object }>(change: T) => ({

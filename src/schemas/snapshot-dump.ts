@@ -1,7 +1,5 @@
 import { ACL, DATA, DECODED, DECODED_DEFS, WITHOUT_DATA } from './payload.ts'
-import { DRAFT, HEX64, TIME_OR_NULL } from './values.ts'
-
-const INT = { type: 'integer' } as const
+import { DRAFT, HEX64, INT, TIME_OR_NULL } from './values.ts'
 
 const line = (kind: string, required: readonly string[], properties: object) => ({
   type: 'object',

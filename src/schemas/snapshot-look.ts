@@ -1,8 +1,7 @@
 import { FINDINGS } from './finding.ts'
 import { ACL, DATA, DECODED, DECODED_DEFS } from './payload.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, INT, TIME_OR_NULL } from './values.ts'
 
-const INT = { type: 'integer' } as const
 const PATH = { type: 'string' } as const
 
 const object = (properties: object, optional: object = {}) => ({

@@ -16,3 +16,13 @@ export const TIME_OR_NULL = { anyOf: [TIME, { type: 'null' }] } as const
 
 /** A byte count, offset or other count. */
 export const COUNT = { type: 'integer', minimum: 0 } as const
+
+export const COUNT_OR_NULL = { anyOf: [COUNT, { type: 'null' }] } as const
+
+export const INT = { type: 'integer' } as const
+
+export const NUMBER_OR_NULL = { type: ['number', 'null'] } as const
+
+export const TEXT = { type: 'string' } as const
+
+export const TEXT_OR_NULL = { type: ['string', 'null'] } as const
