@@ -1,5 +1,6 @@
 import type { Pipeline } from '../operations/ensemble/pipeline.ts'
 import type { StageName } from '../operations/ensemble/stages.ts'
+import { secondsText } from '../support/duration.ts'
 import { hostText } from '../support/host-port.ts'
 import { bar, columns, countText } from './amounts.ts'
 import { findingText } from './findings.ts'
@@ -19,7 +20,7 @@ const BAR_WIDTH = 20
 export function pipelineText(result: Pipeline, style: Style): string {
   const { color } = style
   const { bottleneck, members } = result
-  const over = `within ${(result.intervalMs / 1000).toFixed(1)} s`
+  const over = `within ${secondsText(result.intervalMs)}`
   const passed = members.some(({ stages }) => stages.length > 0)
   const sentence =
     bottleneck !== null

@@ -2,10 +2,9 @@ import type { Changes, StepStatus } from '../operations/journal/status.ts'
 import type { ConfigDiff } from '../operations/roll/config-diff.ts'
 import type { PhaseDiff } from '../operations/roll/tls.ts'
 import type { RollApplied } from '../operations/roll/work.ts'
+import { secondsText } from '../support/duration.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** How long each member took; empty for a plan. */
 export function rolledText(result: object, style: Style): string {
@@ -13,10 +12,10 @@ export function rolledText(result: object, style: Style): string {
   const { members, timing } = result as RollApplied
   const lines = members.map(
     ({ id, state, commandsMs, readyMs }) =>
-      `  server ${id} (${state}): commands ${seconds(commandsMs)}, then ${seconds(readyMs)} until it served\n`,
+      `  server ${id} (${state}): commands ${secondsText(commandsMs)}, then ${secondsText(readyMs)} until it served\n`,
   )
   const share = Math.round(timing.waitedShare * 100)
-  const whole = `${seconds(timing.totalMs)} in all, ${share} % of it waiting for servers and pauses`
+  const whole = `${secondsText(timing.totalMs)} in all, ${share} % of it waiting for servers and pauses`
   return `${lines.join('')}${style.color.dim(whole)}\n`
 }
 

@@ -2,10 +2,11 @@
  * How anything is changed: observe, plan, show, confirm, apply, verify, with a way back. An operation prepares a Change
  * from what is; cli/change-command.ts shows its plan, asks, and lets it be applied.
  */
-import { createHash } from 'node:crypto'
+
 import { ZkopsError } from './errors.ts'
 import type { Finding } from './finding.ts'
 import { hex64 } from './hex.ts'
+import { sha256 } from './sha256.ts'
 
 export interface PlanStep {
   /** From 1. */
@@ -101,7 +102,7 @@ export function makePlan({ kind, base, steps, loses, undo }: PlanParts): Plan {
   const numbered = steps.map((step, i) => ({ n: i + 1, ...step }))
   const parts = { kind, base, steps: numbered, loses, undo }
   const text = JSON.stringify(parts, (_, value: unknown) => (typeof value === 'bigint' ? hex64(value) : value))
-  return { id: `sha256:${createHash('sha256').update(text).digest('hex')}`, ...parts }
+  return { id: `sha256:${sha256(text)}`, ...parts }
 }
 
 /** The plan of a change that has nothing to do, or that is refused before it has steps. */

@@ -5,3 +5,6 @@ export function durationMs(input: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(input)
   return match === null ? undefined : Math.round(Number(match[1]) * UNIT_MS[match[2]!]!)
 }
+
+/** `1.5 s`. */
+export const secondsText = (ms: number): string => `${(ms / 1000).toFixed(1)} s`

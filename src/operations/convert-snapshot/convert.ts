@@ -11,7 +11,6 @@
  */
 
 import { join } from 'node:path'
-import { releaseOf } from '../../config/release.ts'
 import { makeSnapshotName } from '../../datadir/names.ts'
 import { newDirectory } from '../../datadir/new-directory.ts'
 import { obstacle } from '../../datadir/new-place.ts'
@@ -28,6 +27,7 @@ import { snapshotZxid } from '../reading/snapshot-zxid.ts'
 import type { TreePlace } from '../reading/tree-place.ts'
 import { usableSnapshot } from '../reading/usable-snapshot.ts'
 import { packed, SUFFIX } from '../snapshot-build/packed.ts'
+import { minorOf } from '../snapshot-build/target.ts'
 import { verifyWritten } from '../snapshot-build/verify-written.ts'
 import { type BlockPlan, blockPlan, blocksOf } from './blocks.ts'
 import { type Census, takeCensus } from './census.ts'
@@ -50,7 +50,7 @@ export interface ConvertOptions extends ReadSnapshotOptions, TreePlace {
 export async function planConvert(options: ConvertOptions): Promise<Change> {
   const { output, zookeeper, sessions } = options
   const selection: Selection = { ...options, dropSessions: sessions === 'drop' }
-  const minor = minorOf(zookeeper)
+  const minor = zookeeper === undefined ? undefined : minorOf(zookeeper)
   selector(selection)
   await keepStdin([options.place ?? ''], options.signal)
   const { snapshot, logs, findings } = await usableSnapshot(options, options)
@@ -180,11 +180,4 @@ function damaged({ file, findings }: VerifySnapshotResult): ZkopsError {
     offset: problem?.offset,
     hint: `zkops snapshot verify ${file} tells more; take another snapshot.`,
   })
-}
-
-function minorOf(zookeeper: string | undefined): number | undefined {
-  if (zookeeper === undefined) return undefined
-  const release = releaseOf(zookeeper)
-  if (release === undefined) throw new ZkopsError('usage', `${zookeeper} is no release line from 3.4 to 3.9`)
-  return release.minor
 }

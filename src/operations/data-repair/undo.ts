@@ -28,7 +28,7 @@ import {
 import { fileError, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { serverOn } from '../data-dir/guard.ts'
-import { directoriesOf } from '../data-dir/place.ts'
+import { directoriesOf, rootOf } from '../data-dir/place.ts'
 
 export interface UndoPlace {
   /** A bundle's id, its directory, or the data directory; in any order. */
@@ -147,8 +147,7 @@ async function placeOf({ words, config }: UndoPlace): Promise<{ directory: strin
   } catch (error) {
     throw fileError(error, place)
   }
-  const root = basename(resolve(place)) === 'version-2' ? dirname(resolve(place)) : place
-  return { directory: root, ...(id === undefined ? {} : { id }) }
+  return { directory: rootOf(place), ...(id === undefined ? {} : { id }) }
 }
 
 /** `2026-11-22T10-00-00-123Z-data-repair` */

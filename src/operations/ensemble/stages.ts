@@ -11,7 +11,9 @@
  *
  * Waiting for a commit overlaps with sync and quorum, so write_commitproc_time_ms is no stage of its own.
  */
+
 import type { Metrics } from '../../cluster/observe/model.ts'
+import { grown } from './grown.ts'
 
 const STAGE_NAMES = ['throttle', 'prep', 'sync', 'quorum', 'commit', 'final'] as const
 
@@ -67,12 +69,6 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
     ...stage('commit', both('local_write_committed_time_ms', 'server_write_committed_time_ms'), null),
     ...stage('final', null, both('write_final_proc_time_ms', 'read_final_proc_time_ms')),
   ]
-}
-
-function grown(before: Metrics, after: Metrics, name: string): number | null {
-  const then = before.get(name)
-  const now = after.get(name)
-  return then === undefined || now === undefined || now < then ? null : now - then
 }
 
 function less(whole: Mean | null, part: Mean | null): Mean | null {

@@ -1,5 +1,5 @@
 /* Writes generated files: new ones as they are, changed ones with the old file kept beside, equal ones not at all. */
-import { createHash } from 'node:crypto'
+
 import { existsSync } from 'node:fs'
 import { mkdir, open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
@@ -7,6 +7,7 @@ import { shownLines } from '../../config/shown-lines.ts'
 import { replaceFile } from '../../datadir/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FileDiff } from '../zoo-cfg/fmt.ts'
 import { readBytes } from '../zoo-cfg/server-view.ts'
@@ -31,7 +32,7 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
     throw new ZkopsError('input.unreadable', `${file} cannot be read, so it is not replaced`, { file })
   }
   if (bytes.equals(before)) return undefined
-  const sum = createHash('sha256').update(before).digest('hex').slice(0, 8)
+  const sum = sha256(before).slice(0, 8)
   return { file, bytes, before, keep: `${basename(file)}.before-${sum}` }
 }
 

@@ -1,9 +1,10 @@
 /* Only one process of this machine changes an ensemble at a time; what keeps other machines out lies in the ensemble. */
-import { createHash } from 'node:crypto'
+
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import { withLock } from '../../support/lock.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { journalsFolder } from './journal.ts'
 
 /** For one that is just ending. */
@@ -13,7 +14,7 @@ const TAKE_MS = 200
 export async function withEnsembleLock<T>(name: string, work: () => Promise<T>): Promise<T> {
   const folder = journalsFolder()
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  const lock = join(folder, `.lock-${createHash('sha256').update(name).digest('hex').slice(0, 16)}`)
+  const lock = join(folder, `.lock-${sha256(name).slice(0, 16)}`)
   const result = await withLock(lock, async () => ({ given: await work() }), TAKE_MS)
   if (result !== 'busy') return result.given
   const [holder = ''] = await readdir(lock).catch(() => [])

@@ -1,8 +1,9 @@
 /* A plan as a file, to be reviewed and carried out later (saved-plan.ts). */
-import { createHash } from 'node:crypto'
+
 import { putOwnFile } from '../../datadir/replace-file.ts'
 import type { Plan } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
+import { sha256 } from '../../support/sha256.ts'
 import type { Acceptable } from './refusals.ts'
 import type { Wanted } from './wanted.ts'
 
@@ -30,7 +31,7 @@ export async function savePlan(file: string, saved: Omit<Content, 'zkopsPlan'>):
 
 /** What was reviewed is what is carried out: the plan, what was asked for, and what was accepted. */
 export function hashOf(content: Content): string {
-  return createHash('sha256').update(plainText(content)).digest('hex')
+  return sha256(plainText(content))
 }
 
 export function plainText(value: unknown, indent?: number): string {

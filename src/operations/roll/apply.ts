@@ -15,6 +15,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Check, type Stopped, undoCommand } from '../../support/change.ts'
+import { secondsText } from '../../support/duration.ts'
 import { errorKind, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { maintenanceOf } from '../health/maintenance.ts'
@@ -78,7 +79,7 @@ async function carryOut(work: RollWork, journal: OpenJournal, lock: RollLock): P
       const step = await restarted(own.n, member, view, work, journal)
       left.splice(left.indexOf(own), 1)
       rolled.push(step.rolled)
-      progress.step(`${member.name} is back after ${seconds(step.rolled.commandsMs + step.rolled.readyMs)}`)
+      progress.step(`${member.name} is back after ${secondsText(step.rolled.commandsMs + step.rolled.readyMs)}`)
       refuseNewLeader(member, view, step.view)
       if (left.length === 0) break
       await sleep(work.settleMs, undefined, { signal })
@@ -176,8 +177,6 @@ async function restarted(
     throw error
   }
 }
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** What it is stopped by; before anything was begun it is refused, and over. */
 async function stoppedBy(error: unknown, begun: boolean, journal: OpenJournal, { flags }: Target): Promise<Stopped> {

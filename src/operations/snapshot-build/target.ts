@@ -45,7 +45,8 @@ export function startsWithConfig(zookeeper: string | undefined): boolean | undef
   return zookeeper === undefined ? undefined : minorOf(zookeeper) >= 5
 }
 
-function minorOf(zookeeper: string): number {
+/** Throws `usage`. */
+export function minorOf(zookeeper: string): number {
   const release = releaseOf(zookeeper)
   if (release === undefined) throw new ZkopsError('usage', `${zookeeper} is no release line from 3.4 to 3.9`)
   return release.minor

@@ -1,6 +1,6 @@
 /* config fmt: configuration files in one form (config/format.ts), each old file kept beside the new one. */
+
 import { isUtf8 } from 'node:buffer'
-import { createHash } from 'node:crypto'
 import { basename, dirname, join } from 'node:path'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
@@ -9,6 +9,7 @@ import { shownLines } from '../../config/shown-lines.ts'
 import { replaceFile } from '../../datadir/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { loadMember } from './load.ts'
 import { configsAt } from './places.ts'
@@ -112,8 +113,4 @@ function linesOf(bytes: Uint8Array): readonly string[] {
   const lines = decoded(bytes).text.split('\n')
   if (lines.at(-1) === '') lines.pop()
   return shownLines(lines)
-}
-
-function sha256(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
 }

@@ -1,6 +1,8 @@
 /* What a member did between two of its answers. */
+
 import type { MemberAnswer, Metrics } from '../../../cluster/observe/model.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
+import { grown } from '../grown.ts'
 
 export interface Moment {
   /** By a clock that only goes forward. */
@@ -42,11 +44,6 @@ function timedBetween(then: Metrics, now: Metrics): Rates['timed'] {
   if (kinds.length === 0) return null
   const sum = (of: 'count' | 'totalMs') => kinds.reduce((total, kind) => total + kind[of], 0)
   return { count: sum('count'), totalMs: sum('totalMs') }
-}
-
-function grown(then: Metrics, now: Metrics, name: string): number | null {
-  const [before, after] = [then.get(name), now.get(name)]
-  return before === undefined || after === undefined || after < before ? null : after - before
 }
 
 /** Across epochs the zxids do not tell how many there were. */

@@ -2,10 +2,11 @@
  * Kubernetes: a StatefulSet whose pods are the members, by their order. Pods have names and addresses of their own, so
  * the members are made anew with these; ports, roles and ids stay.
  */
-import { createHash } from 'node:crypto'
+
 import { memberLine, newMembers } from '../../../config/profiles/members.ts'
 import { volumesOf } from '../../../config/profiles/space.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
+import { sha256 } from '../../../support/sha256.ts'
 import { confFiles, type NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
 import { block, file, imageOf, memoryMib, probeScript, startScript, startSeconds, volumesIn } from './containers.ts'
@@ -53,7 +54,7 @@ export const kubernetes: MakeExtra = (inputs) => {
     statefulset: {
       ...{ name, image: imageOf(inputs), replicas: pods.length, ids: ids.join(' '), cores: profile.cores },
       ...{ confDir: places.confDir, dataDir: places.dataDir, logDir: places.logDir ?? places.dataDir },
-      sum: createHash('sha256').update(files).digest('hex').slice(0, 16),
+      sum: sha256(files).slice(0, 16),
       startChecks: Math.ceil(startSeconds(one) / PROBE_SECONDS),
       memoryMib: memoryMib(one),
       ports: block(
