@@ -2,14 +2,14 @@
 
 import { existsSync } from 'node:fs'
 import { mkdir, open } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { shownLines } from '../../config/shown-lines.ts'
 import { replaceFile } from '../../datadir/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FileDiff } from '../zoo-cfg/fmt.ts'
+import { holds, keptName, restoreCommand } from '../zoo-cfg/kept-file.ts'
 import { readBytes } from '../zoo-cfg/server-view.ts'
 
 export interface Draft {
@@ -32,15 +32,12 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
     throw new ZkopsError('input.unreadable', `${file} cannot be read, so it is not replaced`, { file })
   }
   if (bytes.equals(before)) return undefined
-  const sum = sha256(before).slice(0, 8)
-  return { file, bytes, before, keep: `${basename(file)}.before-${sum}` }
+  return { file, bytes, before, keep: keptName(file, before) }
 }
 
 /** Throws `stopped.*`, and `refused.changed` when somebody else wrote meanwhile and nothing is done yet. */
 async function writeDraft({ file, bytes, before, keep, mode }: Draft, done: number): Promise<void> {
-  const now = readBytes(file)
-  const same = before === null ? now === 'missing' : typeof now !== 'string' && Buffer.from(now).equals(before)
-  if (!same) {
+  if (!holds(file, before)) {
     throw new ZkopsError(done === 0 ? 'refused.changed' : 'stopped.changed', `${file} was changed since it was read`, {
       file,
       hint: 'Run the command again.',
@@ -69,13 +66,7 @@ async function writeDraft({ file, bytes, before, keep, mode }: Draft, done: numb
 
 /** The shell command that takes it back. */
 function undoOf({ file, keep }: Draft): string {
-  return keep === null ? `rm ${quoted(file)}` : `mv ${quoted(join(dirname(file), keep))} ${quoted(file)}`
-}
-
-/** Whether what lies there is what was to be written. */
-function isWritten({ file, bytes }: Draft): boolean {
-  const now = readBytes(file)
-  return typeof now !== 'string' && Buffer.from(now).equals(bytes)
+  return keep === null ? `rm ${quoted(file)}` : restoreCommand(file, keep)
 }
 
 /** `output`: the folder that all of them lie in. */
@@ -102,7 +93,7 @@ export function writingChange(
   const apply = async () => {
     for (const [i, draft] of drafts.entries()) await writeDraft(draft, i)
     const detail = `${drafts.length} files read back as they were written`
-    const verified = [{ check: 'files', ok: drafts.every(isWritten), detail }]
+    const verified = [{ check: 'files', ok: drafts.every(({ file, bytes }) => holds(file, bytes)), detail }]
     return { stepsDone: drafts.length, verified, journal: null, undo }
   }
   return { plan, refused: null, findings, apply }

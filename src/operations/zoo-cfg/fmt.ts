@@ -1,7 +1,6 @@
 /* config fmt: configuration files in one form (config/format.ts), each old file kept beside the new one. */
 
 import { isUtf8 } from 'node:buffer'
-import { basename, dirname, join } from 'node:path'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
@@ -10,7 +9,7 @@ import { replaceFile } from '../../datadir/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { quoted } from '../../support/shell-words.ts'
+import { holds, keptName, restoreCommand } from './kept-file.ts'
 import { loadMember } from './load.ts'
 import { configsAt } from './places.ts'
 import { readable } from './read-member.ts'
@@ -35,6 +34,7 @@ interface Draft extends FileDiff {
 export function planFmt(places: readonly string[]): { readonly change: Change; readonly diffs: readonly FileDiff[] } {
   const files = places.flatMap((place) => configsAt(place).map(({ file }) => file))
   const drafts = files.map(draftOf).filter(({ properties, bytes }) => !Buffer.from(bytes).equals(properties.bytes))
+  const undo = drafts.map(({ file, keep }) => restoreCommand(file, keep)).join(' && ')
   const plan = makePlan({
     kind: 'config fmt',
     base: { files: Object.fromEntries(drafts.map(({ file, properties }) => [file, sha256(properties.bytes)])) },
@@ -45,13 +45,13 @@ export function planFmt(places: readonly string[]): { readonly change: Change; r
       reversible: true,
     })),
     loses: LOSES_NOTHING,
-    undo: drafts.map(undoOf).join(' && ') || 'Nothing is changed.',
+    undo: undo || 'Nothing is changed.',
   })
   const apply = async () => {
     for (const [i, draft] of drafts.entries()) await write(draft, i)
     const detail = `${drafts.length} files read back with the same keys and values`
     const verified = [{ check: 'meaning', ok: drafts.every(meansTheSame), detail }]
-    return { stepsDone: drafts.length, verified, journal: null, undo: drafts.map(undoOf).join(' && ') }
+    return { stepsDone: drafts.length, verified, journal: null, undo }
   }
   return { change: { plan, refused: null, findings: [], apply }, diffs: drafts }
 }
@@ -78,13 +78,12 @@ function decoded(bytes: Uint8Array): FormattedText {
 function draftOf(file: string): Draft {
   const { properties } = readable(loadMember(file)).member
   const bytes = formatConfig(properties)
-  const keep = `${basename(file)}.before-${sha256(properties.bytes).slice(0, 8)}`
+  const keep = keptName(file, properties.bytes)
   return { file, properties, bytes, keep, before: linesOf(properties.bytes), after: linesOf(bytes) }
 }
 
 async function write({ file, properties, bytes, keep }: Draft, done: number): Promise<void> {
-  const now = readBytes(file)
-  if (typeof now === 'string' || !Buffer.from(now).equals(properties.bytes)) {
+  if (!holds(file, properties.bytes)) {
     const code = done === 0 ? 'refused.changed' : 'stopped.changed'
     throw new ZkopsError(code, `${file} was changed by somebody else since it was read`, {
       file,
@@ -103,10 +102,6 @@ function meansTheSame({ file, properties }: Draft): boolean {
 function pairs(properties: PropertiesFile): string {
   const entries = [...lastEntries(properties).values()]
   return JSON.stringify(entries.map(({ key, value }) => [javaTrim(key), javaTrim(value)]))
-}
-
-function undoOf({ file, keep }: Draft): string {
-  return `mv ${quoted(join(dirname(file), keep))} ${quoted(file)}`
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
