@@ -110,6 +110,12 @@ export function emptyPlan(kind: string, base: Plan['base'], undo = 'Nothing is c
   return makePlan({ kind, base, steps: [], loses: LOSES_NOTHING, undo })
 }
 
+/** A change that only makes new files, so that it needs no journal and no undo; `write` tells what it verified. */
+export function outputChange(plan: Plan, findings: readonly Finding[], write: () => Promise<readonly Check[]>): Change {
+  const apply = async () => ({ stepsDone: plan.steps.length, verified: await write(), journal: null, undo: null })
+  return { plan, refused: null, findings, apply }
+}
+
 /** A change that has nothing to do. */
 export function idleChange(plan: Plan, findings: readonly Finding[] = []): Change {
   return { plan, refused: null, findings, apply: async () => NOTHING_APPLIED }

@@ -17,7 +17,7 @@ import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../formats/txnlog/header.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
-import { type Change, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { headerFindings } from '../reading/file-findings.ts'
@@ -116,15 +116,7 @@ export async function planChop(options: ChopOptions): Promise<Change> {
     undo: `The given logs are not changed; remove ${output}.`,
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)
-  return {
-    plan,
-    refused: null,
-    findings,
-    apply: async () => {
-      const verified = await writeDrafts(drafts, [], options)
-      return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
-    },
-  }
+  return outputChange(plan, findings, () => writeDrafts(drafts, [], options))
 }
 
 /** Index of the last record with a zxid up to `zxid`; -1 when there is none. */

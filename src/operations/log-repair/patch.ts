@@ -13,7 +13,7 @@ import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
-import { type Change, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { logPlaces } from '../reading/log-places.ts'
@@ -81,15 +81,7 @@ export async function planPatch(given: PatchOptions): Promise<Change> {
   const gone = missing[0] ?? (end?.open === undefined ? undefined : { after: end.open.after, before: null })
   const refused = ordered.refused ?? (await refusalOf(gone, filled, refusals, options.output))
   if (refused !== undefined) return refusedChange(plan, refused, findings)
-  return {
-    plan,
-    refused: null,
-    findings,
-    apply: async () => {
-      const verified = await writeDrafts(drafts, others, options)
-      return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
-    },
-  }
+  return outputChange(plan, findings, () => writeDrafts(drafts, others, options))
 }
 
 interface End {

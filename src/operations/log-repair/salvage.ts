@@ -15,7 +15,7 @@
 import { findLogs } from '../../datadir/log-files.ts'
 import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { nameFindings } from '../reading/file-findings.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import { type LogDraft, writeDrafts } from './drafts.ts'
@@ -71,15 +71,7 @@ export async function planSalvage(given: SalvageOptions): Promise<Change> {
     undo: `The given logs are not changed; remove ${options.output}.`,
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)
-  return {
-    plan,
-    refused: null,
-    findings,
-    apply: async () => {
-      const verified = await writeDrafts(logDrafts, others, options)
-      return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
-    },
-  }
+  return outputChange(plan, findings, () => writeDrafts(logDrafts, others, options))
 }
 
 function refusalOf(

@@ -12,7 +12,7 @@
  * The surviving directories are only read.
  */
 import { join } from 'node:path'
-import { type Change, emptyPlan, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Change, emptyPlan, makePlan, outputChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 import { dataPlaces } from '../data-dir/place.ts'
@@ -87,15 +87,14 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
   ]
   const refused = tree.refused ?? epoch.refused ?? rejected
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }
-  const apply = async () => {
+  const write = async () => {
     const now = await survivorRuns(places)
     if (now !== null) throw new ZkopsError('refused.running-server', now.why)
     const written = await writeMembers({ made, tree, epoch: epoch.accepted, base: wanted.base }, options)
     const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
-    const all = [tree.check, ...written, ...verified]
-    return { stepsDone: plan.steps.length, verified: all, journal: null, undo: null }
+    return [tree.check, ...written, ...verified]
   }
-  return { change: { plan, refused: null, findings, apply }, next: nextSteps(made, old, options) }
+  return { change: outputChange(plan, findings, write), next: nextSteps(made, old, options) }
 }
 
 function refusedBefore({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {

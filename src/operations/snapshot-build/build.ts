@@ -10,36 +10,23 @@
  */
 import { join } from 'node:path'
 import { isDirectory } from '../../datadir/log-files.ts'
-import type { Compression } from '../../datadir/unpacking.ts'
-import { type Change, LOSES_NOTHING, makePlan, refusedChange } from '../../support/change.ts'
+import { type Change, emptyPlan, makePlan, outputChange, refusedChange } from '../../support/change.ts'
 import type { Moment } from '../../support/moment.ts'
-import type { Progress } from '../../support/progress.ts'
 import { type FoundMoment, findMoment } from '../reading/find-moment.ts'
 import { logsBeside, noLogs } from '../reading/open-tree.ts'
 import { namedTree } from '../reading/tree-place.ts'
-import { draftTree } from './draft.ts'
+import { type DraftOptions, draftTree } from './draft.ts'
 import { memberTexts } from './member-texts.ts'
 import { type DirectoryDraft, writeDirectory } from './write.ts'
 
-export interface BuildOptions {
+export interface BuildOptions extends Omit<DraftOptions, 'place' | 'logs' | 'until'> {
   /** Where the snapshots lie: a data directory, its version-2, a snapshot; where the configuration says when not given. */
   readonly place?: string | undefined
   readonly config?: string | undefined
   /** Where the logs lie; the same place when not given. */
   readonly logDir?: string | undefined
   readonly at: Moment
-  readonly output: string
-  readonly sessions: 'keep' | 'drop'
   readonly myid?: number | undefined
-  /** The release line that reads it; that which wrote the files when not given. */
-  readonly zookeeper?: string | undefined
-  readonly compression: Compression
-  readonly acceptLoss: boolean
-  /** Ends a refusal with how to build it all the same, where that is another command. */
-  readonly allTheSame?: string
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 /** With the place found. */
@@ -80,23 +67,14 @@ export async function planBuild({ at, ...given }: BuildOptions): Promise<Change>
   const nothingBehind = without ? [noLogs(place, options.logDir, proof.toZxid)] : []
   const findings = [...nothingBehind, ...moment.findings, ...built.findings]
   if (refused !== null) return refusedChange(plan, refused, findings)
-  return {
-    ...{ plan, refused: null, findings },
-    apply: async () => {
-      const verified = await writeDirectory(draft, options)
-      return { stepsDone: plan.steps.length, verified: [built.check, ...verified], journal: null, undo: null }
-    },
-  }
+  return outputChange(plan, findings, async () => {
+    const verified = await writeDirectory(draft, options)
+    return [built.check, ...verified]
+  })
 }
 
 function notDeleted({ place }: NamedOptions, logs: readonly string[], { text, findings }: FoundMoment): Change {
-  const plan = makePlan({
-    kind: 'snapshot build',
-    base: { snapshot: null, logs, moment: text },
-    steps: [],
-    loses: LOSES_NOTHING,
-    undo: 'Nothing was changed.',
-  })
+  const plan = emptyPlan('snapshot build', { snapshot: null, logs, moment: text }, 'Nothing was changed.')
   const why = `the logs of ${logs[0] ?? place} tell no moment ${text}`
   return refusedChange(plan, { code: 'refused.not-deleted', why, counterexample: null }, findings)
 }

@@ -22,6 +22,7 @@ import {
   idleChange,
   LOSES_NOTHING,
   makePlan,
+  outputChange,
   type PlanStep,
   type Refusal,
   refusedChange,
@@ -92,17 +93,12 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   })
   const refused = await refusalOf(intact, choice, closed, options)
   if (refused !== null) return refusedChange(plan, refused, findings)
-  return {
-    plan,
-    refused: null,
-    findings,
-    apply: async () => {
-      const verified = await writeSalvaged(draft, options)
-      const ok = PROVED[choice.proof.verdict]
-      const check = { check: 'proved complete', ok, detail: choice.proof.text }
-      return { stepsDone: plan.steps.length, verified: [check, ...verified], journal: null, undo: null }
-    },
-  }
+  return outputChange(plan, findings, async () => {
+    const verified = await writeSalvaged(draft, options)
+    const ok = PROVED[choice.proof.verdict]
+    const check = { check: 'proved complete', ok, detail: choice.proof.text }
+    return [check, ...verified]
+  })
 }
 
 const PROVED = { complete: true, replayed: null, unproved: null, incomplete: false } as const
