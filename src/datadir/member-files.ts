@@ -1,9 +1,10 @@
 /*
  * What makes a data directory that of a member: myid in the data directory, the epoch files in its version-2.
  */
-import { readFile } from 'node:fs/promises'
+
 import { basename, dirname, join, resolve } from 'node:path'
 import { isDirectory, versionFolder } from './log-files.ts'
+import { textOrEmpty } from './text-or-empty.ts'
 
 export interface MemberFiles {
   /** Null: there is none, or it is no number. */
@@ -28,6 +29,6 @@ export async function readMemberFiles(place: string): Promise<MemberFiles> {
 }
 
 async function numberIn(file: string): Promise<bigint | null> {
-  const text = (await readFile(file, 'utf8').catch(() => '')).trim()
+  const text = (await textOrEmpty(file)).trim()
   return /^\d{1,18}$/.test(text) ? BigInt(text) : null
 }

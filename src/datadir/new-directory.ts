@@ -2,12 +2,14 @@
  * A directory that is there as a whole or not at all: its files are written into a temporary one beside it, everything
  * is synced, then it gets its name. Killed at any point it leaves at most `.<name>.partial-…`, which no server reads.
  */
+
 import { randomBytes } from 'node:crypto'
 import { writeSync } from 'node:fs'
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { fileError, isKind, systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { obstacle, realPlace } from './new-place.ts'
+import { syncFolder } from './replace-file.ts'
 
 /** Files that are being written; they get their place by `commit`, or nothing is left of them. */
 export interface NewDirectory {
@@ -81,7 +83,7 @@ export async function newDirectory(directory: string): Promise<NewDirectory> {
     commit: (signal) =>
       writing(place, async () => {
         await Promise.all(syncing)
-        for (const folder of folders) await syncDirectory(folder)
+        for (const folder of folders) await syncFolder(folder)
         signal.throwIfAborted()
         try {
           // an empty directory is replaced, anything else is in the way
@@ -92,7 +94,7 @@ export async function newDirectory(directory: string): Promise<NewDirectory> {
           throw new ZkopsError('refused.target-exists', `${directory} exists already`, { file: directory })
         }
         committed = true
-        await syncDirectory(parent).catch((error) => {
+        await syncFolder(parent).catch((error) => {
           throw new ZkopsError('stopped.sync', `${directory} is complete, but ${parent} could not be synced`, {
             file: directory,
             hint: 'It may be gone after a power failure: look at the device, then verify the directory.',
@@ -126,15 +128,6 @@ function earlySync(handle: FileHandle): { wrote(bytes: number): void; end(): Pro
       await syncing
       if (failure !== undefined) throw failure
     },
-  }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
   }
 }
 

@@ -10,13 +10,15 @@
  *
  * Where there is no /proc only the first can be told. Processes of other users are seen by root only.
  */
-import { constants, readFileSync } from 'node:fs'
-import { readFile, realpath, stat } from 'node:fs/promises'
+
+import { constants } from 'node:fs'
+import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { systemErrorCode } from '../support/errors.ts'
 import { hasEnded, procStat } from '../support/process-identity.ts'
 import { findOpenFile, type OpenFile, processIds } from './open-files.ts'
 import { holderOf, listeningSockets, serverCommand } from './server-process.ts'
+import { textOrEmpty, textOrEmptySync } from './text-or-empty.ts'
 
 export interface RunningServer {
   readonly evidence: 'pid-file' | 'open-files' | 'process' | 'port'
@@ -52,7 +54,7 @@ function realPath(place: string): Promise<string> {
 
 async function byPidFile(root: string): Promise<RunningServer | undefined> {
   const file = join(root, 'zookeeper_server.pid')
-  const pid = Number.parseInt((await text(file)).trim(), 10)
+  const pid = Number.parseInt((await textOrEmpty(file)).trim(), 10)
   if (!(pid > 0) || pid === process.pid || !isAlive(pid)) return undefined
   return { evidence: 'pid-file', pid, why: `${file} names process ${pid}, which runs` }
 }
@@ -81,9 +83,9 @@ function byOpenFiles([place, versions]: readonly string[]): RunningServer | unde
 
 /** What another program reads (a backup, a check) it has not. */
 function couldBeServer({ pid, descriptor }: OpenFile): boolean {
-  const flags = /^flags:\s*([0-7]+)/m.exec(textNow(`/proc/${pid}/fdinfo/${descriptor}`))?.[1]
+  const flags = /^flags:\s*([0-7]+)/m.exec(textOrEmptySync(`/proc/${pid}/fdinfo/${descriptor}`))?.[1]
   if (flags === undefined || (Number.parseInt(flags, 8) & ACCESS_MODE) !== constants.O_RDONLY) return true
-  const maps = textNow(`/proc/${pid}/maps`)
+  const maps = textOrEmptySync(`/proc/${pid}/maps`)
   return maps === '' || maps.includes('/libjvm.so')
 }
 
@@ -106,13 +108,13 @@ export const CONFIGS_NEARBY = [
 async function byPort(root: string): Promise<RunningServer | undefined> {
   for (const place of CONFIGS_NEARBY) {
     const file = resolve(root, place)
-    const settings = properties(await text(file))
+    const settings = properties(await textOrEmpty(file))
     const directories = [settings.get('dataDir'), settings.get('dataLogDir')]
     const named = directories.some((one) => one !== undefined && resolve(dirname(file), one) === root)
     if (!named) continue
     const dynamic = settings.get('dynamicConfigFile')
-    const members = dynamic === undefined ? settings : properties(await text(resolve(dirname(file), dynamic)))
-    const myid = (await text(join(resolve(dirname(file), settings.get('dataDir') ?? root), 'myid'))).trim()
+    const members = dynamic === undefined ? settings : properties(await textOrEmpty(resolve(dirname(file), dynamic)))
+    const myid = (await textOrEmpty(join(resolve(dirname(file), settings.get('dataDir') ?? root), 'myid'))).trim()
     // other members may run on this machine, too
     const own = /;(?:.*:)?(\d+)$/.exec(members.get(`server.${myid}`) ?? '')?.[1]
     const ports = [settings.get('clientPort'), settings.get('secureClientPort'), own].map(Number)
@@ -142,7 +144,7 @@ async function isAnotherServer(socket: string, root: string): Promise<boolean> {
 /** The identities of the directories that a server's configuration names, as the process sees them: it may live in a container. */
 async function directoriesIn(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
   const seen = (path: string) => join('/proc', String(pid), path.startsWith('/') ? 'root' : 'cwd', path)
-  const settings = properties(await text(seen(command.at(-1)!)))
+  const settings = properties(await textOrEmpty(seen(command.at(-1)!)))
   const named = [settings.get('dataDir'), settings.get('dataLogDir')].filter((one) => one !== undefined)
   return Promise.all(named.map((one) => identity(seen(one))))
 }
@@ -153,17 +155,4 @@ async function identity(directory: string): Promise<string | undefined> {
     ({ dev, ino }) => `${dev}:${ino}`,
     () => undefined,
   )
-}
-
-function textNow(file: string): string {
-  try {
-    return readFileSync(file, 'utf8')
-  } catch {
-    return ''
-  }
-}
-
-/** Empty when it is not there or may not be read. */
-async function text(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch(() => '')
 }

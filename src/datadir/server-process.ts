@@ -1,13 +1,14 @@
 /* ZooKeeper servers among the processes of this machine, and who listens where. Without /proc none is seen. */
-import { readFile } from 'node:fs/promises'
+
 import { type ProcessIdentity, processIdentity } from '../support/process-identity.ts'
 import { findOpenFile } from './open-files.ts'
+import { textOrEmpty } from './text-or-empty.ts'
 
 const SERVER_MAIN = /^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$/
 
 /** The words of a server's command line, its configuration file last if it has one; undefined for any other process. */
 export async function serverCommand(pid: number): Promise<readonly string[] | undefined> {
-  const words = (await text(`/proc/${pid}/cmdline`)).split('\0').filter((word) => word !== '')
+  const words = (await textOrEmpty(`/proc/${pid}/cmdline`)).split('\0').filter((word) => word !== '')
   return words.some(isServerMain) ? words : undefined
 }
 
@@ -31,7 +32,7 @@ const LISTEN = '0A'
 
 /** By port, the inode of the socket that listens. */
 export async function listeningSockets(): Promise<ReadonlyMap<number, string>> {
-  const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(text))
+  const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(textOrEmpty))
   const rows = tables.flatMap((table) => table.trim().split('\n').slice(1))
   const fields = rows.map((row) => row.trim().split(/\s+/))
   const listening = fields.filter(([, , , state]) => state === LISTEN)
@@ -41,9 +42,4 @@ export async function listeningSockets(): Promise<ReadonlyMap<number, string>> {
       inode!,
     ]),
   )
-}
-
-/** Empty when it is not there or may not be read. */
-async function text(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch(() => '')
 }

@@ -1,8 +1,7 @@
 import type { FileVerdict, LintResult } from '../operations/zoo-cfg/lint.ts'
-import type { Finding, Severity } from '../support/finding.ts'
+import type { Finding } from '../support/finding.ts'
+import { SEVERITY_COLORS } from './colors.ts'
 import { printable, type Style } from './style.ts'
-
-const COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = { error: 'red', warning: 'yellow', info: 'cyan' }
 
 /** File by file: who accepts it, then its findings by line; a summary at the end. */
 export function lintText(result: LintResult, style: Style): string {
@@ -60,7 +59,7 @@ function verdictText(verdicts: readonly FileVerdict[], style: Style): string {
 function findingText({ severity, level, code, key, message, evidence, remedy }: Finding, style: Style): string {
   const line = evidence?.line === undefined ? '' : `line ${evidence.line}: `
   const about = key === undefined || message.includes(key) ? '' : `${printable(key)}: `
-  const label = style.color[COLORS[severity]]((level ?? severity).toLowerCase().padEnd(6))
+  const label = style.color[SEVERITY_COLORS[severity]]((level ?? severity).toLowerCase().padEnd(6))
   const next = remedy === undefined ? '' : `         ${style.color.dim(printable(remedy))}\n`
   return `  ${label} ${line}${about}${printable(message)} ${style.color.dim(`[${code}]`)}\n${next}`
 }

@@ -1,10 +1,10 @@
 import type { CompareDataResult } from '../operations/data-dir/compare.ts'
 import { hex64 } from '../support/hex.ts'
+import { COMPARISON_COLORS } from './colors.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 import { tableText } from './table.ts'
 
-const VERDICTS = { identical: 'green', prefix: 'yellow', hole: 'red', diverged: 'red' } as const
 const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to', 'tail', 'sound']
 
 /** A row for each directory, what differs, then the verdict. */
@@ -38,6 +38,6 @@ export async function dataCompareText(result: CompareDataResult, style: Style): 
     ...findings.map((finding) => findingText(finding, style)),
     `would win an election: ${wouldWin === null ? 'cannot be told' : printable(wouldWin)}\n`,
     `go on with: ${truth === null ? 'cannot be told' : style.color.bold(printable(truth))} (${printable(why)})\n`,
-    `${style.color[VERDICTS[verdict]](verdict)}\n`,
+    `${style.color[COMPARISON_COLORS[verdict]](verdict)}\n`,
   ].join('')
 }

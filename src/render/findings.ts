@@ -1,8 +1,7 @@
-import type { Finding, Severity } from '../support/finding.ts'
+import type { Finding } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
+import { SEVERITY_COLORS } from './colors.ts'
 import { printable, type Style } from './style.ts'
-
-const COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = { error: 'red', warning: 'yellow', info: 'cyan' }
 
 /**
  * One finding for a person:
@@ -14,7 +13,7 @@ const COLORS: Readonly<Record<Severity, 'red' | 'yellow' | 'cyan'>> = { error: '
 export function findingText(finding: Finding, style: Style): string {
   const places = placesOf(finding)
   const servers = serversOf(finding)
-  const label = style.color[COLORS[finding.severity]](finding.severity)
+  const label = style.color[SEVERITY_COLORS[finding.severity]](finding.severity)
   const where = places.length === 0 ? '' : style.color.dim(` (${printable(places.join(', '))})`)
   const remedy = finding.remedy === undefined ? '' : `\n  ${style.color.bold('remedy:')} ${printable(finding.remedy)}`
   const does = servers === undefined ? '' : `\n  ${style.color.bold('servers:')} ${printable(servers)}`

@@ -1,8 +1,8 @@
 import type { CanaryResult } from '../operations/health/canary/run.ts'
 import { hostText } from '../support/host-port.ts'
 import { columns, countText } from './amounts.ts'
+import { STATUS_COLORS } from './colors.ts'
 import { findingText } from './findings.ts'
-import { STATUS_COLORS } from './health-text.ts'
 import { printable, type Style } from './style.ts'
 
 type Member = CanaryResult['members'][number]

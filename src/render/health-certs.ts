@@ -1,17 +1,17 @@
 import type { CertificateView } from '../operations/certs/certificate.ts'
 import type { CertsResult, PortCertificates, StoreCertificates } from '../operations/certs/check.ts'
 import { hostPort } from '../support/host-port.ts'
+import { STATUS_COLORS } from './colors.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 import { tableText } from './table.ts'
 
-const COLORS = { ok: 'green', warning: 'yellow', critical: 'red', unknown: 'magenta' } as const
 const HEAD = ['SERVER', 'WHERE', 'CERTIFICATE', 'FOR', 'ENDS', 'DAYS']
 
 export async function certsText(result: CertsResult, style: Style): Promise<string> {
   const { color } = style
   const { ports, stores, findings } = result
-  const status = color[COLORS[result.status]](result.status.toUpperCase())
+  const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = result.ensemble === null ? 'files' : printable(result.ensemble)
   const shown = ports.filter(({ state }) => state === 'tls').length
   const rows = [...ports.flatMap(portRows), ...stores.flatMap(storeRows)]

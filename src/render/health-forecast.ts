@@ -1,17 +1,17 @@
 import type { Forecast, ForecastResult } from '../operations/forecast/forecast.ts'
 import { countText, sizeText } from './amounts.ts'
+import { STATUS_COLORS } from './colors.ts'
 import { spanText } from './duration.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 import { tableText } from './table.ts'
 
-const COLORS = { ok: 'green', warning: 'yellow', critical: 'red', unknown: 'magenta' } as const
 const HEAD = ['WHAT', 'OF', 'NOW', 'END', 'PER DAY', 'LEFT', 'SURE']
 
 export async function forecastText(result: ForecastResult, style: Style): Promise<string> {
   const { color } = style
   const { basis, forecasts, unseen, findings } = result
-  const status = color[COLORS[result.status]](result.status.toUpperCase())
+  const status = color[STATUS_COLORS[result.status]](result.status.toUpperCase())
   const name = color.bold(printable(result.directory ?? result.ensemble ?? ''))
   return [
     `${name}: ${status}: ${basisText(basis)}\n`,

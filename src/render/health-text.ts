@@ -1,11 +1,10 @@
 import type { HealthResult } from '../operations/health/check.ts'
 import type { SilenceResult } from '../operations/health/silence.ts'
+import { STATUS_COLORS } from './colors.ts'
 import { ensembleSentence, MEMBER_HEAD, memberCells, paintState } from './ensemble-status.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 import { tableText } from './table.ts'
-
-export const STATUS_COLORS = { ok: 'green', warning: 'yellow', critical: 'red', unknown: 'magenta' } as const
 
 export async function healthText(result: HealthResult, style: Style): Promise<string> {
   const { color } = style

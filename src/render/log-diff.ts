@@ -1,9 +1,8 @@
 import type { CompareLogsResult } from '../operations/compare-logs/compare.ts'
 import { hex64 } from '../support/hex.ts'
+import { COMPARISON_COLORS } from './colors.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
-
-const VERDICTS = { identical: 'green', prefix: 'yellow', hole: 'red', diverged: 'red' } as const
 
 /** A line a side, what both have, the findings, the first difference, the verdict. */
 export function diffText(result: CompareLogsResult, style: Style): string {
@@ -33,7 +32,7 @@ export function diffText(result: CompareLogsResult, style: Style): string {
     both,
     ...findings.map((finding) => findingText(finding, style)),
     first,
-    `${style.color[VERDICTS[verdict]](verdict)}: ${winner}\n`,
+    `${style.color[COMPARISON_COLORS[verdict]](verdict)}: ${winner}\n`,
   ].join('')
 }
 

@@ -1,6 +1,5 @@
-import { TEXTS } from './config.ts'
 import { FINDINGS } from './finding.ts'
-import { DRAFT, NUMBER_OR_NULL, TEXT, TEXT_OR_NULL } from './values.ts'
+import { DRAFT, NUMBER_OR_NULL, TEXT, TEXT_OR_NULL, TEXTS } from './values.ts'
 
 /** `config detect --json`. */
 export const detect = {

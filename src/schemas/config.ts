@@ -1,5 +1,5 @@
 import { FINDINGS } from './finding.ts'
-import { DRAFT, TEXT, TEXT_OR_NULL } from './values.ts'
+import { DRAFT, TEXT, TEXT_OR_NULL, TEXTS } from './values.ts'
 
 /** `config lint --json`. */
 export const lint = {
@@ -29,7 +29,6 @@ const SIDE = {
   required: ['value', 'file', 'line'],
   properties: { value: TEXT_OR_NULL, file: TEXT_OR_NULL, line: { type: ['integer', 'null'] } },
 } as const
-export const TEXTS = { type: 'array', items: TEXT } as const
 
 /** `config diff --json`. */
 export const diff = {

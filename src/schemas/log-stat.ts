@@ -1,15 +1,9 @@
 import { FINDINGS } from './finding.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TEXT, TIME, TIME_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, object, TEXT, TIME, TIME_OR_NULL } from './values.ts'
 
 const described = <T extends object>(type: T, description: string) => ({ ...type, description })
 const COUNT_OR_NULL = { type: ['integer', 'null'], minimum: 0 } as const
 const QUOTIENT = { type: ['number', 'null'], minimum: 0 } as const
-
-const object = <T extends object>(properties: T, optional: object = {}) => ({
-  type: 'object',
-  required: Object.keys(properties),
-  properties: { ...properties, ...optional },
-})
 
 const listOf = <T extends object>(properties: T, description: string, optional: object = {}) => ({
   type: 'array',

@@ -1,14 +1,8 @@
 import { FINDINGS } from './finding.ts'
 import { ACL, DATA, DECODED, DECODED_DEFS } from './payload.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, INT, TIME_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, INT, object, TIME_OR_NULL } from './values.ts'
 
 const PATH = { type: 'string' } as const
-
-const object = (properties: object, optional: object = {}) => ({
-  type: 'object',
-  required: Object.keys(properties),
-  properties: { ...properties, ...optional },
-})
 
 /** Which tree it is about. */
 const MOMENT = { zxid: HEX64_OR_NULL, time: TIME_OR_NULL, findings: FINDINGS }

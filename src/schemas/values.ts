@@ -26,3 +26,12 @@ export const NUMBER_OR_NULL = { type: ['number', 'null'] } as const
 export const TEXT = { type: 'string' } as const
 
 export const TEXT_OR_NULL = { type: ['string', 'null'] } as const
+
+export const TEXTS = { type: 'array', items: TEXT } as const
+
+/** An object that has all of `properties`, and may have those of `optional`. */
+export const object = <T extends object>(properties: T, optional: object = {}) => ({
+  type: 'object',
+  required: Object.keys(properties),
+  properties: { ...properties, ...optional },
+})

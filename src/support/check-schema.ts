@@ -108,7 +108,7 @@ function isOf(type: TypeName, value: unknown): boolean {
   return typeof value === type
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 

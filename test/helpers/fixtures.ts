@@ -15,15 +15,7 @@ export interface FixtureLog {
 
 /** Every log under test/fixtures, sorted. */
 export function fixtureLogs(): readonly FixtureLog[] {
-  return readdirSync(FIXTURES, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /^log\.[0-9a-f]+$/.test(entry.name))
-    .map((entry) => {
-      const file = join(entry.parentPath, entry.name)
-      const name = relative(FIXTURES, file)
-      const version = name.split('/', 1)[0]!
-      return { file, name, version: version === 'examples' ? '3.9.5' : version }
-    })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
+  return fixturesNamed(/^log\.[0-9a-f]+$/)
 }
 
 /** What the server's own classes read in it: `log dump --format jsonl` without `file`. */
@@ -63,8 +55,12 @@ export interface FixtureSnapshot {
 
 /** Every snapshot under test/fixtures, sorted. */
 export function fixtureSnapshots(): readonly FixtureSnapshot[] {
+  return fixturesNamed(/^snapshot\.[0-9a-f]+(\.(gz|snappy))?$/)
+}
+
+function fixturesNamed(pattern: RegExp) {
   return readdirSync(FIXTURES, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /^snapshot\.[0-9a-f]+(\.(gz|snappy))?$/.test(entry.name))
+    .filter((entry) => entry.isFile() && pattern.test(entry.name))
     .map((entry) => {
       const file = join(entry.parentPath, entry.name)
       const name = relative(FIXTURES, file)

@@ -2,6 +2,7 @@
  * A hardware profile: what a kind of machine and its use ask of a configuration. Profiles are YAML files; one may extend
  * another and says only what differs. `accepts` lists findings of config lint that the profile lives with.
  */
+import { isRecord } from '../../support/check-schema.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sizeBytes } from '../../support/size.ts'
 
@@ -38,9 +39,6 @@ export interface Profile {
 export type ProfilePart = Readonly<Record<string, unknown>>
 
 type Check = (value: unknown) => string | undefined
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const text: Check = (value) =>
   typeof value === 'string' && /^[^\n\r]+$/.test(value) ? undefined : 'expected one line of text'
@@ -82,7 +80,7 @@ const FIELDS: Readonly<Record<string, Check>> = {
   logSpace: bytes,
   initLimitAtLeast: whole,
   settings: (value) =>
-    isObject(value)
+    isRecord(value)
       ? firstWrong(Object.entries(value).map(([key, one]) => [key, one === null ? undefined : wrongReasoned(one)]))
       : 'expected keys of zoo.cfg',
   accepts: (value) =>
@@ -104,7 +102,7 @@ function wrongField(
   fields: Readonly<Record<string, Check>>,
   needed: readonly string[],
 ): string | undefined {
-  if (!isObject(value)) return `expected fields ${Object.keys(fields).join(', ')}`
+  if (!isRecord(value)) return `expected fields ${Object.keys(fields).join(', ')}`
   const missing = needed.find((field) => !Object.hasOwn(value, field))
   if (missing !== undefined) return `the field ${missing} is missing`
   return firstWrong(

@@ -1,13 +1,15 @@
 /* config detect: what this machine gives a server. Read from /proc and /sys; no program is started. */
+
 import { existsSync, readdirSync, readFileSync, realpathSync, statfsSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import type { LogDevice, SizingFacts } from '../../config/profiles/facts.ts'
 import { finding } from '../../config/profiles/findings.ts'
 import { NETWORK_KINDS } from '../../config/rules/network-file-system.ts'
+import { textOrEmptySync } from '../../datadir/text-or-empty.ts'
 import type { Finding } from '../../support/finding.ts'
 import { deviceFacts, deviceNumbers, readMounts } from '../zoo-cfg/devices.ts'
-import { cgroupLimit, hostFacts, textOf } from '../zoo-cfg/host-facts.ts'
+import { cgroupLimit, hostFacts } from '../zoo-cfg/host-facts.ts'
 import { type FsyncLatency, probeFsync } from './probe-fsync.ts'
 
 export interface BlockDevice {
@@ -44,7 +46,7 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
   const seen = {
     ...{ ramBytes, cgroupBytes: cgroup < ramBytes ? cgroup : null, cores: usableCores(), devices: blockDevices() },
     ...{ swapBytes, swappiness, openFiles },
-    hugePages: /\[(\w+)\]/.exec(textOf('/sys/kernel/mm/transparent_hugepage/enabled'))?.[1] ?? null,
+    hugePages: /\[(\w+)\]/.exec(textOrEmptySync('/sys/kernel/mm/transparent_hugepage/enabled'))?.[1] ?? null,
     // systemd-timesyncd makes this file; other services have no such mark
     clockSynchronized: existsSync('/run/systemd/timesync/synchronized') ? true : null,
     java: javaHere(),
@@ -100,29 +102,29 @@ function diskOf(device: number): string {
 
 /** As a control group limits them: cpu.max, or version 1's quota and period. */
 function usableCores(): number {
-  const [quota, period] = textOf('/sys/fs/cgroup/cpu.max').split(/\s+/).map(Number)
-  const old = ['quota', 'period'].map((name) => Number(textOf(`/sys/fs/cgroup/cpu/cpu.cfs_${name}_us`)))
+  const [quota, period] = textOrEmptySync('/sys/fs/cgroup/cpu.max').split(/\s+/).map(Number)
+  const old = ['quota', 'period'].map((name) => Number(textOrEmptySync(`/sys/fs/cgroup/cpu/cpu.cfs_${name}_us`)))
   const limits = [quota! / period!, old[0]! / old[1]!].filter((cores) => Number.isFinite(cores) && cores > 0)
   return Math.max(1, Math.floor(Math.min(availableParallelism(), ...limits)))
 }
 
 function blockDevices(): readonly BlockDevice[] {
   const mounted = new Map<string, string[]>()
-  for (const line of textOf('/proc/self/mountinfo').split('\n')) {
+  for (const line of textOrEmptySync('/proc/self/mountinfo').split('\n')) {
     const [, , numbers, , point] = line.split(' ')
     if (numbers === undefined || point === undefined) continue
     mounted.set(numbers, [...(mounted.get(numbers) ?? []), point.replaceAll('\\040', ' ')])
   }
   return namesIn('/sys/block').flatMap((name) => {
     const place = `/sys/block/${name}`
-    const sectors = Number(textOf(`${place}/size`))
+    const sectors = Number(textOrEmptySync(`${place}/size`))
     const parts = [place, ...namesIn(place).map((part) => `${place}/${part}`)].map((part) =>
-      textOf(`${part}/dev`).trim(),
+      textOrEmptySync(`${part}/dev`).trim(),
     )
     const mounts = [...new Set(parts.flatMap((numbers) => mounted.get(numbers) ?? []))]
     // loops without a file, and such
     if (sectors === 0 && mounts.length === 0) return []
-    const rotational = textOf(`${place}/queue/rotational`).trim()
+    const rotational = textOrEmptySync(`${place}/queue/rotational`).trim()
     return [{ name, rotational: rotational === '' ? null : rotational === '1', bytes: sectors * 512, mounts }]
   })
 }

@@ -8,6 +8,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { runningConfig } from '../ensemble/running-config.ts'
 import type { LiveOptions } from '../inventory/target.ts'
+import { SHARED_SETTINGS } from '../reconfig/shared-settings.ts'
 import { loadMember } from '../zoo-cfg/load.ts'
 
 export interface RunningMembers {
@@ -23,7 +24,6 @@ export interface RunningMembers {
   findings(withFile: boolean): readonly Finding[]
 }
 
-const SHARED = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns']
 const SOURCE = 'running members'
 
 export async function runningMembers(live: LiveOptions, signal: AbortSignal): Promise<RunningMembers> {
@@ -45,7 +45,7 @@ export async function runningMembers(live: LiveOptions, signal: AbortSignal): Pr
     ...[...weights].map(([id, weight]) => line(`weight.${id}`, String(weight))),
   ]
   const settings = members.flatMap(({ name: member, settings: own }) =>
-    SHARED.flatMap((key) => (own.has(key) ? [{ member, key, value: own.get(key)! }] : [])),
+    SHARED_SETTINGS.flatMap((key) => (own.has(key) ? [{ member, key, value: own.get(key)! }] : [])),
   )
   const keys = [...new Set(settings.map(({ key }) => key))]
   return {
@@ -71,7 +71,7 @@ function memberFrom(name: string, settings: ReadonlyMap<string, string> | undefi
   const own = (key: string) => settings.get(key)
   const directory = (key: string) => own(key)?.replace(/\/version-2\/?$/, '')
   const pairs = [
-    ...SHARED.map((key) => [key, own(key)] as const),
+    ...SHARED_SETTINGS.map((key) => [key, own(key)] as const),
     ['dataDir', directory('dataDir')] as const,
     ['dataLogDir', directory('dataLogDir')] as const,
     // they have taken members by reconfig, or will not take this one

@@ -1,7 +1,14 @@
 /* Settings that all members have to share, as far as they tell them (conf). */
 import { idOf, type ObservedMember } from '../../cluster/observe/model.ts'
 
-const SHARED = ['tickTime', 'initLimit', 'syncLimit', 'minSessionTimeout', 'maxSessionTimeout', 'maxClientCnxns']
+export const SHARED_SETTINGS = [
+  'tickTime',
+  'initLimit',
+  'syncLimit',
+  'minSessionTimeout',
+  'maxSessionTimeout',
+  'maxClientCnxns',
+]
 
 export interface SharedSettings {
   /** In words. */
@@ -18,7 +25,7 @@ export function sharedDifferences(members: readonly ObservedMember[]): SharedSet
       const value = member.answer?.settings.get(key)
       return value === undefined ? [] : [{ id: idOf(member), value }]
     })
-  const keys = SHARED.filter((key) => told(key).length > 0)
+  const keys = SHARED_SETTINGS.filter((key) => told(key).length > 0)
   const differences = keys.flatMap((key) => {
     const [first, ...others] = told(key)
     const other = others.find(({ value }) => value !== first!.value)
@@ -26,6 +33,6 @@ export function sharedDifferences(members: readonly ObservedMember[]): SharedSet
       ? []
       : [`${key} is ${first!.value} on server ${first!.id} and ${other.value} on server ${other.id}`]
   })
-  const unseen = members.filter(({ answer }) => !SHARED.some((key) => answer?.settings.has(key)))
+  const unseen = members.filter(({ answer }) => !SHARED_SETTINGS.some((key) => answer?.settings.has(key)))
   return { differences, unseen, keys }
 }
