@@ -1,7 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { id64, moment, size } from './flags.ts'
-
-const SELECTION = { helpGroup: 'SELECTION' } as const
+import { id64, moment, SELECTION, size } from './flags.ts'
 
 /** Which znodes are looked for, and how they are printed. */
 export const FIND = <const K extends string>(kinds: readonly K[]) => ({

@@ -71,3 +71,6 @@ export function parseMoment(input: string, nowMs: number): Date {
   }
   return date
 }
+
+/** Puts a flag among those that choose what is shown. */
+export const SELECTION = { helpGroup: 'SELECTION' } as const

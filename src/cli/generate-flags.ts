@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import { INVENTORY_MEMBERS } from './config-flags.ts'
 import { duration, size } from './flags.ts'
 import { juteMaxbuffer } from './log-flags.ts'
 
@@ -29,4 +30,14 @@ export const LOAD = {
     helpGroup: 'LOAD',
   }),
   'jute-maxbuffer': juteMaxbuffer,
+}
+
+/** Who the members are: said one by one, or by an inventory. */
+export const MEMBERS = {
+  server: Flags.string({
+    summary: 'ID=HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT] of each member; whatever a server line takes.',
+    multiple: true,
+    exactlyOne: ['server', 'inventory'],
+  }),
+  ...INVENTORY_MEMBERS,
 }

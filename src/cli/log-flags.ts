@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { id64, moment, size } from './flags.ts'
+import { DATA_PLACE } from './data-flags.ts'
+import { id64, moment, SELECTION, size } from './flags.ts'
 import { SECRETS } from './secrets-flag.ts'
 
 /** What all commands that read logs take. */
@@ -20,8 +21,6 @@ export const output = Flags.string({
   required: true,
   helpValue: '<dir>',
 })
-
-const SELECTION = { helpGroup: 'SELECTION' } as const
 
 /** Which zxids and times are wanted. */
 export const WINDOW = {
@@ -95,4 +94,20 @@ export const TXN_DATA = {
   'no-data': Flags.boolean({ summary: 'Leave data out, print its size.' }),
   ...SECRETS,
   'data-width': Flags.integer({ summary: 'Characters of data in text.', min: 0, default: 40 }),
+}
+
+/** The flags of log dump. */
+export const LOG_DUMP = {
+  format: Flags.option({
+    summary: 'How to print; toolkit is what TxnLogToolkit of 3.9 prints, byte for byte, secrets included.',
+    options: ['text', 'jsonl', 'csv', 'toolkit'] as const,
+    default: 'text' as const,
+  })(),
+  ...WINDOW,
+  ...TXN_SELECTION,
+  'min-bytes': size({ summary: 'Records of at least this size.', ...SELECTION }),
+  limit: Flags.integer({ summary: 'Stop after so many.', min: 0, ...SELECTION }),
+  ...TXN_DATA,
+  ...DATA_PLACE,
+  'jute-maxbuffer': juteMaxbuffer,
 }

@@ -1,5 +1,7 @@
 import * as Args from '@oclif/core/args'
-import { size } from './flags.ts'
+import * as Flags from '@oclif/core/flags'
+import { id64, SELECTION, size } from './flags.ts'
+import { SECRETS } from './secrets-flag.ts'
 
 /** What all commands that read one snapshot take. */
 export const SNAPSHOT_PLACE = Args.string({
@@ -11,3 +13,34 @@ export const snapshotJuteMaxbuffer = size({
   default: 1_048_575,
   defaultHelp: async () => '1048575',
 })
+
+/** Which nodes a dump prints, besides by path and kind. */
+export const NODE_SELECTION = {
+  owner: id64({ summary: 'Nodes with this ephemeralOwner: a session id.', ...SELECTION }),
+  acl: Flags.string({
+    summary: 'Nodes whose list has an entry that matches, as scheme:id or scheme:id:perms; undefined for none.',
+    helpValue: '<glob>',
+    ...SELECTION,
+  }),
+  limit: Flags.integer({ summary: 'Stop after so many nodes.', min: 0, ...SELECTION }),
+}
+
+/** What a dump prints of their values. */
+export const NODE_DATA = {
+  decode: Flags.boolean({
+    summary: 'Show what values are; in JSON lines and CSV as decoded, beside data.',
+    exclusive: ['no-data'],
+  }),
+  'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
+  ...SECRETS,
+  'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
+}
+
+/** How a dump is printed. */
+export const DUMP_FORMAT = {
+  format: Flags.option({
+    summary: 'How to print.',
+    options: ['text', 'jsonl', 'csv'] as const,
+    default: 'text' as const,
+  })(),
+}

@@ -1,8 +1,8 @@
 import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { INVENTORY_MEMBERS, zookeeperLine } from '../../cli/config-flags.ts'
+import { zookeeperLine } from '../../cli/config-flags.ts'
 import { size } from '../../cli/flags.ts'
-import { LOAD, PLACES } from '../../cli/generate-flags.ts'
+import { LOAD, MEMBERS, PLACES } from '../../cli/generate-flags.ts'
 import { EXTRAS, type ExplainedResult, generateConfig, LOG_DEVICES } from '../../operations/generate-config/generate.ts'
 import { fmtText } from '../../render/config-fmt.ts'
 import { explainedText } from '../../render/config-generate.ts'
@@ -35,12 +35,7 @@ export default class ConfigGenerate extends ChangeCommand {
   ]
   static override flags = {
     profile: Flags.string({ summary: 'A name from config profiles, or the file of one.', required: true }),
-    server: Flags.string({
-      summary: 'ID=HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT] of each member; whatever a server line takes.',
-      multiple: true,
-      exactlyOne: ['server', 'inventory'],
-    }),
-    ...INVENTORY_MEMBERS,
+    ...MEMBERS,
     zookeeper: zookeeperLine({ summary: 'The release or line of the servers; the newest without it.' }),
     output: Flags.string({ summary: "The folder for the members' folders.", required: true, helpValue: '<dir>' }),
     ram: size({ summary: "Memory of each machine, or its container's limit; the profile's without it." }),

@@ -49,15 +49,10 @@ export default class EnsembleTop extends StreamCommand {
 
   async run(): Promise<void> {
     const { flags } = await this.parse(EnsembleTop)
-    const { sort, filter, clients, count } = flags
+    const { sort, filter, clients, count, interval: everyMs } = flags
     let view = firstView({ sort, filter, clients })
     const over = new AbortController()
-    const options = {
-      ...liveOptions(flags),
-      everyMs: flags.interval,
-      mostConnections: flags['most-connections'],
-      count,
-    }
+    const options = { ...liveOptions(flags), everyMs, mostConnections: flags['most-connections'], count }
     const signal = AbortSignal.any([this.signal, over.signal])
     const pictures = watchTop({ ...options, wantsClients: () => view.clients }, signal)
     const { style, width = PAPER } = this.stdoutTerminal

@@ -39,14 +39,9 @@ export default class HealthCheck extends NagiosCommand {
 
   async run(): Promise<HealthResult | undefined> {
     const { flags } = await this.parse(HealthCheck)
-    const { state, server, local, output, format } = flags
+    const { state, server, local, output, format, only = [], skip = [], warn = [], critical = [] } = flags
     if (output && format !== 'prometheus') throw new ZkopsError('usage', '--output needs --format prometheus')
-    const lists = {
-      only: flags.only ?? [],
-      skip: flags.skip ?? [],
-      warn: flags.warn ?? [],
-      critical: flags.critical ?? [],
-    }
+    const lists = { only, skip, warn, critical }
     const more = { state, server, local, splayMs: flags.splay, signal: this.signal }
     let result: HealthResult
     try {

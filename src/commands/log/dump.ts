@@ -1,15 +1,10 @@
-import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
-import { DATA_PLACE } from '../../cli/data-flags.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { size } from '../../cli/flags.ts'
-import { juteMaxbuffer, LOG_PLACES, TXN_DATA, TXN_SELECTION, WINDOW } from '../../cli/log-flags.ts'
+import { LOG_DUMP, LOG_PLACES, windowOf } from '../../cli/log-flags.ts'
 import { dumpFilter, dumpLogs } from '../../operations/dump-log.ts'
 import { logPlaces } from '../../operations/reading/log-places.ts'
 import { type DumpFormat, dumpRenderer } from '../../render/log-dump.ts'
 import { ZkopsError } from '../../support/errors.ts'
-
-const SELECTION = { helpGroup: 'SELECTION' } as const
 
 export default class LogDump extends StreamCommand {
   static override summary = 'Print the transactions of logs.'
@@ -29,20 +24,7 @@ export default class LogDump extends StreamCommand {
   ]
   static override strict = false
   static override args = { files: LOG_PLACES }
-  static override flags = {
-    format: Flags.option({
-      summary: 'How to print; toolkit is what TxnLogToolkit of 3.9 prints, byte for byte, secrets included.',
-      options: ['text', 'jsonl', 'csv', 'toolkit'] as const,
-      default: 'text' as const,
-    })(),
-    ...WINDOW,
-    ...TXN_SELECTION,
-    'min-bytes': size({ summary: 'Records of at least this size.', ...SELECTION }),
-    limit: Flags.integer({ summary: 'Stop after so many.', min: 0, ...SELECTION }),
-    ...TXN_DATA,
-    ...DATA_PLACE,
-    'jute-maxbuffer': juteMaxbuffer,
-  }
+  static override flags = LOG_DUMP
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(LogDump)
@@ -67,12 +49,7 @@ export default class LogDump extends StreamCommand {
     )
     const parts = dumpLogs({
       places: await logPlaces(argv as string[], flags),
-      filter: dumpFilter({
-        ...flags,
-        fromZxid: flags['from-zxid'],
-        toZxid: flags['to-zxid'],
-        minBytes: flags['min-bytes'],
-      }),
+      filter: dumpFilter({ ...flags, ...windowOf(flags), minBytes: flags['min-bytes'] }),
       limit: flags.limit,
       passFlawed: flags.format === 'toolkit',
       decode,

@@ -1,14 +1,11 @@
 import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { id64 } from '../../cli/flags.ts'
-import { SECRETS } from '../../cli/secrets-flag.ts'
-import { SNAPSHOT_PLACE } from '../../cli/snapshot-flags.ts'
+import { SELECTION } from '../../cli/flags.ts'
+import { DUMP_FORMAT, NODE_DATA, NODE_SELECTION, SNAPSHOT_PLACE } from '../../cli/snapshot-flags.ts'
 import { TREE, treeExitCode, treeOf } from '../../cli/tree-flags.ts'
 import { DUMP_KINDS, type DumpKind, dumpSnapshot } from '../../operations/dump-snapshot.ts'
 import { type SnapshotDumpFormat, snapshotRenderer } from '../../render/snapshot-dump.ts'
-
-const SELECTION = { helpGroup: 'SELECTION' } as const
 
 export default class SnapshotDump extends StreamCommand {
   static override summary = 'Print what is in a snapshot.'
@@ -28,11 +25,7 @@ export default class SnapshotDump extends StreamCommand {
   ]
   static override args = { place: SNAPSHOT_PLACE }
   static override flags = {
-    format: Flags.option({
-      summary: 'How to print.',
-      options: ['text', 'jsonl', 'csv'] as const,
-      default: 'text' as const,
-    })(),
+    ...DUMP_FORMAT,
     path: Flags.string({
       summary: 'Paths that match: * within a component, ** across.',
       helpValue: '<glob>',
@@ -47,20 +40,8 @@ export default class SnapshotDump extends StreamCommand {
       delimiter: ',',
       ...SELECTION,
     }),
-    owner: id64({ summary: 'Nodes with this ephemeralOwner: a session id.', ...SELECTION }),
-    acl: Flags.string({
-      summary: 'Nodes whose list has an entry that matches, as scheme:id or scheme:id:perms; undefined for none.',
-      helpValue: '<glob>',
-      ...SELECTION,
-    }),
-    limit: Flags.integer({ summary: 'Stop after so many nodes.', min: 0, ...SELECTION }),
-    decode: Flags.boolean({
-      summary: 'Show what values are; in JSON lines and CSV as decoded, beside data.',
-      exclusive: ['no-data'],
-    }),
-    'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
-    ...SECRETS,
-    'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
+    ...NODE_SELECTION,
+    ...NODE_DATA,
     ...TREE,
   }
 
