@@ -188,7 +188,7 @@ function footLine({ typing, filter, help }: TopView, below: number, columns: num
 
 const number = (value: number | null): string => (value === null ? '-' : countText(Math.round(value)))
 
-export function rateText(value: number | null): string {
+function rateText(value: number | null): string {
   if (value === null) return '-'
   return value < 9.95 ? value.toFixed(1) : countText(Math.round(value))
 }

@@ -1,14 +1,5 @@
 /* Ways to damage a copy of a server's directory: those of the failure catalogue, and random ones. */
-import {
-  copyFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { adler32 } from '../../src/formats/checksum/adler32.ts'
@@ -268,9 +259,4 @@ export function randomDamage(victim: Victim, random: () => number, most = 3): st
     }
   }
   return told.join(', ')
-}
-
-export function folder(path: string): string {
-  mkdirSync(path, { recursive: true })
-  return path
 }

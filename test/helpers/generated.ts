@@ -10,7 +10,7 @@ import { noProgress } from '../../src/support/progress.ts'
 import { run } from './cli.ts'
 
 /** Memory that eight servers at once may have; the collector and every other flag are the generated ones. */
-export const OVERRIDES = ['-Xms64m', '-Xmx192m', '-XX:MaxDirectMemorySize=64m', '-XX:-AlwaysPreTouch']
+const OVERRIDES = ['-Xms64m', '-Xmx192m', '-XX:MaxDirectMemorySize=64m', '-XX:-AlwaysPreTouch']
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
 

@@ -18,7 +18,7 @@ export interface Authority {
 }
 
 export const STORE_PASSWORD = 'changeit-zk'
-export const LOCAL_NAMES = 'dns:localhost,ip:127.0.0.1'
+const LOCAL_NAMES = 'dns:localhost,ip:127.0.0.1'
 
 /** An authority of Java's keytool, whose certificates may have begun and ended at any time. */
 export function javaAuthority(folder: string): Authority {

@@ -89,7 +89,7 @@ export function inPty(command: readonly string[], options: PtyOptions = {}): Pty
 }
 
 /** A terminal as far as zkops uses it: places, clearing, the alternate screen; anything else it obeys is an error. */
-export function shownBy(text: string, rows: number, columns: number): readonly string[] {
+function shownBy(text: string, rows: number, columns: number): readonly string[] {
   const blank = () => Array.from({ length: rows }, () => new Array<string>(columns).fill(' '))
   let main = blank()
   let cells = main

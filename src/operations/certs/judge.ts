@@ -54,7 +54,7 @@ function* expiries({ stores, now, warnMs, criticalMs }: CertificateCase, seen: r
   }
 }
 
-export function validity(certificate: X509Certificate, now: number, warnMs: number, criticalMs: number) {
+function validity(certificate: X509Certificate, now: number, warnMs: number, criticalMs: number) {
   const [from, to] = [startOf(certificate), endOf(certificate)]
   const subject = oneLine(certificate.subject)
   const evidence = { subject, validFrom: new Date(from).toISOString(), validTo: new Date(to).toISOString() }

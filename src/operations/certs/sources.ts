@@ -69,6 +69,6 @@ const isTrue = (member: Member, key: string): boolean => settingOf(member, key)?
 const speaksHttps = (member: Member): boolean =>
   isTrue(member, 'admin.forceHttps') || isTrue(member, 'admin.portUnification')
 
-export function configOf(configs: readonly Member[], id: number | null): Member | undefined {
+function configOf(configs: readonly Member[], id: number | null): Member | undefined {
   return id === null ? undefined : configs.find((member) => memberId(member) === BigInt(id))
 }

@@ -57,7 +57,7 @@ const DAY_MS = 86_400_000
 
 const NONE: Limits = { warn: null, critical: null }
 
-export const keyOf = ({ code }: Rule): string => code.slice('health.'.length)
+const keyOf = ({ code }: Rule): string => code.slice('health.'.length)
 
 function unknownLimit(key: string, known: readonly string[]): ZkopsError {
   const nearest = didYouMean(key, known)

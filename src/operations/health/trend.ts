@@ -5,7 +5,7 @@ import { memberKey, type Overview } from '../ensemble/overview.ts'
 import type { HealthState, TrendPoint } from './state.ts'
 
 /** By the names of metrics. */
-export const TREND_NUMBERS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
+const TREND_NUMBERS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
 
 const EVERY_MS = 3_600_000
 const MOST_POINTS = 168

@@ -87,7 +87,7 @@ export async function hasLock(session: Session): Promise<boolean> {
   return stat !== null && BigInt.asUintN(64, stat.ephemeralOwner) === session.id
 }
 
-export function locked(holder: LockHolder | 'unknown'): ZkopsError {
+function locked(holder: LockHolder | 'unknown'): ZkopsError {
   return new ZkopsError('refused.locked', `The ensemble is being changed by ${holderText(holder)}`, {
     hint: 'Wait until that has ended, then look at the ensemble anew.',
   })

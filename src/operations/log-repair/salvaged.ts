@@ -1,6 +1,6 @@
 /*
  * Logs and what is taken of them: the rising chain of valid runs. What is not taken is quarantined; what is missing
- * between two runs is a hole.
+ * between two runs is a hole (holes.ts).
  */
 import type { LogFile } from '../../datadir/log-files.ts'
 import { createKernel } from '../../formats/kernel/create.ts'

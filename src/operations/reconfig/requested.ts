@@ -102,7 +102,7 @@ export function votersGiven(text: string): number {
 }
 
 /** Of `4` or `server.4`. Throws `usage`. */
-export function idOf(text: string): number {
+function idOf(text: string): number {
   const id = /^(?:server\.)?(\d{1,15})$/.exec(text)?.[1]
   if (id !== undefined) return Number(id)
   throw new ZkopsError('usage', `${text} is no id of a server`, { hint: 'For example 4 or server.4.' })

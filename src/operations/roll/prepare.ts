@@ -60,7 +60,7 @@ export const flagsOf = ({ flags }: Target, exec: string | undefined): string =>
 /** A roll without what is planned of it. */
 export type Unplanned = Omit<RollWork, 'name' | 'plan' | 'steps' | 'done' | 'resumed'>
 
-export async function changeOf(roll: Unplanned, view: RollView): Promise<Change> {
+async function changeOf(roll: Unplanned, view: RollView): Promise<Change> {
   const { found, kind, members, settleMs } = roll
   const name = targetName(found.target)
   const steps = kind.phases.flatMap(({ isDone }, phase) =>
@@ -141,7 +141,7 @@ export async function memoryRefusal(members: readonly RollMember[], roll: Unplan
 }
 
 /** Rolls that were left are given up by a new one, other changes are not. */
-export function unfinishedRefusal(unfinished: readonly Journal[], { flags }: Target): Refusal | null {
+function unfinishedRefusal(unfinished: readonly Journal[], { flags }: Target): Refusal | null {
   const worked = unfinished.find((one) => isWorkedOn(one) === true)
   const other = worked ?? unfinished.find(({ kind }) => kind !== 'roll')
   if (other === undefined) return null

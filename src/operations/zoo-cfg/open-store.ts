@@ -120,7 +120,7 @@ function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: Parts): O
 }
 
 /** From the first one to who issued it, and so on; what does not belong to it is left out. */
-export function inOrder([first, ...rest]: readonly X509Certificate[]): readonly X509Certificate[] {
+function inOrder([first, ...rest]: readonly X509Certificate[]): readonly X509Certificate[] {
   if (first === undefined) return []
   const chain = [first]
   for (;;) {

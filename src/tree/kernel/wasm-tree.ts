@@ -215,7 +215,7 @@ function wrap(kernel: Exports): TreeKernel {
 }
 
 /** From the digest's order: czxid mzxid pzxid ctime mtime version cversion aversion ephemeralOwner. */
-export function statAt(view: DataView, at: number): Stat {
+function statAt(view: DataView, at: number): Stat {
   return {
     czxid: view.getBigInt64(at),
     mzxid: view.getBigInt64(at + 8),

@@ -35,7 +35,7 @@ export function metricsPort(made: MadeMember): number {
 }
 
 /** Where clients reach a member. */
-export function clientAddress({ line }: NewMember): string {
+function clientAddress({ line }: NewMember): string {
   const { host, port } = line.client!
   return hostPort({ host: isEveryAddress(host) ? line.addresses[0]!.host : host, port })
 }
