@@ -1,5 +1,4 @@
 /* Whether something listens on a port: a connection is opened and closed, nothing is sent. */
-
 import { connect } from 'node:net'
 import { systemErrorCode } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'

@@ -3,7 +3,6 @@
  * connection at once, any other waits for the rest of the eight bytes that a plain conversation begins with, and goes on
  * when it is closed (QuorumCnxManager.handleConnection, UnifiedServerSocket).
  */
-
 import { connect } from 'node:net'
 import { interrupted } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'

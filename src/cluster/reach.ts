@@ -3,7 +3,6 @@
  * a server without quorum SASL reads from whoever connects to its election port before it takes the next one. It is an
  * orderly end (FIN), as of a peer that thought better of it.
  */
-
 import { connect } from 'node:net'
 import { systemErrorCode } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'

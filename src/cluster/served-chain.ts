@@ -6,7 +6,6 @@
  * an election port does it for syncLimit ticks) goes on. Never for the election port of a server that speaks plain: it
  * would take the first bytes of a handshake for the id of a server (QuorumCnxManager.handleConnection).
  */
-
 import type { X509Certificate } from 'node:crypto'
 import { connect as connectPlain, isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'

@@ -3,7 +3,6 @@
  * before another one was made, or taken back, is refused, and so is one whose files are not what they were: a server that
  * was started meanwhile takes no lock.
  */
-
 import { lchown, mkdir, readdir, rmdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'

@@ -1,7 +1,6 @@
 /*
  * What makes a data directory that of a member: myid in the data directory, the epoch files in its version-2.
  */
-
 import { basename, dirname, join, resolve } from 'node:path'
 import { isDirectory, versionFolder } from './log-files.ts'
 import { textOrEmpty } from './text-or-empty.ts'

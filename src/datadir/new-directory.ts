@@ -2,7 +2,6 @@
  * A directory that is there as a whole or not at all: its files are written into a temporary one beside it, everything
  * is synced, then it gets its name. Killed at any point it leaves at most `.<name>.partial-…`, which no server reads.
  */
-
 import { randomBytes } from 'node:crypto'
 import { writeSync } from 'node:fs'
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises'

@@ -10,7 +10,6 @@
  *
  * Where there is no /proc only the first can be told. Processes of other users are seen by root only.
  */
-
 import { constants } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'

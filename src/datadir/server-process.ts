@@ -1,5 +1,4 @@
 /* ZooKeeper servers among the processes of this machine, and who listens where. Without /proc none is seen. */
-
 import { type ProcessIdentity, processIdentity } from '../support/process-identity.ts'
 import { findOpenFile } from './open-files.ts'
 import { textOrEmpty } from './text-or-empty.ts'

@@ -7,7 +7,6 @@
  *
  * Killed at any point, the bundle tells what is left to do (finish) or to take back (undo-files.ts).
  */
-
 import { constants, createReadStream, type Stats } from 'node:fs'
 import {
   copyFile,

@@ -6,7 +6,6 @@
  * 2. Files get their old place by rename, then what the change made is unlinked: each is old or new at any time.
  * 3. The bundle goes last, so that all of this can be done again.
  */
-
 import { link, rename, rm, rmdir, unlink, utimes } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'

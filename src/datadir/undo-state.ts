@@ -1,5 +1,4 @@
 /* What lies on the disk now, held against what an undo bundle (undo-bundle.ts) has written down. */
-
 import { createHash } from 'node:crypto'
 import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'

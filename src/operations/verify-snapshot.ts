@@ -2,7 +2,6 @@
  * snapshot verify: chooses the snapshot that is examined (reading/examine-snapshot.ts). Where a moment is asked for, it is
  * the one that the tree of that moment begins with, and the logs behind it are replayed: their digests and holes count, too.
  */
-
 import { findSnapshots, type SnapshotFile, snapshotFile } from '../datadir/snapshot-files.ts'
 import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import { hasError } from '../support/finding.ts'

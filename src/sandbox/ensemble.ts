@@ -10,7 +10,6 @@
  * Guarantees: a server runs only while its sandbox is written down; only processes whose pid and start time are known
  * are ever signalled; only files that a sandbox made are removed.
  */
-
 import { existsSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'

@@ -1,5 +1,4 @@
 /* The JVM of one server of a sandbox. */
-
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { restoreMembership, serverFiles } from './files.ts'

@@ -2,7 +2,6 @@
  * How anything is changed: observe, plan, show, confirm, apply, verify, with a way back. An operation prepares a Change
  * from what is; cli/change-command.ts shows its plan, asks, and lets it be applied.
  */
-
 import { ZkopsError } from './errors.ts'
 import type { Finding } from './finding.ts'
 import { hex64 } from './hex.ts'

@@ -1,5 +1,4 @@
 /* What is fuzzed: readers of bytes and text that somebody else wrote, with inputs to begin with. */
-
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -2,7 +2,6 @@
  * data purge on directories of real servers and on damaged ones: whatever it leaves, every moment that it promises can
  * still be restored to the same tree, and what is not the server's own is not touched.
  */
-
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 /*
  * What the end of a snapshot tells: where reading stopped, seals, what lies behind them, name and blocks.
  */
-
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { unpackFirst } from '../compression/other-packers.ts'

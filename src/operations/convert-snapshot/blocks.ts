@@ -7,7 +7,6 @@
  *
  * A last zxid stands behind a digest only; the digest block came with 3.6, the last zxid with 3.9, and both may be missing.
  */
-
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import type { SnapshotBlocks } from '../../formats/snapshot/writer.ts'
 import type { VerifySnapshotResult } from '../reading/examine-snapshot.ts'

@@ -9,7 +9,6 @@
  *
  * The given file is only read. Stats stay as they are stored, so do the counters of parents whose children go.
  */
-
 import { join } from 'node:path'
 import { makeSnapshotName } from '../../datadir/names.ts'
 import { newDirectory } from '../../datadir/new-directory.ts'

@@ -4,7 +4,6 @@
  * Without --verify nothing is read in full: of logs the header and both ends (datadir/log-ends.ts), of snapshots the
  * bytes that a server looks at before it reads one. A log whose end is not a record is read, to say what it is.
  */
-
 import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { notACandidate } from '../../datadir/candidate-snapshot.ts'

@@ -1,5 +1,4 @@
 /* When zxids were written: the first record of each log, and the last one there is. */
-
 import { type LogFile, listLogs } from '../../datadir/log-files.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { FIELD, zxidAt } from '../../formats/txnlog/scan.ts'

@@ -12,7 +12,6 @@
  * A running server is no obstacle, it purges itself like this: it neither writes nor needs anything below the anchor. A
  * file that some process has open is left. Repairs wait, and one that was interrupted comes first.
  */
-
 import { realpath, stat, unlink } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { aloneIn } from '../../datadir/change-lock.ts'

@@ -2,7 +2,6 @@
  * The zxids that snapshots name: of those that are there, and of those that a repair moved away since the last start.
  * Something else may have kept a server from starting then, so that nobody was told what only the snapshot had.
  */
-
 import { basename } from 'node:path'
 import { snapshotFile } from '../../datadir/snapshot-files.ts'
 import { type Bundle, listBundles } from '../../datadir/undo-bundle.ts'

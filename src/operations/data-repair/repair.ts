@@ -7,7 +7,6 @@
  * 3. New files are written outside version-2 and a start on them is simulated; old ones go into an undo bundle; then all
  *    get their places (carry-out.ts), and the doctor looks again.
  */
-
 import { type Alone, aloneIn } from '../../datadir/change-lock.ts'
 import { movedWhy, notMeant, undoCommand } from '../../datadir/undo-bundle.ts'
 import { bundleState } from '../../datadir/undo-state.ts'

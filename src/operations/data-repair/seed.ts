@@ -8,7 +8,6 @@
  *
  * A server that is told to trust an empty directory (snapshot.trust.empty) would not notice that logs are missing.
  */
-
 import { rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { aloneIn, type Unchanged } from '../../datadir/change-lock.ts'

@@ -1,5 +1,4 @@
 /* Remedies that write logs anew: from their own valid records, with those of another member, or up to the damage. */
-
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { logFile } from '../../datadir/log-files.ts'

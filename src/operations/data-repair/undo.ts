@@ -2,7 +2,6 @@
  * data undo: takes back what a change to a data directory did, byte for byte, with modes, owners and times; and lists
  * what can be taken back.
  */
-
 import { stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { aloneIn } from '../../datadir/change-lock.ts'

@@ -3,7 +3,6 @@
  * memory when it goes on to an older one: DataTree.deserialize clears nodes and access lists only, so sessions and the
  * paths of ephemerals leak into what is loaded next.
  */
-
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { nodeIndex, pathAt, STAT } from '../../formats/snapshot/node.ts'

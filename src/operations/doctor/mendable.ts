@@ -1,5 +1,4 @@
 /* Whether damaged logs can be put right from what is there, or from other members, so that nothing is lost. */
-
 import { logFile } from '../../datadir/log-files.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'

@@ -1,5 +1,4 @@
 /* Files whose names put them where they do not belong. */
-
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { logEnds } from '../../datadir/log-ends.ts'

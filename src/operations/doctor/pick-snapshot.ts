@@ -7,7 +7,6 @@
  *
  * A whole snapshot is read once; only one that is not simply whole is looked at a second time.
  */
-
 import { basename } from 'node:path'
 import { openSource } from '../../datadir/byte-source.ts'
 import { notACandidate } from '../../datadir/candidate-snapshot.ts'

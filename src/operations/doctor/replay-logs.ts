@@ -9,7 +9,6 @@
  *
  * Nothing is put right on the way: a mismatch of digests is only told.
  */
-
 import { openSource } from '../../datadir/byte-source.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
 import { FIELD, type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'

@@ -1,5 +1,4 @@
 /* A repair that was interrupted: some files are old, some new. */
-
 import { type Bundle, listBundles, undoCommand } from '../../datadir/undo-bundle.ts'
 import { bundleState, changedBeside } from '../../datadir/undo-state.ts'
 import type { Refusal } from '../../support/change.ts'

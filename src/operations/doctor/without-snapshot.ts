@@ -1,5 +1,4 @@
 /* What to do where a server finds no snapshot to begin with. */
-
 import { resolve } from 'node:path'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { minOf } from '../../support/bigint.ts'

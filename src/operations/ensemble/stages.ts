@@ -11,7 +11,6 @@
  *
  * Waiting for a commit overlaps with sync and quorum, so write_commitproc_time_ms is no stage of its own.
  */
-
 import type { Metrics } from '../../cluster/observe/model.ts'
 import { grown } from './grown.ts'
 

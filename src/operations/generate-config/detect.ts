@@ -1,5 +1,4 @@
 /* config detect: what this machine gives a server. Read from /proc and /sys; no program is started. */
-
 import { existsSync, readdirSync, readFileSync, realpathSync, statfsSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'

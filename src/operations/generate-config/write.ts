@@ -1,5 +1,4 @@
 /* Writes generated files: new ones as they are, changed ones with the old file kept beside, equal ones not at all. */
-
 import { existsSync } from 'node:fs'
 import { mkdir, open } from 'node:fs/promises'
 import { dirname } from 'node:path'

@@ -1,5 +1,4 @@
 /* Only one process of this machine changes an ensemble at a time; what keeps other machines out lies in the ensemble. */
-
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'

@@ -1,5 +1,4 @@
 /* Which journals there are: all of this user, those of an ensemble, the unfinished ones. */
-
 import { readdir } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'

@@ -1,5 +1,4 @@
 /* Changes that were begun from this machine, as their journals tell them, and how far they came. */
-
 import type { Finding } from '../../support/finding.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'

@@ -3,7 +3,6 @@
  * second one when there are quotas. Where logs were replayed the tree is in memory, and nothing in it has a place in a
  * file.
  */
-
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { NodeChecks } from '../../formats/snapshot/node-checks.ts'
 import type { Finding, Severity } from '../../support/finding.ts'

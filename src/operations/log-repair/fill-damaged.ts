@@ -2,7 +2,6 @@
  * Damaged records from a peer: each still tells its length and the checksum of what it was, so the peer's record with the
  * same zxid, length and checksum, in the same place of the order, is that record.
  */
-
 import { openRanges, type RangeReader } from '../../datadir/range-reader.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { logPlaces } from '../reading/log-places.ts'

@@ -1,5 +1,4 @@
 /* What is missing before and between the runs that are taken of logs. */
-
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import type { Loss } from '../../support/change.ts'
 import { type Hole, holeBetween, syncSnapshot } from './chain.ts'

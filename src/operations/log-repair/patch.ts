@@ -7,7 +7,6 @@
  * 3. Before the first valid record and behind the last may lie damaged ones: see fill-damaged.ts.
  * 4. The logs are written with the peer's records in the holes; a hole between two logs becomes a log of its own.
  */
-
 import { findLogs } from '../../datadir/log-files.ts'
 import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'

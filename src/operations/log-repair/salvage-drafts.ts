@@ -1,5 +1,4 @@
 /* The files that are made of salvaged logs, and the steps of a plan that name them. */
-
 import { basename, join } from 'node:path'
 import { makeLogName } from '../../datadir/names.ts'
 import { writeLogHeader } from '../../formats/txnlog/header.ts'

@@ -1,5 +1,4 @@
 /* What is told about salvaged logs: what was put right, set aside or lost. */
-
 import { brokenFinding } from '../../formats/txnlog/tail.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'

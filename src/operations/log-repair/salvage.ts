@@ -11,7 +11,6 @@
  *
  * Guarantee: every record that is written carries the checksum that was stored for these bytes; none is recomputed.
  */
-
 import { findLogs } from '../../datadir/log-files.ts'
 import { obstacle } from '../../datadir/new-place.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'

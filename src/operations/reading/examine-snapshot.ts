@@ -9,7 +9,6 @@
  * 4. Verdict: damaged when any finding is an error. Whether a server loads it is a question of its own
  *    (formats/snapshot/server.ts): servers do not look at everything, and go by name and settings.
  */
-
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import type { Compression } from '../../datadir/unpacking.ts'
 import { isWhole, snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'

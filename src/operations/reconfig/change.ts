@@ -5,7 +5,6 @@
  * 2. The plan is made (plan.ts), and everything that has to be right before is checked (prechecks.ts, joiner-checks.ts).
  * 3. What stands against it is why it is refused: a joiner that is not what it should be, the plan itself, a check.
  */
-
 import { idOf, type ObservedMember } from '../../cluster/observe/model.ts'
 import { type Change, emptyPlan, type Refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'

@@ -6,7 +6,6 @@
  * 2. Joiners are asked apart from the members: one of another ensemble may have a configuration of a higher version.
  * 3. Ids that earlier changes from this machine took away are known from their journals.
  */
-
 import type { Acl, Identity, Session } from '../../cluster/client/session.ts'
 import { observeEnsemble } from '../../cluster/observe/ensemble.ts'
 import { askMember } from '../../cluster/observe/member.ts'

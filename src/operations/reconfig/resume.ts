@@ -6,7 +6,6 @@
  * 2. From there to the last one it is planned and checked as anything is, under the same journal.
  * 3. At the last one there is nothing left but to verify it.
  */
-
 import { type GivenMembership, parseMembership } from '../../cluster/quorum/membership.ts'
 import {
   type Change,

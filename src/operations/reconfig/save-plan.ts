@@ -1,5 +1,4 @@
 /* A plan as a file, to be reviewed and carried out later (saved-plan.ts). */
-
 import { putOwnFile } from '../../datadir/replace-file.ts'
 import type { Plan } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'

@@ -2,7 +2,6 @@
  * recover verify after the start: the new members have agreed on themselves and nobody else, in an epoch that no lost
  * member was in; a majority writes, and all hold the same.
  */
-
 import { parseMembership } from '../../cluster/quorum/membership.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import type { Check } from '../../support/change.ts'

@@ -12,7 +12,6 @@
  * Never is a second member touched while one is away. Whatever does not go as planned ends it: the journal keeps what is
  * done, and nothing is undone.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Check, type Stopped, undoCommand } from '../../support/change.ts'
 import { secondsText } from '../../support/duration.ts'

@@ -5,7 +5,6 @@
  * 1. The last step of a member that was begun is not done, and brought a file.
  * 2. Its process is not known to be another one since then.
  */
-
 import { hostPort } from '../../support/host-port.ts'
 import { targetName } from '../ensemble/observe-target.ts'
 import { journalsOf } from '../journal/find.ts'

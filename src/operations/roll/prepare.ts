@@ -2,7 +2,6 @@
  * From what was typed to a roll that can be shown, confirmed and carried out: the ensemble is observed, what restarts
  * its members is found, what stands against it is said, and the order is planned. It is planned anew at every step.
  */
-
 import {
   type Change,
   LOSES_NOTHING,

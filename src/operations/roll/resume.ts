@@ -6,7 +6,6 @@
  *    repeated, which does no harm.
  * 3. From there on it is a roll as any other, under the same journal.
  */
-
 import {
   type Change,
   emptyPlan,

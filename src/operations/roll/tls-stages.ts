@@ -1,5 +1,4 @@
 /* The stages between plain and TLS among members, and at which of them a member stands. */
-
 import { keysOf } from './draft.ts'
 import type { MemberPort } from './tls-ports.ts'
 

@@ -12,7 +12,6 @@
  * 3. Nobody speaks TLS before every port has shown a certificate that the others take, and nobody ends plain or TLS
  *    before all have left it.
  */
-
 import { parseProperties } from '../../config/java/properties.ts'
 import { isSince, releaseOf } from '../../config/release.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'

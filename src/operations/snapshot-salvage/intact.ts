@@ -1,7 +1,6 @@
 /*
  * What is intact in a damaged snapshot, and what its seals prove of it.
  */
-
 import { openSalvage, type PackedDamage } from '../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../datadir/snapshot-files.ts'
 import type { Compression } from '../../datadir/unpacking.ts'

@@ -9,7 +9,6 @@
  *
  * Guarantees: no node is made up; a digest is written only where it is proved. The given files are only read.
  */
-
 import { basename, dirname, join } from 'node:path'
 import { isDirectory } from '../../datadir/log-files.ts'
 import { makeSnapshotName } from '../../datadir/names.ts'

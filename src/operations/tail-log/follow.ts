@@ -11,7 +11,6 @@
  *
  * Guarantees: every complete record once, in file order; nothing incomplete; constant memory.
  */
-
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openSource } from '../../datadir/byte-source.ts'
 import { isDirectory, type LogFile } from '../../datadir/log-files.ts'

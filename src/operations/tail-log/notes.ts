@@ -1,5 +1,4 @@
 /* What is told between the records of logs that are followed. */
-
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { HOLES } from '../reading/zxid-findings.ts'

@@ -1,5 +1,4 @@
 /* config fmt: configuration files in one form (config/format.ts), each old file kept beside the new one. */
-
 import { isUtf8 } from 'node:buffer'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'

@@ -1,5 +1,4 @@
 /* --detect: what this machine gives a server, from /proc and the cgroup; null where it does not say. */
-
 import { totalmem } from 'node:os'
 import type { HostFacts } from '../../config/rules/facts.ts'
 import { textOrEmptySync } from '../../datadir/text-or-empty.ts'

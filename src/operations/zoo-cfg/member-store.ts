@@ -1,5 +1,4 @@
 /* The key and trust stores that a member names, opened with the passwords that it names for them. */
-
 import type { X509Certificate } from 'node:crypto'
 import { ipv4, ipv6 } from '../../config/java/inet.ts'
 import { type Member, memberId, type Setting, settingOf } from '../../config/member.ts'

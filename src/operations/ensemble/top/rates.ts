@@ -1,5 +1,4 @@
 /* What a member did between two of its answers. */
-
 import type { MemberAnswer, Metrics } from '../../../cluster/observe/model.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { grown } from '../grown.ts'

@@ -2,7 +2,6 @@
  * Kubernetes: a StatefulSet whose pods are the members, by their order. Pods have names and addresses of their own, so
  * the members are made anew with these; ports, roles and ids stay.
  */
-
 import { memberLine, newMembers } from '../../../config/profiles/members.ts'
 import { volumesOf } from '../../../config/profiles/space.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'

@@ -6,7 +6,6 @@
  *              has to reach each), between observers and voters both ways; observers do not need each other
  *   quorum     of every voter from every other member: only the leader listens, but each of them may lead
  */
-
 import { isIP } from 'node:net'
 import { unbracketed } from '../../../support/host-port.ts'
 import type { Link, NetworkMember } from './model.ts'
