@@ -8,6 +8,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  readFileSync,
   rmSync,
   symlinkSync,
   truncateSync,
@@ -31,7 +32,7 @@ import { ENTRIES, setApart, trimNewest } from '../helpers/catalogue.ts'
 import { MEMBER_ENTRIES } from '../helpers/catalogue-members.ts'
 import { run } from '../helpers/cli.ts'
 import { Victim, Victimized } from '../helpers/damages.ts'
-import { copyTogether } from '../helpers/doctor.ts'
+import { copyTogether, startAll } from '../helpers/doctor.ts'
 import { expectSame, fileStates } from '../helpers/file-states.ts'
 import { FULL } from '../helpers/fixtures.ts'
 
@@ -207,6 +208,52 @@ describe('data repair', () => {
       victim.log().remove()
     })
     expect((await planRepair(options(quiet))).change.plan.base.remedy).toBe('log.covered')
+  })
+
+  describe('damage that the snapshot covers, in a log that goes on behind it', () => {
+    // log.4a ends with 0x6a, the snapshot is that of 0x69
+    const hit = (log: Victimized, record: number) => {
+      const { at } = log.record(record)
+      log.flip(at + 40).flip(at + 41)
+    }
+    const zeroed = (log: Victimized) => {
+      const { at } = log.record(4)
+      writeFileSync(log.file, readFileSync(log.file).fill(0, at, at + 300))
+    }
+    const both = (later: number, record: number) => (victim: Victim) => {
+      hit(victim.log(later), record)
+      hit(victim.log(1), 4)
+    }
+
+    test.each<[string, string, (victim: Victim) => void, readonly string[], string]>([
+      ['a checksum', '3.9.5', (victim) => hit(victim.log(1), 4), ['log.covered'], '0x73'],
+      ['the first record', '3.9.5', (victim) => hit(victim.log(1), 0), ['log.covered'], '0x73'],
+      ['up to the last covered record', '3.9.5', both(1, 31), ['log.covered'], '0x73'],
+      ['zeros, taken for a gap', '3.9.5', (victim) => zeroed(victim.log(1)), ['log.covered'], '0x73'],
+      ['zeros, passed over in silence', '3.8.6', (victim) => zeroed(victim.log(1)), ['log.covered'], '0x73'],
+      ['and the next log', '3.9.5', both(0, 4), ['log.covered', 'log.truncate'], '0x6e'],
+      ['and the record that is needed', '3.9.5', both(1, 32), ['log.covered', 'log.truncate'], '0x69'],
+    ])('%s', async (name, server, damage, way, lastZxid) => {
+      const dir = copyTogether('3.9.5/standalone', join(root, `front ${name}`))
+      damage(new Victim(dir))
+      for (const remedy of way) {
+        const { change } = await planRepair({ ...options(dir), server, acceptLoss: remedy === 'log.truncate' })
+        expect([change.refused, change.plan.base.remedy]).toEqual([null, remedy])
+        await change.apply()
+      }
+      expect((await diagnose({ ...options(dir), server })).loss).toEqual([])
+      const [real] = await startAll(server, [{ name, role: 'standalone', dataDir: dir, logDir: dir, flags: [] }])
+      expect(real).toMatchObject({ serves: true, lastZxid })
+    })
+
+    test('a cut, where that is asked for, takes the damage away too', async () => {
+      const dir = copyTogether('3.9.5/standalone', join(root, 'front cut'))
+      hit(new Victim(dir).log(1), 4)
+      const { change, typed } = await planRepair({ ...options(dir), remedy: 'log.truncate', acceptLoss: true })
+      expect(typed).toBe('0x6a..0x73')
+      await change.apply()
+      expect((await diagnose(options(dir))).prediction).toMatchObject({ outcome: 'serves', lastZxid: 0x69n })
+    })
   })
 
   test('a link whose log is gone ends the start: it goes, with what was in the log', async () => {

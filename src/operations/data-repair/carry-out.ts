@@ -49,6 +49,7 @@ export async function carryOut(
       const after = await simulate(examination, changes, work)
       // they come last, once the data is whole
       if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) heals = false
+      if (treated.mayLeaveDamage && !after.serves) heals = false
       // what was not agreed to lose must be reached
       const lossless = treated.loses === LOSES_NOTHING && !treated.exactly
       const wanted = lossless ? heldUpTo(examination.start) : (treated.reaches ?? 0n)

@@ -50,9 +50,9 @@ export const REPAIR_FINDINGS = {
       source: 'FileTxnLog',
     },
     'log.covered': {
-      summary: 'A damaged log is moved away that no start needs.',
+      summary: 'A damaged log that no start needs is moved away, or its damaged front is cut off.',
       cause: 'A remedy of zkops data doctor: servers read the log before a snapshot too, and end at its damage.',
-      evidence: 'The next log begins no later than right behind the snapshot.',
+      evidence: 'The next log, or the whole records behind the damage, begin no later than right behind the snapshot.',
       remedy: 'zkops data repair --remedy log.covered. Moments before the snapshot cannot be built without that log.',
       source: 'FileTxnLog.FileTxnIterator.init opens the log named next below the zxid',
     },

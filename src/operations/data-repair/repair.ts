@@ -38,8 +38,9 @@ import { carryOut, finishBundle, noServer, workFolder } from './carry-out.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { planSeed } from './seed.ts'
 import { treatRebuild, treatResync } from './treat-all.ts'
-import { treatHeal, treatMend, treatPatch, treatTruncate } from './treat-logs.ts'
+import { treatHeal, treatMend, treatPatch, treatTrim } from './treat-logs.ts'
 import { treatNames } from './treat-names.ts'
+import { treatTruncate } from './treat-truncate.ts'
 import { onceMore, type Treated, type Work } from './treated.ts'
 
 export interface RepairOptions extends DoctorOptions {
@@ -101,6 +102,8 @@ async function treat(
       return treatNames(does, examination, work)
     case 'mend':
       return treatMend(does.logs, examination, work)
+    case 'trim':
+      return treatTrim(does, examination, work)
     case 'heal':
       return treatHeal(does.fixes, examination, work)
     case 'patch':

@@ -26,6 +26,8 @@ export interface Treated {
   readonly exactly?: boolean
   /** A start has nothing to drop then, and serves. */
   readonly heals: boolean
+  /** It is of use also when other damage ends the start then. */
+  readonly mayLeaveDamage?: boolean
   /** Whether `make` writes files. */
   readonly writes: boolean
   /** Asks those once more who have what goes, just before it goes; why not, if they have not. */

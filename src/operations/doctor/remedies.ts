@@ -6,6 +6,7 @@ import { DENIED } from '../../datadir/candidate-snapshot.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
 import { UNDO_FOLDER } from '../../datadir/undo-bundle.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { coveredFront } from './covered-front.ts'
 import { broughtHome } from './elsewhere.ts'
 import { provenFixes } from './heal.ts'
 import { isFolder } from './listing.ts'
@@ -59,7 +60,7 @@ async function forRefusal(refusal: Refusal, one: Case): Promise<readonly Proposa
       const move = passed.length === 0 ? [] : [moveSnapshots(one, 'data.snapshot-failed', passed)]
       return [...move, ...(await renamed(one)), await epochs(one), ...resync(one)]
     }
-    return [...(await mended(one, damaged)), ...(await patched(one)), ...resync(one), ...truncated(one)]
+    return [...(await mended(one, damaged)), ...(await bridged(one)), ...resync(one), ...truncated(one)]
   }
   if (SHORT_LOGS.has(code)) {
     const short = lastShort(start.logs)
@@ -73,7 +74,7 @@ async function forRefusal(refusal: Refusal, one: Case): Promise<readonly Proposa
   if (code === 'log.gap') {
     // a log that ends early hides what seems to be missing
     const hiding = damagedLogs(start)
-    return [...(await mended(one, hiding)), ...(await patched(one)), ...resync(one), ...rebuilt(one), ...truncated(one)]
+    return [...(await mended(one, hiding)), ...(await bridged(one)), ...resync(one), ...rebuilt(one), ...truncated(one)]
   }
   if (DAMAGED_LOGS.has(code)) {
     const larger = oversized(one, file)
@@ -137,7 +138,7 @@ async function forStart(one: Case): Promise<readonly Proposal[]> {
     ...(folders.length === 0 ? [] : [moveFolders(one, 'snapshot.directory', folders)]),
     ...(await renamed(one)),
     ...(await mended(one, hidden)),
-    ...(losses.length === 0 ? [] : await patched(one)),
+    ...(losses.length === 0 ? [] : await bridged(one)),
     ...(doubts.has('epoch.tmp-too-low') ? [await epochs(one)] : []),
   ]
   if (losses.length === 0 || unlistable.length > 0) return lossless
@@ -217,9 +218,14 @@ async function healed(one: Case): Promise<readonly Proposal[]> {
 
 /** What can be done about a log that ends the start. */
 async function withoutLog(one: Case, file: string): Promise<readonly Proposal[]> {
-  const patch = await patched(one)
+  const patch = await bridged(one)
   const away = covered(one, file)
   return away.length > 0 ? [...patch, ...away] : [...patch, ...resync(one), ...truncated(one)]
+}
+
+/** Over records that are gone: with those of a peer, or by the snapshot that holds what they did. */
+async function bridged(one: Case): Promise<readonly Proposal[]> {
+  return [...(await patched(one)), ...(await coveredFront(one))]
 }
 
 async function patched(one: Case): Promise<readonly Proposal[]> {

@@ -9,6 +9,8 @@ export type Treatment =
   | { readonly kind: 'rename'; readonly moves: readonly Move[]; readonly away: readonly string[] }
   /** Logs are written anew from their own valid records. */
   | { readonly kind: 'mend'; readonly logs: readonly string[] }
+  /** A log begins with the record at `offset`. */
+  | { readonly kind: 'trim'; readonly file: string; readonly offset: number; readonly firstZxid: bigint }
   /** By log. */
   | { readonly kind: 'heal'; readonly fixes: ReadonlyMap<string, readonly ByteFix[]> }
   | { readonly kind: 'patch'; readonly logs: readonly string[]; readonly peers: readonly string[] }
