@@ -16,6 +16,8 @@ const root = mkdtempSync(join(tmpdir(), 'zkops-way-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
 const MOST_STEPS = 8
+/** 867: a packed log that is cut short. */
+const SEEDS = FULL ? [...Array(1000).keys()] : [...Array(20).keys(), 867]
 
 /** Undefined when the way ends at a server that serves; what was proposed on it otherwise. */
 async function walk(options: RepairOptions): Promise<readonly string[] | undefined> {
@@ -56,7 +58,7 @@ async function walk(options: RepairOptions): Promise<readonly string[] | undefin
 test.each(['3.5.10', '3.8.6', '3.9.5'])('random damages: %s', { timeout: 3_600_000 }, async (server) => {
   const sources = fixtureSources(server)
   const lost: unknown[] = []
-  for (let seed = 0; seed < (FULL ? 1000 : 20); seed++) {
+  for (const seed of SEEDS) {
     const { name, role, dataDir, logDir, flags } = randomStart(
       join(root, `${server} ${seed}`),
       sources,
@@ -74,7 +76,7 @@ test.each(['3.5.10', '3.8.6', '3.9.5'])('random damages: %s', { timeout: 3_600_0
       acceptLoss: true,
       signal: new AbortController().signal,
       progress: noProgress,
-    })
+    }).catch((error: Error) => [error.stack])
     if (way !== undefined) lost.push([seed, name, ...way])
     rmSync(join(root, `${server} ${seed}`), { recursive: true })
   }

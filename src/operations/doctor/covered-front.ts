@@ -3,6 +3,7 @@
  * snapshot: a server names a snapshot by the last transaction it has applied, and has logged more by then. The log cannot be moved
  * away, but it can begin behind the damage.
  */
+import { statSync } from 'node:fs'
 import { logFile } from '../../datadir/log-files.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { salvageAll } from '../log-repair/salvaged.ts'
@@ -22,6 +23,8 @@ export async function coveredFront(one: Case): Promise<readonly Proposal[]> {
   if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= held) return []
   const { signal, progress, settings } = options
   const [salvaged] = await salvageAll([logFile(file)], { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
+  // a packed log is none to a server, and its offsets are not those of the file
+  if (salvaged!.survey.bytes !== statSync(file).size) return []
   const run = salvaged!.chain.findLast(({ firstZxid }) => firstZxid <= held + 1n)
   if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < held) return []
   const why =

@@ -9,6 +9,8 @@ import { LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { systemErrorCode } from '../../support/errors.ts'
+import { noProgress } from '../../support/progress.ts'
+import { unpackedBytes } from '../reading/unpacked.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import { logsIn } from './listing.ts'
 import type { Loss, ReachedIn } from './loss.ts'
@@ -95,7 +97,7 @@ async function recordsAbove(
   return { offset: first.offset, bytes: end - first.offset, records, firstZxid: first.zxid, lastZxid: last }
 }
 
-/** The records of a log, and how it ends; none and null when it cannot be read. */
+/** The records of a log as far as it can be unpacked, and how it ends; none and null when it cannot be read. */
 export async function* batchesOf(
   { file }: Pick<LogFile, 'file'>,
   { settings, signal }: Reading,
@@ -104,7 +106,7 @@ export async function* batchesOf(
   const source = await openSource(file, signal).catch(() => undefined)
   if (source === undefined) return null
   try {
-    return yield* scanLog(createKernel(), (into) => source.read(into), { limit: settings.limit })
+    return yield* scanLog(createKernel(), unpackedBytes(source, noProgress).read, { limit: settings.limit })
   } finally {
     await source.close()
   }
