@@ -1,5 +1,6 @@
+import { statSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { ZkopsError } from '../support/errors.ts'
+import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import { isDirectory, type LogFile, readEntries, versionFolder } from './log-files.ts'
 import { isStrayName, nameParts, zxidFromName } from './names.ts'
 import type { Compression } from './unpacking.ts'
@@ -34,6 +35,16 @@ export async function findSnapshots(place: string): Promise<readonly SnapshotFil
     })
   }
   return files.sort(newestFirst)
+}
+
+/** Why an entry of a directory is no snapshot but by its name, so that a server goes on to the next; undefined for a file. */
+export function whyNoFile(file: string): string | undefined {
+  try {
+    return statSync(file).isDirectory() ? 'it is a directory' : undefined
+  } catch (error) {
+    // anything else is told by who opens it
+    return systemErrorCode(error) === 'ENOENT' ? 'it is a link to nothing, or was removed meanwhile' : undefined
+  }
 }
 
 function newestFirst(a: SnapshotFile, b: SnapshotFile): number {

@@ -16,8 +16,8 @@ const root = mkdtempSync(join(tmpdir(), 'zkops-way-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
 const MOST_STEPS = 8
-/** 867: a packed log that is cut short. */
-const SEEDS = FULL ? [...Array(1000).keys()] : [...Array(20).keys(), 867]
+/** 867: a packed log that is cut short; 879: the newest snapshot is a link to nothing. */
+const SEEDS = FULL ? [...Array(1000).keys()] : [...Array(20).keys(), 867, 879]
 
 /** Undefined when the way ends at a server that serves; what was proposed on it otherwise. */
 async function walk(options: RepairOptions): Promise<readonly string[] | undefined> {

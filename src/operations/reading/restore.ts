@@ -12,7 +12,7 @@
  */
 import { openSource } from '../../datadir/byte-source.ts'
 import { findLogs, type LogFile } from '../../datadir/log-files.ts'
-import { findSnapshots, logsFrom, type SnapshotFile } from '../../datadir/snapshot-files.ts'
+import { findSnapshots, logsFrom, type SnapshotFile, whyNoFile } from '../../datadir/snapshot-files.ts'
 import { keepStdin } from '../../datadir/stdin-copy.ts'
 import { FormatError } from '../../formats/errors.ts'
 import { FIELD, payloadLimit, type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
@@ -111,6 +111,11 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const found = below === undefined ? listed : listed.filter(({ zxid }) => zxid < below)
   for (const candidate of found) {
     if (until.zxid !== undefined && candidate.zxid > until.zxid) continue
+    const noFile = options.snapshots.includes(candidate.file) ? undefined : whyNoFile(candidate.file)
+    if (noFile !== undefined) {
+      reject(candidate.file, noFile, null, true)
+      continue
+    }
     const loaded = await loadFile(tree, candidate.file, options.signal)
     if (loaded instanceof ZkopsError) {
       reject(candidate.file, loaded.message, loaded.offset ?? null, true)

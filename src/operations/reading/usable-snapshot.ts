@@ -1,5 +1,5 @@
 import { isDirectory, listLogs, versionFolder } from '../../datadir/log-files.ts'
-import { findSnapshots } from '../../datadir/snapshot-files.ts'
+import { findSnapshots, whyNoFile } from '../../datadir/snapshot-files.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { examineSnapshot } from './examine-snapshot.ts'
@@ -44,9 +44,13 @@ async function wholeSnapshot(place: string, options: ReadSnapshotOptions): Promi
   if (found.length === 1 && found[0]!.file === place) return { snapshot: found[0]!, logs: [], findings: [] }
   const findings: Finding[] = []
   for (const snapshot of found) {
-    const { result, whole } = await examineSnapshot(snapshot, { ...options, digest: false })
-    if (whole) return { snapshot, logs: [], findings }
-    findings.push(passedOver({ file: snapshot.file, reason: result.findings[0]!.message, offset: null, damaged: true }))
+    let reason = whyNoFile(snapshot.file)
+    if (reason === undefined) {
+      const { result, whole } = await examineSnapshot(snapshot, { ...options, digest: false })
+      if (whole) return { snapshot, logs: [], findings }
+      reason = result.findings[0]!.message
+    }
+    findings.push(passedOver({ file: snapshot.file, reason, offset: null, damaged: true }))
   }
   throw new ZkopsError(
     'input.no-snapshots',
