@@ -150,6 +150,8 @@ test.each([
   ['1=zk1:x:3888', 'is no member'],
   ['1,2,group.1=1', 'server 2 is in no group'],
   ['1,2,group.1=1:2,group.2=2', 'a server is in two groups'],
+  ['1,2,3:observer,group.1=1:2:3', 'server 3 is in a group, but has neither a vote nor a weight'],
+  ['1,2,group.1=1:2:9', 'server 9 is in a group'],
   ['1,2,weight.1=0', 'there are weights, but no groups'],
   ['99999999999999999999', 'is no id of a server'],
 ])('%j is no membership', (list, message) => {

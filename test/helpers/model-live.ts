@@ -30,7 +30,8 @@ export function randomChange(from: GivenMembership, random: () => number): Rando
   while (roles.filter((role) => role === 'participant').length < 2)
   const servers = ids.map((id, i) => lineOf(from, id).replace(/:(?:participant|observer);/, `:${roles[i]};`))
   const grouped = random() < 0.25
-  const groups = [`group.1=${ids.join(':')}`, `weight.${pick(ids)}=2`]
+  const voters = ids.filter((_, i) => roles[i] === 'participant')
+  const groups = [`group.1=${voters.join(':')}`, `weight.${pick(voters)}=2`]
   const down = random() < 0.5 ? [] : [pick(ids)]
   return { from, to: parseMembership([...servers, ...(grouped ? groups : [])]), down }
 }

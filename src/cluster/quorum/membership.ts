@@ -14,7 +14,7 @@ export interface GivenMembership extends Membership {
   readonly lines: ReadonlyMap<number, ServerLine>
 }
 
-/** Throws `usage` for what is no entry, ids that come twice, voters outside of all groups, and no voter at all. */
+/** Throws `usage` for what is no entry, ids that come twice, groups that servers do not take, and no voter at all. */
 export function parseMembership(entries: readonly string[]): GivenMembership {
   const servers = new Map<number, Role>()
   const lines = new Map<number, ServerLine>()
@@ -72,6 +72,17 @@ function checkMembership({ servers, groups, weights }: Membership, entries: read
   }
   const outside = groups.size === 0 ? undefined : voters.find((id) => !grouped.includes(id))
   if (outside !== undefined) throw new ZkopsError('usage', `server ${outside} is in no group of ${given}`)
+  // only voters get a weight by default (QuorumHierarchical.parse); a leader answers its NullPointerException with a marshalling error
+  const unweighted = grouped.find((id) => !voters.includes(id) && !weights.has(id))
+  if (unweighted !== undefined) {
+    throw new ZkopsError(
+      'usage',
+      `server ${unweighted} is in a group, but has neither a vote nor a weight in ${given}`,
+      {
+        hint: `Servers do not take that: leave it out of the group, or add weight.${unweighted}=0.`,
+      },
+    )
+  }
 }
 
 /** How members are called: their host where each has its own, else `server.N`. */
