@@ -2,6 +2,7 @@
  * From any damage to a serving server: what the doctor proposes is carried out, the next one where the first is refused,
  * until it proposes nothing more. Each step leads on, and in the end a server serves, or another command is named.
  */
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,8 +17,8 @@ const root = mkdtempSync(join(tmpdir(), 'zkops-way-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
 const MOST_STEPS = 8
-/** 867: a packed log that is cut short; 879: the newest snapshot is a link to nothing. */
-const SEEDS = FULL ? [...Array(1000).keys()] : [...Array(20).keys(), 867, 879]
+/** 204, 575: the only log is packed; 867: it is cut short; 879: the newest snapshot is a link to nothing. */
+const SEEDS = FULL ? [...Array(1000).keys()] : [...Array(20).keys(), 204, 575, 867, 879]
 
 /** Undefined when the way ends at a server that serves; what was proposed on it otherwise. */
 async function walk(options: RepairOptions): Promise<readonly string[] | undefined> {
@@ -28,7 +29,10 @@ async function walk(options: RepairOptions): Promise<readonly string[] | undefin
     const at = `${prediction.outcome} ${prediction.reason ?? ''} ${prediction.lastZxid} loss ${loss.length}`
     if (first === undefined) return prediction.outcome === 'serves' ? undefined : [...way, at]
     way.push(`${at}: ${first.code ?? first.command}`)
-    if (first.code === null) {
+    // one that is damaged as well stays packed, and the next remedy is taken
+    const unpacks = first.command.startsWith('gunzip ')
+    if (unpacks && spawnSync('sh', ['-c', first.command]).status === 0) continue
+    if (first.code === null && !unpacks) {
       const made = /^mkdir -p (\S+)$/.exec(first.command)
       // another program of ours, which writes elsewhere
       if (made === null) return first.command.startsWith('zkops ') ? undefined : way

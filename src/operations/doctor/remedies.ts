@@ -15,6 +15,7 @@ import type { Loss } from './loss.ts'
 import { isMendable, isPatchable } from './mendable.ts'
 import { continuing, misnamed, overclaiming, strayCopies } from './misnamed.ts'
 import { exchanged, unmixed } from './mixed.ts'
+import { unpacked } from './packed-logs.ts'
 import {
   type Case,
   covered,
@@ -137,6 +138,7 @@ async function forStart(one: Case): Promise<readonly Proposal[]> {
     ...(failed.length === 0 ? [] : [moveSnapshots(one, 'data.snapshot-failed', failed)]),
     ...(folders.length === 0 ? [] : [moveFolders(one, 'snapshot.directory', folders)]),
     ...(await renamed(one)),
+    ...unpacked(one),
     ...(await mended(one, hidden)),
     ...(losses.length === 0 ? [] : await bridged(one)),
     ...(doubts.has('epoch.tmp-too-low') ? [await epochs(one)] : []),

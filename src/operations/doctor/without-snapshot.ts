@@ -76,7 +76,8 @@ function forOldRelease({ places, options }: Case): Proposal {
   return shell(buildCommand(places, `--zookeeper ${line}`), NOTHING, why)
 }
 
-function buildCommand(places: Places, flag: string): string {
+/** Builds a new directory beside the examined one. */
+export function buildCommand(places: Places, flag: string): string {
   const apart = places.logs === places.snapshots ? '' : ` --log-dir ${quoted(places.logs)}`
   return `zkops snapshot build ${quoted(places.dir)}${apart} ${flag} --output ${quoted(beside(places))}`
 }
