@@ -51,3 +51,10 @@ interface ReconfigFlags extends Readonly<Parameters<typeof liveOptions>[0]> {
 export function reconfigOptions(flags: ReconfigFlags) {
   return { live: liveOptions(flags), accept: flags.accept ?? [], strict: flags.strict, stop: flags.stop }
 }
+
+/** What giving a change up takes. It touches no server and never asks, but scripts give --execute to every change. */
+export const ABORT = {
+  ...LIVE,
+  journal: JOURNAL,
+  execute: Flags.boolean({ summary: 'Not needed: only the journal is ended, so nothing is asked.' }),
+}

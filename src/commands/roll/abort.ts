@@ -1,6 +1,6 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
-import { LIVE, liveOptions } from '../../cli/live-flags.ts'
-import { JOURNAL } from '../../cli/reconfig-flags.ts'
+import { liveOptions } from '../../cli/live-flags.ts'
+import { ABORT } from '../../cli/reconfig-flags.ts'
 import { abortChange, type ChangeAborted } from '../../operations/journal/abort.ts'
 import { abortedText } from '../../render/reconfig-change.ts'
 
@@ -15,7 +15,7 @@ export default class RollAbort extends ZkopsCommand {
       command: '<%= config.bin %> <%= command.id %> --connect zk1:2181 --json',
     },
   ]
-  static override flags = { ...LIVE, journal: JOURNAL }
+  static override flags = ABORT
 
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(RollAbort)
