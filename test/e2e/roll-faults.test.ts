@@ -75,6 +75,25 @@ test.skipIf(!FULL)('killed at any time', async () => {
   }
 })
 
+test('gone on with during an election, it waits for the leader', async () => {
+  const before = await pids(ensemble)
+  const child = spawn(process.execPath, [BIN, ...args().with(3, '5m')], { stdio: 'ignore' })
+  const closed = new Promise((resolve) => child.once('close', resolve))
+  const steps = async () => (await roll(ensemble, ['status'])).result.changes!.flatMap((change) => change.steps)
+  await expect
+    .poll(steps, { timeout: 60_000, interval: 500 })
+    .toContainEqual(expect.objectContaining({ state: 'done' }))
+  child.kill('SIGKILL')
+  await closed
+  const others = (await pids(ensemble)).flatMap((pid, i) => (pid === before[i] ? [i + 1] : []))
+  await ensemble.kill(...others)
+  const resume = () => roll(ensemble, ['resume', '--dry-run'])
+  expect((await resume()).result.refused?.code).toBe('refused.no-leader')
+  const [again] = await Promise.all([resume(), ensemble.start(...others)])
+  expect(again.exitCode, again.text).toBe(0)
+  expect((await roll(ensemble, ['abort', '--execute'])).exitCode).toBe(0)
+})
+
 test('no acknowledged write was lost', async () => {
   expect(await load.lost()).toBe(0)
 })

@@ -6,6 +6,7 @@
  *    repeated, which does no harm.
  * 3. From there on it is a roll as any other, under the same journal.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import {
   type Change,
   emptyPlan,
@@ -27,7 +28,7 @@ import { inOrder, refusalOf } from './gates.ts'
 import { kindOf } from './kinds.ts'
 import { flagsOf, memoryRefusal, planStep, type Unplanned } from './prepare.ts'
 import { isAnew, type Trace, traceOf } from './trace.ts'
-import { actionMember, configText, observerOf, type RollMember, type RollView } from './view.ts'
+import { actionMember, configText, type Observer, observerOf, type RollMember, type RollView } from './view.ts'
 import type { RollContext, RollData, RollStep, RollWork } from './work.ts'
 
 export interface ResumeRollOptions {
@@ -48,7 +49,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const { steps, settleMs, waitMs, to, kind: kindData, exec: begunWith } = journal.data as RollData
   const exec = options.exec ?? begunWith ?? undefined
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const observer = await observerOf(found, context.signal)
+  const observer = await afterElection(found, Math.min(waitMs, ELECTION_MS), context.signal)
   const view = observer.first
   const actions = await memberActions({
     ...{ target: found.target, members: view.members.map(actionMember), timeoutMs: waitMs },
@@ -78,6 +79,22 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   if (refused !== null) return refusedChange(plan, refused, found.findings)
   const work: RollWork = { ...roll, name, plan, steps, done, resumed: journal }
   return { plan, refused: null, findings: found.findings, apply: () => applyRoll(work) }
+}
+
+const ELECTION_MS = 15_000
+const LOOK_MS = 250
+
+/** A roll that was killed while it restarted the leader leaves an election, in which members do not even tell their ids. */
+async function afterElection(found: FoundTarget, patienceMs: number, signal: AbortSignal): Promise<Observer> {
+  const until = performance.now() + patienceMs
+  for (;;) {
+    const observer = await observerOf(found, signal)
+    const { leaders, members, overview } = observer.first
+    const isOver =
+      leaders.length === 1 && members.filter(({ ready, role }) => !ready && role === 'participant').length <= 1
+    if (isOver || overview.members.every(({ answer }) => answer === null) || performance.now() > until) return observer
+    await sleep(LOOK_MS, undefined, { signal })
+  }
 }
 
 const VERIFY = {
@@ -131,6 +148,10 @@ function movedRefusal(view: RollView, planned: string | null, missing: readonly 
   const now = configText(view.membership)
   const moved = now !== null && planned !== null && now !== planned
   if (!moved && missing.length === 0) return null
+  if (!moved && view.leaders.length === 0) {
+    const why = 'no leader is seen, so the members cannot be told: start those that are down, then resume'
+    return { code: 'refused.no-leader', why, counterexample: null }
+  }
   const why = `the members have changed since the roll began: begin a new one, which takes its place`
   return { code: 'refused.moved', why, counterexample: { planned, now, missing: missing.join(', ') } }
 }
