@@ -36,13 +36,12 @@ const SUITES: Readonly<Record<string, Suite>> = {
   changes,
 }
 
-// npm run bench [-- SUITE… --size MB]: every suite pairs zkops with its yardstick in one run; exit 1 when a target is missed.
-// A run of all suites at the size that the targets are stated for writes its tables into docs/performance.md.
-const TARGET_MEGABYTES = 1000
+// npm run bench [-- SUITE… --size MB --write]: every suite pairs zkops with its yardstick in one run; exit 1 when a target is
+// missed. --write puts the table of each suite into docs/performance.md, with machine and day.
 const root = process.cwd()
 const { positionals: names, values } = parseArgs({
   allowPositionals: true,
-  options: { size: { type: 'string', default: process.env.ZKOPS_BENCH_MB ?? String(TARGET_MEGABYTES) } },
+  options: { size: { type: 'string', default: process.env.ZKOPS_BENCH_MB ?? '1000' }, write: { type: 'boolean' } },
 })
 const megabytes = Number(values.size)
 if (!(megabytes >= 10)) throw new Error(`--size ${values.size}: a number of megabytes from 10 on`)
@@ -51,16 +50,14 @@ if (unknown !== undefined) throw new Error(`no suite ${unknown}; there are ${Obj
 
 const machine = `${cpus()[0]?.model ?? 'unknown processor'}, ${cpus().length} cores, Node ${process.version}`
 console.log(machine)
-const results = new Map<string, readonly Row[]>()
-for (const name of names.length === 0 ? Object.keys(SUITES) : names) results.set(name, await run(name))
-const judged = [...results.values()].flat().filter(({ ok }) => ok !== null)
-const met = judged.filter(({ ok }) => ok).length
-const verdict = `${met} of ${judged.length} targets met`
-console.log(`\n${verdict}`)
-if (names.length === 0 && megabytes === TARGET_MEGABYTES) {
-  const head = `${machine}, ${new Date().toISOString().slice(0, 10)}: ${verdict}.`
-  fillIn('docs/performance.md', 'whole run', [head, ...[...results].map(section)].join('\n\n'))
+const judged: Row[] = []
+for (const name of names.length === 0 ? Object.keys(SUITES) : names) {
+  const rows = await run(name)
+  if (values.write) fillIn('docs/performance.md', name, section(rows))
+  judged.push(...rows.filter(({ ok }) => ok !== null))
 }
+const met = judged.filter(({ ok }) => ok).length
+console.log(`\n${met} of ${judged.length} targets met`)
 process.exitCode = met === judged.length ? 0 : 1
 
 /** Prints each row as soon as it is measured. */
@@ -75,7 +72,7 @@ async function run(name: string): Promise<readonly Row[]> {
   return rows
 }
 
-function section([name, rows]: [string, readonly Row[]]): string {
+function section(rows: readonly Row[]): string {
   const cells = rows.map(({ job, value, target, ok }) => [job, value, ok === false ? `${target}: **missed**` : target])
-  return `### ${name}\n\n${table(['job', 'measured', 'target'], cells)}`
+  return `${machine}, ${new Date().toISOString().slice(0, 10)}.\n\n${table(['job', 'measured', 'target'], cells)}`
 }
