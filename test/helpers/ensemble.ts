@@ -54,7 +54,8 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   const all = spec.servers.map(({ id }) => id)
   const orAll = (ids: number[]) => (ids.length === 0 ? all : ids)
   const takeDown = async () => {
-    await down(spec, { keepData: false })
+    // with servers that have joined since
+    await down(await findSandbox(name).catch(() => spec), { keepData: false })
     await rm(folder, { recursive: true, force: true })
   }
   return {
