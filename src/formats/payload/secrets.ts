@@ -3,7 +3,7 @@
  * has harmless values too (quotas, settings), the value decides.
  */
 interface SecretPlace {
-  /** Begins with a slash and has at least four bytes. */
+  /** Begins with a slash and has at least WINDOW_BYTES. */
   readonly part: Buffer
   readonly holds: string
   readonly value: RegExp | undefined
@@ -24,22 +24,36 @@ const PLACES: readonly SecretPlace[] = [
   place('/storm/secretkeys/', 'secret keys of Storm'),
 ]
 
-const SLASH = 0x2f
-/** Of the three bytes behind a slash. */
-const keyAt = (bytes: Uint8Array, at: number): number => (bytes[at + 1]! << 8) ^ (bytes[at + 2]! << 4) ^ bytes[at + 3]!
-/** 1 where a place begins so: every path of a dump is looked at. */
-const BEGINNINGS = new Uint8Array(1 << 16)
-for (const { part } of PLACES) BEGINNINGS[keyAt(part, 0)] = 1
+/**
+ * Every path of a dump is searched, so most of its bytes are skipped (Wu and Manber): by the last two bytes of a window, SKIPS
+ * tells how much further a place can begin at the earliest.
+ */
+const WINDOW_BYTES = 9
+const SKIPS = new Uint8Array(1 << 16).fill(WINDOW_BYTES - 1)
+const PARTS = PLACES.map(({ part }) => part)
+for (let skip = WINDOW_BYTES - 2; skip >= 0; skip--) {
+  for (const part of PARTS) SKIPS[part.readUInt16BE(WINDOW_BYTES - 2 - skip)] = skip
+}
 
 /** Whether the path in [from, to) is at a place of secrets, whatever its value; allocates nothing. */
 export function isSecretPlace(bytes: Uint8Array, from: number, to: number): boolean {
-  for (let at = from; at + 3 < to; at++) {
-    if (bytes[at] !== SLASH || BEGINNINGS[keyAt(bytes, at)] === 0) continue
-    for (const { part } of PLACES) {
-      let same = 1
-      while (same < part.length && at + same < to && bytes[at + same] === part[same]) same++
-      if (same === part.length) return true
-    }
+  const skips = SKIPS
+  for (let end = from + WINDOW_BYTES; end <= to; ) {
+    const skip = skips[(bytes[end - 2]! << 8) | bytes[end - 1]!]!
+    if (skip === 0 && beginsWithPlace(bytes, end - WINDOW_BYTES, to)) return true
+    end += skip || 1
+  }
+  return false
+}
+
+function beginsWithPlace(bytes: Uint8Array, start: number, to: number): boolean {
+  if (bytes[start] !== 0x2f) return false
+  for (let i = 0; i < PARTS.length; i++) {
+    const part = PARTS[i]!
+    if (start + part.length > to) continue
+    let same = 0
+    while (same < part.length && bytes[start + same] === part[same]) same++
+    if (same === part.length) return true
   }
   return false
 }

@@ -14,7 +14,10 @@ test.each([
   ['/storm/credentials/topology-1', 'x', 'Storm'],
   ['/storm/secretkeys/NIMBUS/topology-1/0', 'x', 'Storm'],
 ])('%s is a secret', (path, data, application) => {
-  expect(secretIn(text(path), text(data))).toContain(application)
+  for (let length = 0; length < 20; length++) {
+    const chroot = '/config/ledger/storms'.slice(0, length)
+    expect(secretIn(text(chroot + path), text(data)), chroot).toContain(application)
+  }
 })
 
 test.each([
