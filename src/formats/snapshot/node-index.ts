@@ -16,9 +16,13 @@ const SEEN = 0x8000_0000
 
 export class NodeIndex {
   private readonly chunks: Uint32Array[] = []
-  /** Entry numbers from 1, by hash. */
+  /** Entry numbers from 1, by hash; the bits above `mask` are those of its second word, which spares a look at most others. */
   private slots = new Uint32Array(1)
   private mask = 0
+  /** No two entries have one hash, so any entry with a hash is the first. */
+  private distinct = true
+  /** Behind the entry that was found last: two snapshots of one tree have much the same order. */
+  private next = 0
   count = 0
 
   add(batch: NodeBatch): void {
@@ -45,19 +49,25 @@ export class NodeIndex {
     for (let entry = 0; entry < this.count; entry++) {
       const word = this.word(entry)
       const chunk = this.chunkOf(entry)
-      let slot = this.slotOf(chunk[word]!, chunk[word + 1]!)
-      while (this.slots[slot] !== 0) slot = (slot + 1) & this.mask
-      this.slots[slot] = entry + 1
+      const hash1 = chunk[word]!
+      const hash2 = chunk[word + 1]!
+      let slot = this.slotOf(hash1, hash2)
+      for (; this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {
+        if (this.entryIn(slot, hash1, hash2) !== -1) this.distinct = false
+      }
+      this.slots[slot] = (hash2 & ~this.mask) | (entry + 1)
     }
   }
 
   /** The first entry with this hash for which `is` holds; -1 when there is none. */
   find(hash1: number, hash2: number, is: (offset: number) => boolean): number {
+    const { next } = this
+    if (this.distinct && next < this.count && this.has(next, hash1, hash2) && is(this.offset(next))) return this.next++
     for (let slot = this.slotOf(hash1, hash2); this.slots[slot] !== 0; slot = (slot + 1) & this.mask) {
-      const entry = this.slots[slot]! - 1
-      const chunk = this.chunkOf(entry)
-      const word = this.word(entry)
-      if (chunk[word] === hash1 && chunk[word + 1] === hash2 && is(this.offset(entry))) return entry
+      const entry = this.entryIn(slot, hash1, hash2)
+      if (entry === -1 || !is(this.offset(entry))) continue
+      this.next = entry + 1
+      return entry
     }
     return -1
   }
@@ -91,6 +101,19 @@ export class NodeIndex {
     for (let entry = 0; entry < this.count; entry++) {
       if ((this.chunkOf(entry)[this.word(entry) + 2]! & SEEN) === 0) yield entry
     }
+  }
+
+  /** The entry of a slot that is in use, when it has this hash; else -1. */
+  private entryIn(slot: number, hash1: number, hash2: number): number {
+    const held = this.slots[slot]!
+    const entry = (held & this.mask) - 1
+    return ((held ^ hash2) & ~this.mask) === 0 && this.has(entry, hash1, hash2) ? entry : -1
+  }
+
+  private has(entry: number, hash1: number, hash2: number): boolean {
+    const chunk = this.chunkOf(entry)
+    const word = this.word(entry)
+    return chunk[word] === hash1 && chunk[word + 1] === hash2
   }
 
   private chunkOf(entry: number): Uint32Array {

@@ -13,13 +13,17 @@ export function sameAcls(
   after: AclTable,
 ): (b1: number, b2: number, a1: number, a2: number) => boolean {
   const known = new Map<number, boolean>()
+  // neighbours have the same lists, as a rule
+  let last = { key: Number.NaN, same: false }
   return (b1, b2, a1, a2) => {
     const key = small(b1, b2) * SMALL + small(a1, a2)
+    if (key === last.key) return last.same
     let same = known.get(key)
     if (same === undefined) {
       same = listKey(before.list(refOf(b1, b2))) === listKey(after.list(refOf(a1, a2)))
       if (!Number.isNaN(key)) known.set(key, same)
     }
+    last = { key, same }
     return same
   }
 }

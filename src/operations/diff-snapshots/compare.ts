@@ -52,6 +52,8 @@ const ACL = 2
 const OWNER = 4
 const VERSION = 8
 const OTHER = 16
+/** Compared at once where nodes follow each other on both sides: a call costs more than so many bytes. */
+const STRETCH_BYTES = 2048
 
 export class NodeComparison {
   private readonly options: CompareOptions
@@ -69,6 +71,11 @@ export class NodeComparison {
   private leftBytes: Buffer = Buffer.alloc(0)
   /** Its whole record is that of the right side. */
   private equal = false
+  /** What makes an offset on the left of an index on the right, for the node before. */
+  private shift = Number.NaN
+  /** With that shift: where the last stretch ends on the right, and whether it was equal. */
+  private stretchEnd = 0
+  private stretchEqual = false
 
   constructor(options: CompareOptions) {
     this.options = options
@@ -80,6 +87,7 @@ export class NodeComparison {
     const { left, onChange } = this.options
     this.same ??= sameAcls(left.acls, acls)
     this.right = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+    this.shift = Number.NaN
     for (let row = 0; row < batch.count; row++) {
       const word = row * ROW_WORDS
       this.at = table[word + ROW.at]!
@@ -133,12 +141,30 @@ export class NodeComparison {
   /** Whether the node at `offset` on the left has the path. */
   private readonly isPath = (offset: number): boolean => {
     const { right, at, length, dataAt } = this
+    this.equal = this.inEqualStretch(offset)
+    if (this.equal) return true
     const left = this.options.left.bytes(offset, length)
     this.leftBytes = left
     this.equal = left.length === length && right.compare(left, 0, length, at, at + length) === 0
     if (this.equal) return true
     const pathBytes = dataAt - at
     return left.length >= pathBytes && right.compare(left, 0, pathBytes, at, dataAt) === 0
+  }
+
+  /** False: it has to be compared by itself. */
+  private inEqualStretch(offset: number): boolean {
+    const { right, at, length } = this
+    if (offset - at !== this.shift || length > STRETCH_BYTES) {
+      this.shift = offset - at
+      this.stretchEnd = 0
+      return false
+    }
+    if (at + length > this.stretchEnd) {
+      this.stretchEnd = Math.min(at + STRETCH_BYTES, right.length)
+      const left = this.options.left.bytes(offset, this.stretchEnd - at)
+      this.stretchEqual = right.compare(left, 0, left.length, at, this.stretchEnd) === 0
+    }
+    return this.stretchEqual
   }
 
   private isTwin(offset: number, other: number): boolean {
@@ -150,7 +176,7 @@ export class NodeComparison {
   private differences(offset: number, aclAt: number): number {
     const { right, at, length, leftBytes } = this
     const aclFrom = aclAt - at
-    if (this.equal) return this.sameAcl(leftBytes, aclFrom, aclAt) ? 0 : ACL
+    if (this.equal) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
     const data = this.dataAt - at
     if (leftBytes.length < data + 4) throw changed(this.options.leftFile, offset)
     const dataDiffers = leftBytes.length < aclFrom || right.compare(leftBytes, data, aclFrom, this.dataAt, aclAt) !== 0
