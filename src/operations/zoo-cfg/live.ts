@@ -145,5 +145,5 @@ export async function diffLive(
 function isAt({ host, settings }: RunningMember, wanted: string): boolean {
   const port = /:(\d+)$/.exec(wanted)?.[1] ?? '2181'
   const name = unbracketed(wanted.replace(/:\d+$/, ''))
-  return host === name && (settings.get('clientPort') ?? port) === port
+  return host === name && [settings.get('clientPort') ?? port, settings.get('secureClientPort')].includes(port)
 }
