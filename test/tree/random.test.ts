@@ -92,8 +92,10 @@ test.each(VERSIONS)(
       if (wanted.digest !== null) expect(found.digest).toBe(wanted.digest)
       // a fuzzy snapshot's own digest is compared first, at a zxid that may carry none itself
       const { firstMismatch, explained, snapshotDigest } = ours.proof
-      const first = firstMismatch?.zxid ?? explained[0]?.zxid
-      const wrong = snapshotDigest === 'wrong' ? ours.snapshot!.digest!.zxid : first
+      // a server reports those too that turn out harmless
+      const first = [firstMismatch, ...explained].flatMap((at) => at?.zxid ?? []).sort((a, b) => Number(a - b))[0]
+      const own = ours.snapshot?.digest?.zxid
+      const wrong = snapshotDigest === 'wrong' || (snapshotDigest === 'stale' && own! > one.from!) ? own : first
       expect({ name: one.name, wrong }).toEqual({ name: one.name, wrong: wanted.mismatches[0] })
       if (i % 5 !== 0) continue
       const plain = await restoreHere(one, { rules, kernel: createPlainTree() })
