@@ -23,9 +23,15 @@ export function quorum(): Row[] {
     { kind: 'files', to: parse('1,2,3,4,5,6') },
     { kind: 'restart', ids: [1, 2, 3, 4, 5, 6] },
   ])
+  const shrink = plan(parse('1,2,3,4,5,6,7', groups), [
+    { kind: 'files', to: parse('1,2,3,4,5,6,7') },
+    { kind: 'reconfig', to: parse('1,2,3,4,5') },
+    { kind: 'restart', ids: [1, 2, 3, 4, 5] },
+  ])
   return [
     atMost('plan of 3 members more, one after the other', timeOf(grow), 200, 'ms'),
     atMost('plan from groups to majorities, then a roll', timeOf(regroup), 200, 'ms'),
+    atMost('the same by files, with 2 members less', timeOf(shrink), 200, 'ms'),
     atMost('reconfig apply: 7 members, 3 steps, planned', timeOfChange(), 200, 'ms'),
   ]
 }
