@@ -101,7 +101,7 @@ describe('a server alone', () => {
     const without = { nodeArgs: ['--import', join(folder, 'register.mjs')] }
     const result = await zkops(args, without)
     expect(result).toMatchObject({ exitCode: 4, stdout: '' })
-    expect(result.stderr).toContain('npm install -g --allow-scripts=zookeeper')
+    expect(result.stderr).toContain('install zkops again with npm install -g --allow-scripts=zookeeper')
     const plugin = await zkops([...args, '--format', 'nagios'], without)
     expect(plugin).toMatchObject({ exitCode: 3, stdout: expect.stringMatching(/^ZOOKEEPER UNKNOWN: The native/) })
   })

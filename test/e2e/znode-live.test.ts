@@ -230,7 +230,7 @@ test('without the native client it says how to get it', async () => {
     nodeArgs: ['--import', join(folder, 'register.mjs')],
   })
   expect(result).toMatchObject({ exitCode: 4, stdout: '' })
-  expect(result.stderr).toContain('npm install -g --allow-scripts=zookeeper')
+  expect(result.stderr).toContain('install zkops again with npm install -g --allow-scripts=zookeeper')
 })
 
 /** Ids of sessions that have a connection. */

@@ -49,6 +49,8 @@ function runAll(names: readonly string[]): void {
     // the kernel ends a reader that runs in a circle
     const bounded = ['-c', `ulimit -t ${Math.ceil(seconds) + 60} && exec "$@"`, 'sh', process.execPath]
     const { status, stderr, stdout } = spawnSync('sh', [...bounded, '--max-old-space-size=1024', ...args], {
+      // one that blocks takes no processor time
+      timeout: (seconds + 60) * 10_000,
       env: { ...process.env, ZKOPS_FUZZ: name },
       encoding: 'utf8',
     })
