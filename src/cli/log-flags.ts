@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { DATA_PLACE } from './data-flags.ts'
 import { id64, moment, SELECTION, size } from './flags.ts'
-import { SECRETS } from './secrets-flag.ts'
+import { SECRETS } from './value-flags.ts'
 
 /** What all commands that read logs take. */
 export const LOG_PLACES = Args.string({

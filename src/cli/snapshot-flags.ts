@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { id64, SELECTION, size } from './flags.ts'
-import { SECRETS } from './secrets-flag.ts'
+import { SECRETS } from './value-flags.ts'
 
 /** What all commands that read one snapshot take. */
 export const SNAPSHOT_PLACE = Args.string({
@@ -25,15 +25,20 @@ export const NODE_SELECTION = {
   limit: Flags.integer({ summary: 'Stop after so many nodes.', min: 0, ...SELECTION }),
 }
 
-/** What a dump prints of their values. */
+/** What is printed of the values of nodes. */
+export const NODE_VALUES = {
+  'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
+  ...SECRETS,
+  'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
+}
+
+/** The same for a dump, which can decode them. */
 export const NODE_DATA = {
   decode: Flags.boolean({
     summary: 'Show what values are; in JSON lines and CSV as decoded, beside data.',
     exclusive: ['no-data'],
   }),
-  'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
-  ...SECRETS,
-  'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
+  ...NODE_VALUES,
 }
 
 /** How a dump is printed. */

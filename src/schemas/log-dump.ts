@@ -1,5 +1,5 @@
-import { ACL, DATA, DECODED, DECODED_DEFS, INT, WITHOUT_DATA } from './payload.ts'
-import { COUNT, DRAFT, HEX64, TIME_OR_NULL } from './values.ts'
+import { ACL, DATA, DECODED, DECODED_DEFS, WITHOUT_DATA } from './payload.ts'
+import { COUNT, DRAFT, HEX64, INT, TIME_OR_NULL } from './values.ts'
 
 const PATH = { type: ['string', 'null'] } as const
 

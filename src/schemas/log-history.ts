@@ -1,6 +1,6 @@
 import { FINDINGS } from './finding.ts'
-import { ACL, DATA, DECODED, DECODED_DEFS, INT, WITHOUT_DATA } from './payload.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME_OR_NULL } from './values.ts'
+import { ACL, DATA, DECODED, DECODED_DEFS, WITHOUT_DATA } from './payload.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, INT, TIME_OR_NULL } from './values.ts'
 
 const STATE = {
   description:

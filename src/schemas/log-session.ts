@@ -1,7 +1,6 @@
 import { FINDINGS } from './finding.ts'
 import { schema as record } from './log-dump.ts'
-import { INT } from './payload.ts'
-import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, TIME_OR_NULL } from './values.ts'
+import { COUNT, DRAFT, HEX64, HEX64_OR_NULL, INT, TIME_OR_NULL } from './values.ts'
 
 const HOW = {
   description: 'closed: by its client. expired: by the servers (or terminated over JMX, which looks the same)',

@@ -1,7 +1,6 @@
-import { COUNT, HEX64_OR_NULL, TIME } from './values.ts'
+import { COUNT, HEX64_OR_NULL, INT, TIME } from './values.ts'
 
 const PATH = { type: ['string', 'null'] } as const
-export const INT = { type: 'integer' } as const
 
 /** Null and empty data differ. */
 export const DATA = {

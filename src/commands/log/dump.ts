@@ -1,6 +1,7 @@
 import { StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { LOG_DUMP, LOG_PLACES, windowOf } from '../../cli/log-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { dumpFilter, dumpLogs } from '../../operations/dump-log.ts'
 import { logPlaces } from '../../operations/reading/log-places.ts'
 import { type DumpFormat, dumpRenderer } from '../../render/log-dump.ts'
@@ -40,9 +41,7 @@ export default class LogDump extends StreamCommand {
       {
         format: flags.format as DumpFormat,
         style: this.stdoutTerminal.style,
-        data: !flags['no-data'],
-        showSecrets: flags['show-secrets'],
-        dataWidth: flags['data-width'],
+        ...valueOptions(flags),
         decoded: Boolean(decode),
       },
       (text) => this.output.write(text),

@@ -4,6 +4,7 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { DATA_PLACE } from '../../cli/data-flags.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { LOG_PLACES, MOST_IN_DOCUMENT, STORY, windowOf } from '../../cli/log-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { logHistory } from '../../operations/log-history.ts'
 import { logPlaces } from '../../operations/reading/log-places.ts'
 import { historyDocument } from '../../render/history-json.ts'
@@ -47,9 +48,7 @@ export default class LogHistory extends ZkopsCommand {
     const options = {
       format: flags.format,
       style: this.stdoutTerminal.style,
-      data: !flags['no-data'],
-      showSecrets: flags['show-secrets'],
-      dataWidth: flags['data-width'],
+      ...valueOptions(flags),
     }
     const document = historyDocument(args.znode, flags.recursive, options)
     const write = json ? document.events : historyRenderer(options, (text) => this.output.write(text))

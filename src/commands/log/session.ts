@@ -5,6 +5,7 @@ import { DATA_PLACE } from '../../cli/data-flags.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { parseId64 } from '../../cli/flags.ts'
 import { LOG_PLACES, MOST_IN_DOCUMENT, STORY, windowOf } from '../../cli/log-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { logSession } from '../../operations/log-session.ts'
 import { listSessions } from '../../operations/log-session-list.ts'
 import { logPlaces } from '../../operations/reading/log-places.ts'
@@ -60,13 +61,7 @@ export default class LogSession extends ZkopsCommand {
       this.reportBehind(list.findings)
       return list
     }
-    const options = {
-      format,
-      style,
-      data: !flags['no-data'],
-      showSecrets: flags['show-secrets'],
-      dataWidth: flags['data-width'],
-    }
+    const options = { format, style, ...valueOptions(flags) }
     const document = sessionDocument(options)
     const write = json ? document.records : dumpRenderer(options, (text) => this.output.write(text)).records
     for await (const part of logSession({ ...logs, session, window, limit })) {

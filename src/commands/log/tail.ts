@@ -4,6 +4,7 @@ import { StreamCommand } from '../../cli/base-command.ts'
 import { DATA_PLACE } from '../../cli/data-flags.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { juteMaxbuffer, TXN_DATA, TXN_SELECTION } from '../../cli/log-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { dumpFilter } from '../../operations/dump-log.ts'
 import { logPlaces } from '../../operations/reading/log-places.ts'
 import { tailLogs } from '../../operations/tail-log/tail-logs.ts'
@@ -50,9 +51,7 @@ export default class LogTail extends StreamCommand {
       {
         format: flags.format,
         style: this.stdoutTerminal.style,
-        data: !flags['no-data'],
-        showSecrets: flags['show-secrets'],
-        dataWidth: flags['data-width'],
+        ...valueOptions(flags),
         decoded: Boolean(decode),
       },
       (text) => this.output.write(text),

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
-import { SECRETS } from '../../cli/secrets-flag.ts'
 import { lookOf, TREE, TREE_PATH, TREE_PLACE, treeExitCode } from '../../cli/tree-flags.ts'
+import { SECRETS } from '../../cli/value-flags.ts'
 import { lookInto } from '../../operations/look-into/look.ts'
 import { refuseSecret, valueAt } from '../../operations/look-into/value.ts'
 import { shownValue, valueJson } from '../../render/znode-value.ts'

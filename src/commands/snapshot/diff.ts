@@ -2,9 +2,9 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { SECRETS } from '../../cli/secrets-flag.ts'
-import { snapshotJuteMaxbuffer } from '../../cli/snapshot-flags.ts'
+import { NODE_VALUES, snapshotJuteMaxbuffer } from '../../cli/snapshot-flags.ts'
 import { treeMoment } from '../../cli/tree-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { type DiffSnapshotsResult, diffSnapshots } from '../../operations/diff-snapshots/diff.ts'
 import { changeLine, diffSummaryText } from '../../render/snapshot-diff.ts'
 
@@ -49,9 +49,7 @@ export default class SnapshotDiff extends ZkopsCommand {
       summary:
         'Nodes that differ only in zxids, times, cversion or what each server keeps for itself are changed, too.',
     }),
-    'no-data': Flags.boolean({ summary: 'Leave values out, print their size.' }),
-    ...SECRETS,
-    'data-width': Flags.integer({ summary: 'Characters of a value in text.', min: 0, default: 40 }),
+    ...NODE_VALUES,
     'jute-maxbuffer': snapshotJuteMaxbuffer,
   }
 
@@ -59,13 +57,7 @@ export default class SnapshotDiff extends ZkopsCommand {
     const { args, flags } = await this.parse(SnapshotDiff)
     const { format, stat, config } = flags
     const { style } = this.stdoutTerminal
-    const line = changeLine({
-      format,
-      style,
-      data: !flags['no-data'],
-      showSecrets: flags['show-secrets'],
-      dataWidth: flags['data-width'],
-    })
+    const line = changeLine({ format, style, ...valueOptions(flags) })
     const result = await diffSnapshots({
       before: { place: args.a, config, at: flags['at-a'], logDir: flags['log-dir-a'] ?? flags['log-dir'] },
       after: { place: args.b, config, at: flags['at-b'], logDir: flags['log-dir-b'] ?? flags['log-dir'] },

@@ -4,6 +4,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { SELECTION } from '../../cli/flags.ts'
 import { DUMP_FORMAT, NODE_DATA, NODE_SELECTION, SNAPSHOT_PLACE } from '../../cli/snapshot-flags.ts'
 import { TREE, treeExitCode, treeOf } from '../../cli/tree-flags.ts'
+import { valueOptions } from '../../cli/value-flags.ts'
 import { DUMP_KINDS, type DumpKind, dumpSnapshot } from '../../operations/dump-snapshot.ts'
 import { type SnapshotDumpFormat, snapshotRenderer } from '../../render/snapshot-dump.ts'
 
@@ -51,9 +52,7 @@ export default class SnapshotDump extends StreamCommand {
       {
         format: flags.format as SnapshotDumpFormat,
         style: this.stdoutTerminal.style,
-        data: !flags['no-data'],
-        showSecrets: flags['show-secrets'],
-        dataWidth: flags['data-width'],
+        ...valueOptions(flags),
         decoded: flags.decode,
       },
       (text) => this.output.write(text),

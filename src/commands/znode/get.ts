@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/live-flags.ts'
-import { SECRETS } from '../../cli/secrets-flag.ts'
+import { SECRETS } from '../../cli/value-flags.ts'
 import { ZNODE, ZNODE_FLAGS } from '../../cli/znode-flags.ts'
 import { refuseSecret } from '../../operations/look-into/value.ts'
 import { getZnode } from '../../operations/znode/list.ts'

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/live-flags.ts'
-import { SECRETS } from '../../cli/secrets-flag.ts'
+import { SECRETS } from '../../cli/value-flags.ts'
 import { ZNODE } from '../../cli/znode-flags.ts'
 import { watchZnode } from '../../operations/znode/watch.ts'
 import { sightingLine } from '../../render/znode-watch.ts'

@@ -5,7 +5,6 @@ import { logFile } from '../../datadir/log-files.ts'
 import { makeLogName } from '../../datadir/names.ts'
 import { newDirectory } from '../../datadir/new-directory.ts'
 import type { FileChange } from '../../datadir/swap-files.ts'
-import { writeLogHeader } from '../../formats/txnlog/header.ts'
 import type { ByteFix } from '../../formats/txnlog/wrong-byte.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss } from '../../support/change.ts'
@@ -14,7 +13,7 @@ import type { Examination } from '../doctor/doctor.ts'
 import type { Treatment } from '../doctor/remedy.ts'
 import { type FileDraft, type Piece, writeDrafts, writePieces } from '../log-repair/drafts.ts'
 import { planPatch } from '../log-repair/patch.ts'
-import { draftsOf, stepsOf } from '../log-repair/salvage-drafts.ts'
+import { draftsOf, HEADER, stepsOf } from '../log-repair/salvage-drafts.ts'
 import { salvageFindings } from '../log-repair/salvage-findings.ts'
 import { salvageAll } from '../log-repair/salvaged.ts'
 import { namedZxids } from './named-zxids.ts'
@@ -95,10 +94,7 @@ export function treatTrim(
 ): Treated {
   const name = makeLogName(firstZxid)
   if (taken([name], [file], places.logs) !== undefined) return nameTaken(name)
-  const pieces: readonly Piece[] = [
-    { kind: 'bytes', bytes: writeLogHeader() },
-    { kind: 'range', file, from: offset, to: statSync(file).size },
-  ]
+  const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
   const detail = `${basename(file)} from ${hex64(firstZxid)} on (byte ${offset})`
   return {
     steps: [

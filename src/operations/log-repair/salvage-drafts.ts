@@ -11,7 +11,7 @@ import { piecesOf, type Run } from './runs.ts'
 import type { Salvaged } from './salvaged.ts'
 
 /** As every server writes it. */
-const HEADER: Piece = { kind: 'bytes', bytes: writeLogHeader() }
+export const HEADER: Piece = { kind: 'bytes', bytes: writeLogHeader() }
 
 /**
  * The logs with the holes filled, a log for each filled hole between two of them, `start` before the first record and

@@ -2,14 +2,13 @@
  * Rows of a tree as the node stream of a snapshot. A batch of nodes is laid out with room for the values, which are then read
  * from their files into that room: each row is visited once, and each value copied once.
  */
+import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { ValueBatch } from './values.ts'
 
 /** Of nodes that are in memory at a time; every batch is one more pass over the files. */
 const BATCH_BYTES = 40 << 20
 const PIECE_BYTES = 1 << 20
-/** Behind the value: access list and stat. */
-const REST_BYTES = 8 + 60
 
 /** Whole nodes; the bytes are of use until the next piece is asked for. */
 interface NodePiece {
@@ -31,7 +30,9 @@ export async function* nodePieces(
 ): AsyncGenerator<NodePiece> {
   const all = kernel.counts()
   // a small tree takes a small batch; a unit of UTF-16 is three bytes at most
-  let batch = new ValueBatch(Math.min(batchBytes, all.valueBytes + 3 * all.pathUnits + all.nodes * (8 + REST_BYTES)))
+  let batch = new ValueBatch(
+    Math.min(batchBytes, all.valueBytes + 3 * all.pathUnits + all.nodes * (8 + AFTER_DATA_BYTES)),
+  )
   let pieces: NodePiece[] = []
   let from = 0
   let at = 0
@@ -48,14 +49,14 @@ export async function* nodePieces(
     const place = kernel.value(row)
     const valueAt = at + 8 + path.length
     const restAt = valueAt + Math.max(0, place.length)
-    if (restAt + REST_BYTES > bytes.length || batch.isFull()) return restAt + REST_BYTES - at
+    if (restAt + AFTER_DATA_BYTES > bytes.length || batch.isFull()) return restAt + AFTER_DATA_BYTES - at
     view.setInt32(at, path.length)
     bytes.set(path, at + 4)
     view.setInt32(valueAt - 4, place.length)
     batch.want(place, valueAt)
     view.setBigInt64(restAt, aclOf(row))
     bytes.set(kernel.statBytes(row), restAt + 8)
-    at = restAt + REST_BYTES
+    at = restAt + AFTER_DATA_BYTES
     nodes++
     if (at - from >= PIECE_BYTES) endPiece()
     return 0
