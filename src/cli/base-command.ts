@@ -8,10 +8,12 @@ import { noProgress, type Progress } from '../support/progress.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
 import { plainProgress, terminalProgress } from './progress.ts'
-import { openSink, type Sink, writeAll } from './stdout.ts'
+import { escapingSink, openSink, type Sink, writeAll } from './stdout.ts'
 import { type Terminal, terminalOf } from './terminal.ts'
 
 const LOG_LEVELS = ['error', 'warning', 'info'] as const
+/** Formats that have no escapes of their own for the control characters in data. */
+const RAW_FORMATS = ['csv', 'toolkit', 'prometheus']
 
 /**
  * What every command shares: the global flags, one way to print results, findings and errors, the exit code, progress
@@ -65,7 +67,9 @@ export abstract class ZkopsCommand extends Command {
     // spelled out, because oclif spreads the class and so loses what it inherits
     const input = { args, flags, baseFlags, strict, enableJsonFlag }
     const output = await super.parse(input as unknown as typeof options, argv)
-    this.globals = { ...this.globals, logLevel: (output.flags as { 'log-level'?: Severity })['log-level'] ?? 'info' }
+    const { 'log-level': logLevel = 'info', format = '' } = output.flags as { 'log-level'?: Severity; format?: string }
+    this.globals = { ...this.globals, logLevel }
+    if (RAW_FORMATS.includes(format) && process.stdout.isTTY) this.sink = escapingSink(this.output)
     return output
   }
 

@@ -1,4 +1,5 @@
 import { writeSync } from 'node:fs'
+import { printable } from '../render/style.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 
 /**
@@ -42,6 +43,20 @@ export function openSink(fd = 1): Sink {
         used += chunk.length
       }
     },
+  }
+}
+
+/** For a terminal: control characters but tabs and line ends are escaped, bytes that are no UTF-8 replaced. Takes whole lines. */
+export function escapingSink(sink: Sink): Sink {
+  return {
+    flush: () => sink.flush(),
+    write: (chunk) =>
+      sink.write(
+        Buffer.from(chunk)
+          .toString()
+          .replaceAll('\r\n', '\n')
+          .replace(/[^\t\n]+/g, (text) => printable(text)),
+      ),
   }
 }
 
