@@ -1,6 +1,6 @@
 // Bundles the commands into dist/ so that each starts quickly; see docs/decisions/2026-11-24-start-up.md.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, resolve } from 'node:path'
 import { build } from 'esbuild'
 
 /** Of all commands, that load a module at their start. Less brings no fewer files, only larger ones. */
@@ -18,14 +18,26 @@ const PARTS = [
   /^src\/cluster\//,
 ]
 
+/**
+ * What oclif's modules require for things that ZkopsCommand does its own way: Command.run, deprecations, Command.log, Flags.help and
+ * handle. Without these, help and the full configuration are parsed only by who asks for help.
+ */
+const UNUSED_OF_OCLIF = {
+  'command.js': ['./config', './help/util', './ux'],
+  'flags.js': ['./help'],
+  'errors/index.js': ['./handle'],
+  'parser/index.js': ['./help'],
+}
+
 // oclif's modules require each other at their top, help, plugins and all; behind a proxy each is evaluated when a
 // property of it is first looked at, so that a command pays for the parser only.
 const lazyOclif = {
   name: 'lazy-oclif',
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^\.\.?\// }, ({ path, importer, namespace, kind, resolveDir }) => {
-      const inside = namespace === 'file' && importer.includes('/@oclif/core/lib/')
-      if (kind !== 'require-call' || !inside) return undefined
+      const [, from] = importer.split('/@oclif/core/lib/')
+      if (kind !== 'require-call' || namespace !== 'file' || from === undefined) return undefined
+      if (UNUSED_OF_OCLIF[from]?.includes(path)) return { path: resolve('scripts/not-shipped.cjs') }
       return { path: join(resolveDir, path), namespace: 'lazy', pluginData: { path, resolveDir } }
     })
     onLoad({ filter: /.*/, namespace: 'lazy' }, ({ pluginData: { path, resolveDir } }) => ({

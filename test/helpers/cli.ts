@@ -21,7 +21,9 @@ export interface CliOptions {
 
 /** Runs the built zkops as a user would; never throws for an exit code. */
 export function zkops(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
-  return run(process.execPath, [...(options.nodeArgs ?? []), BIN, ...args], options)
+  // the authorities of the machine are not those of a test, and Node parses them at every start
+  const env = { NODE_EXTRA_CA_CERTS: undefined, ...options.env }
+  return run(process.execPath, [...(options.nodeArgs ?? []), BIN, ...args], { ...options, env })
 }
 
 /** Runs any program and collects what it prints. */
