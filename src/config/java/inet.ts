@@ -111,7 +111,8 @@ function isAmbiguous(text: string): boolean {
 /** An IPv6 literal in eight groups, an IPv4-mapped one as IPv4; a zone is left out. */
 export function ipv6(text: string): string | undefined {
   const plain = text.replace(/%.*$/, '')
-  if (!isIPv6(plain)) return undefined
+  // its pattern takes 5 ms to compile
+  if (!plain.includes(':') || !isIPv6(plain)) return undefined
   const dotted = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(plain)
   const hex = (high: string, low: string) => (Number(high) * 256 + Number(low)).toString(16)
   const groups = dotted === null ? plain : `${dotted[1]}${hex(dotted[2]!, dotted[3]!)}:${hex(dotted[4]!, dotted[5]!)}`

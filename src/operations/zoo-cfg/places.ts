@@ -14,7 +14,8 @@ export interface Place {
 /** The configuration files of a place: the file itself, or every zoo.cfg in the folder, else the folder's own name. */
 export function configsAt(place: string): readonly Place[] {
   if (place === '-' || !isDirectory(place)) return [{ file: place, name: '' }]
-  const found = [...zooCfgs(place, '', DEEPEST)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  const found = [...zooCfgs(place, '', DEEPEST)]
+  if (found.length > 1) found.sort(new Intl.Collator('en', { numeric: true }).compare)
   return found.length === 0
     ? [{ file: place, name: '' }]
     : found.map((name) => ({ file: join(place, name), name: found.length === 1 ? '' : name }))

@@ -26,6 +26,7 @@ export interface DiskView extends ServerView {
 
 export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
   const files = new Map<string, PropertiesFile | Problem>()
+  const ids = new Map<string, ReturnType<typeof readFirstLine>>()
   const names = new Map<string, Resolved>()
   const unresolved = new Set<string>()
   return {
@@ -42,7 +43,8 @@ export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
     },
     myid(dataDir) {
       const path = `${dataDir}/myid`
-      return readFirstLine(instead?.get(path) ?? path)
+      if (!ids.has(path)) ids.set(path, readFirstLine(instead?.get(path) ?? path))
+      return ids.get(path)!
     },
     lookup(host) {
       const found = names.get(host)
