@@ -51,6 +51,15 @@ const CASES: Readonly<Record<string, Case>> = {
       return [...repair(dir), ...accepted]
     },
   },
+  'data repair: trim': {
+    fixture: '3.9.5/standalone',
+    prepare: (dir) => {
+      const log = new Victim(dir).log(1)
+      const { at } = log.record(4)
+      log.flip(at + 40).flip(at + 41)
+    },
+    args: (dir) => [...repair(dir), '--remedy', 'log.covered'],
+  },
   'data repair: names': { prepare: (dir) => new Victim(dir).log().rename('log.e0'), args: repair },
   'data repair: resync': {
     fixture: '3.8.6/ensemble/server.3',

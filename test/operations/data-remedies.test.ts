@@ -251,6 +251,9 @@ describe('data repair', () => {
       hit(new Victim(dir).log(1), 4)
       const { change, typed } = await planRepair({ ...options(dir), remedy: 'log.truncate', acceptLoss: true })
       expect(typed).toBe('0x6a..0x73')
+      // of 0x6a and of 0x69, both behind the damage
+      expect(change.plan.loses.znodes).toContain('/more/n-0000000019')
+      expect(change.plan.loses.znodes).not.toContain('/more/n-0000000018')
       await change.apply()
       expect((await diagnose(options(dir))).prediction).toMatchObject({ outcome: 'serves', lastZxid: 0x69n })
     })

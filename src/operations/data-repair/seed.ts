@@ -14,7 +14,7 @@ import { aloneIn, type Unchanged } from '../../datadir/change-lock.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../datadir/swap-files.ts'
 import { temporaryFolder } from '../../datadir/temporary-folder.ts'
 import { undoCommand } from '../../datadir/undo-bundle.ts'
-import { counterOf, epochOf } from '../../formats/zxid.ts'
+import { isFirstOfAll } from '../../formats/zxid.ts'
 import {
   type Applied,
   type Change,
@@ -127,7 +127,7 @@ function notComplete({ logs }: DataPlace, fromZxid: bigint | null): Refusal | un
   if (fromZxid === null) {
     return { code: 'refused.no-logs', why: `${logs} holds no transactions to make a snapshot of`, counterexample: null }
   }
-  if (epochOf(fromZxid) <= 1n && counterOf(fromZxid) <= 1n) return undefined
+  if (isFirstOfAll(fromZxid)) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: what came before is missing`
   return { code: 'refused.incomplete', why, counterexample: { firstZxid: fromZxid } }
 }

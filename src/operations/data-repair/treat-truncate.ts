@@ -98,8 +98,8 @@ async function namedIn(logs: readonly string[], cut: bigint, known: readonly str
   const znodes = new Set(known)
   for (const { survey, chain } of await salvageAll(logs.map(logFile), work)) {
     for (const run of chain) {
-      if (run.firstZxid > cut && znodes.size < MOST_ZNODES)
-        await addPaths(znodes, MOST_ZNODES, survey.log.file, run, work)
+      if (run.lastZxid > cut && znodes.size < MOST_ZNODES)
+        await addPaths(znodes, { most: MOST_ZNODES, cut }, survey.log.file, run, work)
     }
   }
   return [...znodes]

@@ -1,6 +1,6 @@
 /* What to do where a server finds no snapshot to begin with. */
 import { resolve } from 'node:path'
-import { counterOf, epochOf } from '../../formats/zxid.ts'
+import { isFirstOfAll } from '../../formats/zxid.ts'
 import { minOf } from '../../support/bigint.ts'
 import { hex64 } from '../../support/hex.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -39,7 +39,7 @@ export async function withoutSnapshot(one: Case): Promise<readonly Proposal[]> {
   const empty = start.logs.filter(isShort)
   if (empty.length > 0) return [moveShort(one, 'log.empty', empty), ...resync(one)]
   const first = start.logs[0]?.nameZxid
-  const complete = first !== undefined && counterOf(first) <= 1n && epochOf(first) <= 1n
+  const complete = first !== undefined && isFirstOfAll(first)
   if (!complete) return resync(one)
   const damaged = await fromDamagedLogs(one)
   if (damaged !== undefined) return [...resync(one), ...damaged]

@@ -8,10 +8,10 @@ import { payloadLimit, scanLog } from '../../formats/txnlog/scan.ts'
 import type { ReadLogsOptions } from '../reading/read-logs.ts'
 import type { Run } from './runs.ts'
 
-/** Adds them to `znodes` until there are `most`. Throws `input.*`. */
+/** Adds those of records above the zxid `cut` to `znodes` until there are `most`. Throws `input.*`. */
 export async function addPaths(
   znodes: Set<string>,
-  most: number,
+  { most, cut }: { readonly most: number; readonly cut: bigint },
   file: string,
   run: Run,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
@@ -37,7 +37,9 @@ export async function addPaths(
     })) {
       for (let i = 0; i < count; i++) {
         const start = table[2 * i]! + 12
-        for (const path of pathsOf(decodeTxn(bytes, start, start + table[2 * i + 1]!).body)) {
+        const { header, body } = decodeTxn(bytes, start, start + table[2 * i + 1]!)
+        if (header.zxid <= cut) continue
+        for (const path of pathsOf(body)) {
           if (path !== null && znodes.size < most) znodes.add(textOf(path))
         }
       }
