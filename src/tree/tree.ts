@@ -46,7 +46,7 @@ export interface Tree {
   /** All that hang together with the root, parents before children, siblings in no order. */
   walk(): Generator<TreeNode>
   /** Rows in the order of `walk`, for writers that want no object for each. */
-  walkRows(): Generator<number>
+  walkRows(): Uint32Array
 }
 
 /** Leaves three quarters of the memory to the tree. */
@@ -65,15 +65,17 @@ export function createTree(options: TreeOptions): Tree {
     value: kernel.value(row),
   })
   const find = (path: string): number => kernel.find(new Uint8Array(Buffer.from(path === '/' ? '' : path)))
-  function* walkRows(): Generator<number> {
+  function walkRows(): Uint32Array {
     const root = kernel.find(new Uint8Array())
-    if (root === 0) return
     const children = childIndex(kernel)
-    const stack = [root]
+    const rows = new Uint32Array(kernel.counts().nodes)
+    const stack = root === 0 ? [] : [root]
+    let count = 0
     for (let row = stack.pop(); row !== undefined; row = stack.pop()) {
-      yield row
+      rows[count++] = row
       children.push(row, stack)
     }
+    return rows.subarray(0, count)
   }
   return {
     kernel,

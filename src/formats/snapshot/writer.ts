@@ -52,8 +52,15 @@ const END_PATH = Buffer.from('/')
 /** Strings of any length are written. */
 const FRAME = { limit: 2 ** 31 - 1, most: 2 ** 31 - 1, digest: true } as const
 
-/** `write` gets the pieces: their own memory, or the caller's that rawNodes got. */
-export function snapshotWriter(kernel: SnapshotKernel, write: (piece: Uint8Array) => void): SnapshotWriter {
+/**
+ * `write` gets the pieces: their own memory, or the caller's that rawNodes got. Without `sumsDigest`, which is most of the work,
+ * `digest()` is 0.
+ */
+export function snapshotWriter(
+  kernel: SnapshotKernel,
+  write: (piece: Uint8Array) => void,
+  { sumsDigest = true } = {},
+): SnapshotWriter {
   let output = juteWriter()
   let adler = 1
   let nodesBegun = false
@@ -70,7 +77,7 @@ export function snapshotWriter(kernel: SnapshotKernel, write: (piece: Uint8Array
     kernel.reserve(FIRST_FREE + bytes.length)
     kernel.bytes().set(bytes, FIRST_FREE)
     adler = kernel.adler32(FIRST_FREE, bytes.length, adler)
-    if (nodesBegun) countNodes(kernel, bytes.length)
+    if (nodesBegun && sumsDigest) countNodes(kernel, bytes.length)
     write(bytes)
   }
   const seal = (): void => {

@@ -59,6 +59,8 @@ export interface ExaminedSnapshot {
   readonly result: VerifySnapshotResult
   /** A server with the settings of its writer loads it: structure, parents and seals are right. */
   readonly whole: boolean
+  /** Of its nodes, with paths in UTF-8, whether or not it stores one; 0 when none was asked for. */
+  readonly treeDigest: bigint
 }
 
 export interface ExamineOptions extends ReadSnapshotOptions {
@@ -115,7 +117,7 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
     serverAccepts: server.accepts,
     findings: [...findings, ...serverFindings(file, verdict, server)],
   }
-  return { result, whole: broken === null && orphans.length === 0 && isWhole(end) }
+  return { result, whole: broken === null && orphans.length === 0 && isWhole(end), treeDigest: end.summary.digest }
 }
 
 /** The strays whose parents come nowhere before them. */

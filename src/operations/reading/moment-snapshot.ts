@@ -18,7 +18,7 @@ export async function momentSnapshot(place: TreePlace, options: ReadSnapshotOpti
     zxid: zxid!,
     blocks: { digest: digests, lastZxid: (snapshot?.lastZxid ?? null) !== null },
   }
-  const open = (signal: AbortSignal) => piecesSource(treeBytes(content, signal, () => {}))
+  const open = (signal: AbortSignal) => piecesSource(treeBytes(content, signal))
   const file = snapshot?.file ?? logs[0]!
   return { snapshot: { file, nameZxid: zxid, namedForm: null, stray: false, open }, logs, findings }
 }

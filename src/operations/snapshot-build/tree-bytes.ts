@@ -21,11 +21,23 @@ export interface SnapshotContent {
   readonly closedLists?: Iterable<bigint>
 }
 
-/** The snapshot in pieces, each of use until the next is asked for; `nodes` gets how many were written. Throws `input.*`, `stopped.*`. */
+interface Writing {
+  /** What `tree.walkRows()` gives. */
+  readonly rows: Uint32Array
+  /** The caller reads the result again and holds its digest against that of the tree, so that is not done twice. */
+  readonly isChecked?: boolean
+}
+
+/** Whether the digest of these rows in a file must be that of the tree: a server hashes paths in the charset of its JVM. */
+export function hasDigestOfTree(tree: Tree, rows: Uint32Array): boolean {
+  return tree.kernel.charset() === 'utf8' && rows.length === tree.counts().nodes
+}
+
+/** The snapshot in pieces, each of use until the next is asked for. Throws `input.*`, `stopped.*`. */
 export async function* treeBytes(
   { tree, sources, sessions, zxid, blocks, closedLists = [] }: SnapshotContent,
   signal: AbortSignal,
-  nodes: (count: number) => void,
+  { rows, isChecked = false }: Writing = { rows: tree.walkRows() },
 ): AsyncGenerator<Uint8Array> {
   let pieces: Uint8Array[] = []
   const take = (): Uint8Array[] => {
@@ -37,29 +49,24 @@ export async function* treeBytes(
     ...[...tree.acls()].map(([ref, list]) => [ref, readAcls(juteReader(list))] as const),
     ...[...closedLists].map((ref) => [ref, CLOSED_ACL] as const),
   ]
-  const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece))
+  const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece), { sumsDigest: !isChecked })
   writer.begin({
     sessions: [...sessions].map(([id, timeoutMs]) => ({ id, timeoutMs })),
     sessionCount: sessions.size,
     acls,
     aclCount: acls.length,
   })
-  let count = 0
-  for await (const piece of nodePieces(tree, tree.walkRows(), sources, signal)) {
+  for await (const piece of nodePieces(tree, rows, sources, signal)) {
     writer.rawNodes(piece.bytes)
-    count += piece.nodes
     yield* take()
   }
-  // a server hashes paths in the charset of its JVM; the tree is known to be what its digest says
-  const sameWay = tree.kernel.charset() === 'utf8' && count === tree.counts().nodes
   const digest = writer.digest()
-  if (sameWay && BigInt.asIntN(64, digest) !== tree.digest()) {
+  if (!isChecked && hasDigestOfTree(tree, rows) && BigInt.asIntN(64, digest) !== tree.digest()) {
     throw new ZkopsError('stopped.verify', 'What was read from the files again is not what the tree was made of', {
       hint: 'Did the input change meanwhile? Nothing was left behind: run the command again.',
     })
   }
-  const value = count === tree.counts().nodes ? tree.digest() : digest
+  const value = rows.length === tree.counts().nodes ? tree.digest() : digest
   writer.end({ digest: blocks.digest ? { zxid, version: 2, value } : null, lastZxid: blocks.lastZxid ? zxid : null })
   yield* take()
-  nodes(count)
 }

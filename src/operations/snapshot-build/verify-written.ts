@@ -7,14 +7,15 @@ import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
 /** Reads a snapshot that was just written. Throws `input.*`, `stopped.verify`. */
 export async function verifyWritten(
   file: string,
-  isAsPlanned: (result: VerifySnapshotResult) => boolean,
+  isAsPlanned: (result: VerifySnapshotResult, treeDigest: bigint) => boolean,
   options: ReadSnapshotOptions,
 ): Promise<readonly Check[]> {
   const [snapshot] = await findSnapshots(file)
-  const { result, whole } = await examineSnapshot(snapshot!, { ...options, digest: true })
+  const { result, whole, treeDigest } = await examineSnapshot(snapshot!, { ...options, digest: true })
   const { digest, serverAccepts, findings, nodes } = result
-  if (!whole || !isAsPlanned(result)) {
-    const what = findings.find(({ severity }) => severity === 'error')?.message ?? `it holds ${nodes} znodes`
+  if (!whole || !isAsPlanned(result, treeDigest)) {
+    const what =
+      findings.find(({ severity }) => severity === 'error')?.message ?? `its ${nodes} znodes are not as planned`
     throw new ZkopsError('stopped.verify', `What was written does not verify: ${what}. It was removed`, {
       hint: 'Did the input change meanwhile? Run the command again.',
     })

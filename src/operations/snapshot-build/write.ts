@@ -6,7 +6,7 @@ import type { VerifySnapshotResult } from '../reading/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
 import type { MemberText } from './member-texts.ts'
 import { packed } from './packed.ts'
-import { type SnapshotContent, treeBytes } from './tree-bytes.ts'
+import { hasDigestOfTree, type SnapshotContent, treeBytes } from './tree-bytes.ts'
 import { verifyWritten } from './verify-written.ts'
 
 /** A data directory to be written. */
@@ -47,12 +47,12 @@ export async function writeSnapshot(
   options: WriteDirectoryOptions,
 ): Promise<readonly Check[]> {
   const { output, compression, signal, progress } = options
-  let nodes = 0
+  const { tree, zxid, blocks } = content
+  const rows = tree.walkRows()
+  const isChecked = hasDigestOfTree(tree, rows)
   progress.start(join(output, name), undefined, 'bytes')
   await directory.write(name, async (write) => {
-    const pieces = treeBytes(content, signal, (count) => {
-      nodes = count
-    })
+    const pieces = treeBytes(content, signal, { rows, isChecked })
     let bytes = 0
     for await (const piece of packed(pieces, compression)) {
       await write(piece)
@@ -60,9 +60,9 @@ export async function writeSnapshot(
     }
   })
   progress.finish()
-  const { tree, zxid, blocks } = content
-  const isAsPlanned = (found: VerifySnapshotResult) => {
-    const counted = found.nodes === nodes && found.nameZxid === zxid
+  const isAsPlanned = (found: VerifySnapshotResult, treeDigest: bigint) => {
+    if (isChecked && BigInt.asIntN(64, treeDigest) !== tree.digest()) return false
+    const counted = found.nodes === rows.length && found.nameZxid === zxid
     const digested = found.digest !== null || !blocks.digest || zxid === 0n
     // servers whose JVM has that charset have another digest than can be told from the file alone
     return counted && digested && (found.digest?.match !== false || tree.kernel.charset() === 'latin1')
