@@ -85,7 +85,7 @@ export function plainKernel(): Kernel {
 }
 
 /** What the kernel's oddStep does. */
-export function oddStep(view: DataView, table: Uint32Array, row: number, count: number): number {
+function oddStep(view: DataView, table: Uint32Array, row: number, count: number): number {
   const counter = (of: number) => view.getUint32(table[2 * of]! + 28)
   const epoch = (of: number) => view.getUint32(table[2 * of]! + 24)
   let odd = row

@@ -42,6 +42,7 @@ export interface Exports {
   readonly frame: Call
   readonly adler32: Call
   readonly search: Call
+  readonly oddStep: Call
   readonly endOfNonZero: Call
   readonly purgeAcls: Call
   readonly setMatching: Call

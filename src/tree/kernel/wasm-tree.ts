@@ -1,5 +1,5 @@
 import { FIRST_FREE, type Kernel, OUTPUT_AT, OUTPUT_BYTES, TABLE_AT, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
-import { findBytes, oddStep } from '../../formats/kernel/plain.ts'
+import { findBytes } from '../../formats/kernel/plain.ts'
 import type { StopKind } from '../../formats/kernel/stop.ts'
 import { instantiate } from '../../formats/kernel/webassembly.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -67,7 +67,7 @@ function wrap(kernel: Exports): TreeKernel {
     adler32: (at, length, start) => kernel.adler32(at, length, start) >>> 0,
     search: (from, to, limit) => kernel.search(from, to, limit) >>> 0,
     endOfNonZero: (from, to) => kernel.endOfNonZero(from, to) >>> 0,
-    oddStep: (row, count) => oddStep(view, table, row, count),
+    oddStep: (row, count) => kernel.oddStep(TABLE_AT, row, count),
     find: (from, to, needle) => findBytes(bytes, from, to, needle),
     lines: undefined,
     memory: undefined,

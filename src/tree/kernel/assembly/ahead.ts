@@ -4,8 +4,8 @@
  * what is found may be wrong by the time it is needed: it only has to be in the cache then.
  */
 import { hash } from './hash'
-import { PARENT, STAT } from './layout'
-import { slotRow } from './lookup'
+import { NAME_BYTES, PARENT } from './layout'
+import { likelyRow, slotRow } from './lookup'
 
 const ITEMS: u32 = 256
 /** Steps up from a row: the path is compared up to the root, whose next rows are always warm. */
@@ -31,12 +31,12 @@ function int(at: u32): u32 {
 
 /** A body in [at, end) that begins with a path; for a create the parent is what must be found. */
 function add(at: u32, end: u32, type: i32): void {
-  if (items == ITEMS || end - at < 4) return
+  if (items + 2 > ITEMS || end - at < 4) return
   let length = int(at)
   const path = at + 4
   if (length > end - path) return
   if (type == 1 || type == 15 || type == 19 || type == 21) {
-    warm += slotRow(hash(path, length))
+    store<u64>(<u32>hashes + (items++ << 3), hash(path, length))
     while (length > 0 && load<u8>(path + length - 1) != 0x2f) length--
     if (length > 0) length--
   }
@@ -68,19 +68,14 @@ export function lookAhead(table: u32, from: u32, to: u32): void {
   }
   let sum: u32 = 0
   for (let i: u32 = 0; i < items; i++) sum += slotRow(load<u64>(<u32>hashes + (i << 3)))
-  for (let i: u32 = 0; i < items; i++) {
-    const row = slotRow(load<u64>(<u32>hashes + (i << 3)))
-    store<u32>(<u32>rows + (i << 2), row)
-    // both cache lines of it
-    if (row != 0) sum += load<u32>(row + PARENT) + load<u32>(row + STAT + 56)
-  }
-  for (let step: u32 = 0; step < STEPS; step++) {
+  for (let i: u32 = 0; i < items; i++) store<u32>(<u32>rows + (i << 2), likelyRow(load<u64>(<u32>hashes + (i << 3))))
+  // without a branch, which would wait for its load: address 0 holds zeros
+  for (let step: u32 = 0; step <= STEPS; step++) {
     for (let i: u32 = 0; i < items; i++) {
       const row = load<u32>(<u32>rows + (i << 2))
-      if (row == 0) continue
-      const parent = load<u32>(row + PARENT)
-      store<u32>(<u32>rows + (i << 2), parent)
-      if (parent != 0) sum += load<u32>(parent + PARENT) + load<u32>(parent + STAT + 56)
+      store<u32>(<u32>rows + (i << 2), load<u32>(row, PARENT))
+      // the other two cache lines that it may touch
+      sum += load<u32>(row, 64) + load<u32>(row, NAME_BYTES + 16)
     }
   }
   warm += sum

@@ -8,7 +8,7 @@
  * ../plain-tree.ts is the same in JavaScript: for runtimes without SIMD, and the tests' second opinion.
  */
 import { makeCrcTables } from '../../../formats/kernel/assembly/crc32'
-import { frame, stopAt, stopKind } from '../../../formats/kernel/assembly/index'
+import { frame, oddStep, stopAt, stopKind } from '../../../formats/kernel/assembly/index'
 import { adler32, endOfNonZero, search } from '../../../formats/kernel/assembly/scan'
 import { aclId, openAcls } from './acls'
 import { openApply } from './apply'
@@ -19,7 +19,7 @@ import { openNodes } from './nodes'
 import { openRows } from './rows'
 import { openSessions } from './sessions'
 
-export { adler32, endOfNonZero, frame, search, stopAt, stopKind }
+export { adler32, endOfNonZero, frame, oddStep, search, stopAt, stopKind }
 export { aclBucketCount, aclBuckets, addAcl, purgeAcls } from './acls'
 export { warm } from './ahead'
 export { deleteRow, ignoredBad, ignoredNodeExists, ignoredNoNode, ignoredRest } from './apply'

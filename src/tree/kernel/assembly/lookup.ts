@@ -27,6 +27,13 @@ export function slotRow(h: u64): u32 {
   return load<u32>(slots + ((<u32>h & mask) << 3), 4)
 }
 
+/** The row that a path with this hash most likely has, or 0; no row is looked at. */
+export function likelyRow(h: u64): u32 {
+  let i = <u32>h & mask
+  while (load<u32>(slots + (i << 3)) != <u32>h && load<u32>(slots + (i << 3), 4) != 0) i = (i + 1) & mask
+  return load<u32>(slots + (i << 3), 4)
+}
+
 function isAt(row: u32, path: u32, length: u32): bool {
   let end = path + length
   while (true) {
