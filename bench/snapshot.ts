@@ -78,7 +78,8 @@ interface Measured {
 function* speeds(jobs: Jobs, { file, nodes, idle, peers }: Measured): Generator<Row> {
   const commands = {
     ...{ idle, seals: jobs.seals(file), verify: jobs.verify(file), jsonl: jobs.jsonl(file), text: jobs.text(file) },
-    ...{ du: jobs.du(file), ncdu: jobs.ncdu(file), lint: jobs.lint(file), convert: jobs.convert(file), ...peers },
+    ...{ du: jobs.du(file), ncdu: jobs.ncdu(file), lint: jobs.lint(file), convert: jobs.convert(file) },
+    ...{ csv: jobs.csv(file), ...peers },
   }
   const all = runInTurn(Object.values(commands), ROUNDS, { exits: [0, 1], after: jobs.tidy })
   const runs = Object.fromEntries(Object.keys(commands).map((name, i) => [name, all[i]!])) as Record<
@@ -100,7 +101,7 @@ function* speeds(jobs: Jobs, { file, nodes, idle, peers }: Measured): Generator<
   const millions = nodes / 1e6
   yield rate('verify, seals only', gigabytes, runs.seals, 'GB/s', 2)
   yield rate('verify with the tree digest', millions, runs.verify, 'M znodes/s', 2.5)
-  for (const name of ['jsonl', 'text'] as const) {
+  for (const name of ['jsonl', 'text', 'csv'] as const) {
     yield rate(`dump --format ${name}`, millions, runs[name], 'M znodes/s', 1)
     yield faster(`dump --format ${name} : SnapshotFormatter -d`, runs[name], runs.formatter, 15)
   }

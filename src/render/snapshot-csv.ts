@@ -4,6 +4,7 @@
  * column only where decoding is asked for.
  */
 
+import type { AclTable } from '../formats/snapshot/acls.ts'
 import { nodeAt } from '../formats/snapshot/node.ts'
 import { nodeKind, ttlMs } from '../formats/snapshot/owner.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
@@ -41,6 +42,8 @@ export interface SnapshotCsvOptions extends Redaction {
 
 export interface SnapshotCsv {
   readonly header: string
+  /** The columns `acl` and `aclRef`. */
+  acl(acls: AclTable, ref: bigint): string
   node(batch: NodeDumpBatch, row: number): string
   /** Anything else, as JSON tells it. */
   other(json: Readonly<Record<string, unknown>>): string
@@ -50,7 +53,7 @@ export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
   const { decoded } = options
   const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const lists = new Map<bigint, string>()
-  const listOf = ({ acls }: NodeDumpBatch, ref: bigint): string => {
+  const listOf = (acls: AclTable, ref: bigint): string => {
     let text = lists.get(ref)
     if (text === undefined) {
       const { acl, aclRef } = nodeAclJson(acls, ref)
@@ -61,6 +64,7 @@ export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
   }
   return {
     header: `${columns.join(',')}\r\n`,
+    acl: listOf,
     node(batch, row) {
       const { path, data, aclRef, stat } = nodeAt(batch, row)
       const kind = nodeKind(stat.ephemeralOwner)
@@ -72,7 +76,7 @@ export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
       const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
       const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
       const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`
-      return `node,${what},${value},${decode}${bytes},${listOf(batch, aclRef)},${zxids},${times},${versions}${OTHERS}\r\n`
+      return `node,${what},${value},${decode}${bytes},${listOf(batch.acls, aclRef)},${zxids},${times},${versions}${OTHERS}\r\n`
     },
     other: (json) => `${columns.map((column) => csvField(json[column])).join(',')}\r\n`,
   }

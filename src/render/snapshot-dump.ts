@@ -85,10 +85,14 @@ function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
 
 function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const csv = snapshotCsv(options)
+  const nodes = nodeWriter(
+    { ...options, format: options.decoded ? undefined : 'csv', acl: csv.acl, line: csv.node },
+    write,
+  )
   write(csv.header)
   return (part) => {
     if (part.kind !== 'nodes') eachJson(part, (json) => write(csv.other(json)))
-    else for (let row = 0; row < part.count; row++) write(csv.node(part, row))
+    else nodes(part)
   }
 }
 

@@ -77,6 +77,8 @@ describe('snapshot dump', () => {
         ...BASE,
         node('/ctrl\u001b[31m', { data: 'a\nb\u001b' }),
         node('/größe', { data: 'größe' }),
+        node('/a,"b"', { data: `"${'é'.repeat(37)}😀\u202e,\r\n` }),
+        node(Buffer.from([0x2f, 0xc3]), { data: `${'x'.repeat(38)}\u009b` }),
         node('/binary', { data: Buffer.from([0xff, 1, 2, 3]) }),
         node('/long', { data: 'x'.repeat(1000) }),
         node('/long-binary', { data: Buffer.alloc(1000, 0xfe) }),

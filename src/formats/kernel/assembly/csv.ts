@@ -4,7 +4,7 @@
  */
 import { BAD, fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
 import { aclArray, digestObject, errorNameAt, filePrefix, opsArray, pathsArray } from './jsonl'
-import { base64, byte, copy, csvQuoted, csvText, decimal, hex, isUtf8, milliseconds, position, put } from './output'
+import { byte, copy, csvQuoted, csvText, csvValue, decimal, hex, isUtf8, milliseconds, position, put } from './output'
 import { typeName } from './toolkit'
 
 /** False, with some of the row written, for a record that is left to the other writer. */
@@ -173,16 +173,7 @@ function accessChanged(): bool {
 /** data dataBytes, and a comma. */
 function content(data: bool): void {
   const length = sized()
-  if (length >= 0 && data) {
-    const to = here() + length
-    if (isUtf8(here(), to)) csvText(here(), to)
-    else {
-      put('base64:')
-      base64(here(), to)
-    }
-  }
-  byte(0x2c)
-  if (length >= 0 && !data) decimal(length)
+  csvValue(here(), length, data)
   byte(0x2c)
 }
 

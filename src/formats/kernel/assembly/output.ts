@@ -220,6 +220,19 @@ export function csvText(from: u32, to: u32): void {
   out = at + 1
 }
 
+/** Two fields of CSV: a value as text or in base64, or without `data` its size. A length below zero is null. */
+export function csvValue(from: u32, length: i32, data: bool): void {
+  if (length >= 0 && data) {
+    if (isUtf8(from, from + length)) csvText(from, from + length)
+    else {
+      put('base64:')
+      base64(from, from + length)
+    }
+  }
+  byte(0x2c)
+  if (length >= 0 && !data) decimal(length)
+}
+
 /** JSON that was written from `start` on becomes a field of CSV; any but an empty list has quotes in it. */
 export function csvQuoted(start: u32): void {
   let quotes: u32 = 0
@@ -243,6 +256,8 @@ export function csvQuoted(start: u32): void {
 /** Whether all of it is well-formed UTF-8. */
 export function isUtf8(from: u32, to: u32): bool {
   while (from < to) {
+    // by a branch, so that no load waits for the one before
+    while (to - from > 16 && i8x16.bitmask(v128.load(from)) == 0) from += 16
     const plain = min<u32>(ctz(<u32>i8x16.bitmask(v128.load(from)) | 0x10000), to - from)
     from += plain
     if (plain == 16 || from == to) continue
@@ -252,6 +267,29 @@ export function isUtf8(from: u32, to: u32): bool {
   }
   return true
 }
+
+/** A value as text, or in hexadecimal, and its size; only that with a `width` of 0. A length below zero is null. */
+export function shownValue(from: u32, length: i32, width: u32): void {
+  if (length < 0) {
+    put('null')
+    return
+  }
+  if (width > 0) {
+    if (isUtf8(from, from + length)) {
+      byte(0x22)
+      printable(from, from + length, width)
+      put('" ')
+    } else {
+      put('0x')
+      hexDigits(from, length, width)
+      byte(0x20)
+    }
+  }
+  decimal(length)
+  put(' B')
+}
+
+export const ANY_WIDTH: u32 = 0xffffffff
 
 /**
  * Text made safe for a terminal and at most `width` UTF-16 units long, a cut shown as an ellipsis, as `printable` and
@@ -344,7 +382,7 @@ function escapedForPeople(code: u32, at: u32): u32 {
 }
 
 /** `length` bytes in hexadecimal; when that is more than `width` digits, one less and an ellipsis. */
-export function hexDigits(from: u32, length: u32, width: u32): void {
+function hexDigits(from: u32, length: u32, width: u32): void {
   const fits = <u64>length * 2 <= <u64>width
   const digits = fits ? length * 2 : width - 1
   let at = out

@@ -5,10 +5,9 @@
 import { permissions } from './acl'
 import { fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
 import { errorNameAt } from './jsonl'
-import { byte, copy, decimal, hex, hexDigits, isUtf8, milliseconds, moveTo, position, printable, put } from './output'
+import { ANY_WIDTH, byte, copy, decimal, hex, milliseconds, moveTo, position, printable, shownValue, put } from './output'
 import { typeName } from './toolkit'
 
-const ANY_WIDTH: u32 = 0xffffffff
 const TYPE_WIDTH: u32 = 15
 
 /** Characters of data that are shown; 0: sizes only. */
@@ -190,25 +189,7 @@ function list(at: u32, end: u32): bool {
 function data(): void {
   const length = sized()
   put('  ')
-  if (length < 0) {
-    put('null')
-    return
-  }
-  const from = here()
-  const to = from + length
-  if (width > 0) {
-    if (isUtf8(from, to)) {
-      byte(0x22)
-      printable(from, to, width)
-      put('" ')
-    } else {
-      put('0x')
-      hexDigits(from, length, width)
-      byte(0x20)
-    }
-  }
-  decimal(length)
-  put(' B')
+  shownValue(here(), length, width)
 }
 
 function error(): bool {

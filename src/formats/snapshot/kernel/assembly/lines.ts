@@ -1,12 +1,29 @@
 /*
- * Nodes as lines of text, many in one call: JSON (`zkops schema snapshot-dump`) and the text for a person.
- * ../../../../render/snapshot-json.ts and snapshot-text.ts say what a line is; the tests hold them against each other.
+ * Nodes as lines of text, many in one call: JSON (`zkops schema snapshot-dump`), CSV and the text for a person.
+ * ../../../../render/snapshot-{json,csv,text}.ts say what a line is; the tests hold them against each other.
  *
- * The ordinary node is written here. At one that holds anything unusual (a malformed path, a strange time, control
- * characters in text, more than the output buffer holds) the writer stops and leaves it to its caller, who has the slow
+ * The ordinary node is written here. At one that holds anything unusual (a malformed path, a strange time,
+ * more than the output buffer holds) the writer stops and leaves it to its caller, who has the slow
  * and complete form; so it does at an ACL reference whose text it does not have: the caller gives it and goes on.
  */
-import { base64, byte, copy, decimal, hex, jsonString, milliseconds, moveTo, position, put, utf8Length } from '../../../kernel/assembly/output'
+import {
+  ANY_WIDTH,
+  base64,
+  byte,
+  copy,
+  csvText,
+  csvValue,
+  decimal,
+  hex,
+  isUtf8,
+  jsonString,
+  milliseconds,
+  moveTo,
+  position,
+  printable,
+  put,
+  shownValue,
+} from '../../../kernel/assembly/output'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
 const DONE: u32 = 0
@@ -15,6 +32,7 @@ const NEW_ACL: u32 = 2
 const ODD: u32 = 3
 
 const JSONL: u32 = 0
+const CSV: u32 = 2
 
 /** Milliseconds from 1970 to the end of the year 9999. */
 const LAST_MS: i64 = 253402300799999
@@ -98,7 +116,9 @@ export function writeNodes(
     const ok =
       format == JSONL
         ? jsonLine(at, dataAt, aclAt + 8, data, slot + 16, aclLength - 1)
-        : textLine(at, dataAt, aclAt + 8, data, width, slot + 16, aclLength - 1)
+        : format == CSV
+          ? csvLine(at, dataAt, aclAt + 8, data, slot + 16, aclLength - 1)
+          : textLine(at, dataAt, aclAt + 8, data, width, slot + 16, aclLength - 1)
     if (!ok) {
       moveTo(start)
       lineStop = ODD
@@ -209,6 +229,47 @@ function jsonTime(ms: i64): bool {
   return true
 }
 
+function csvLine(at: u32, dataAt: u32, stat: u32, data: bool, acl: u32, aclLength: u32): bool {
+  const owner = long(stat + 44)
+  if (!isUtf8(at + 4, dataAt)) return false
+  put('node,')
+  if (dataAt == at + 4) byte(0x2f)
+  else csvText(at + 4, dataAt)
+  byte(0x2c)
+  typeName(owner)
+  byte(0x2c)
+  if (isTtl(owner)) decimal(owner & 0xffffffffff)
+  byte(0x2c)
+  csvValue(dataAt + 4, int(dataAt), data)
+  byte(0x2c)
+  copy(acl, aclLength)
+  csvHex(long(stat))
+  csvHex(long(stat + 8))
+  csvHex(long(stat + 52))
+  if (!csvTime(long(stat + 16)) || !csvTime(long(stat + 24))) return false
+  // version cversion aversion
+  for (let field = stat + 32; field < stat + 44; field += 4) {
+    byte(0x2c)
+    decimal(int(field))
+  }
+  csvHex(owner)
+  put(',,,,,\r\n')
+  return true
+}
+
+function csvHex(value: i64): void {
+  put(',0x')
+  hex(<u64>value)
+}
+
+function csvTime(ms: i64): bool {
+  byte(0x2c)
+  if (ms <= 0 || ms > LAST_MS) return ms == 0
+  moment(ms, 0x54)
+  byte(0x5a)
+  return true
+}
+
 /** The day that was written last, as `2026-11-23`. */
 let day: i64 = -1
 const dayText: usize = memory.data(16, 16)
@@ -272,11 +333,11 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   typeName(owner)
   padTo(start + 47)
   if (dataAt == at + 4) byte(0x2f)
-  else if (!plainText(at + 4, dataAt)) return false
+  else if (!printable(at + 4, dataAt, ANY_WIDTH)) return false
   put('  version ')
   decimal(int(stat + 32))
   put('  ')
-  if (!textValue(dataAt, stat - 8, data, width)) return false
+  shownValue(dataAt + 4, int(dataAt), data ? width : 0)
   if (isTtl(owner)) {
     put('  ttl ')
     decimal(owner & 0xffffffffff)
@@ -294,85 +355,4 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
 function padTo(column: u32): void {
   do byte(0x20)
   while (position() < column)
-}
-
-/** Copies printable ASCII; false for anything else. */
-function plainText(from: u32, to: u32): bool {
-  copy(from, to - from)
-  return isPlain(from, to)
-}
-
-function isPlain(from: u32, to: u32): bool {
-  while (to - from >= 16) {
-    const text = v128.load(from)
-    // signed: bytes from 0x80 on are below 0x20, too
-    const special = v128.or(i8x16.lt_s(text, i8x16.splat(0x20)), i8x16.eq(text, i8x16.splat(0x7f)))
-    if (v128.any_true(special)) return false
-    from += 16
-  }
-  for (; from < to; from++) if (load<u8>(from) < 0x20 || load<u8>(from) > 0x7e) return false
-  return true
-}
-
-function textValue(dataAt: u32, end: u32, data: bool, width: u32): bool {
-  const length = int(dataAt)
-  if (length < 0) {
-    put('null')
-    return true
-  }
-  const from = dataAt + 4
-  if (data && width > 0) {
-    const shown = min<u32>(length, width + 1)
-    if (isUtf8(from, end)) {
-      if (!isPlain(from, from + shown)) return false
-      byte(0x22)
-      shortened(from, shown, width)
-      byte(0x22)
-    } else {
-      put('0x')
-      hexDigits(from, <u32>length, width)
-    }
-    byte(0x20)
-  }
-  decimal(length)
-  put(' B')
-  return true
-}
-
-function shortened(from: u32, length: u32, width: u32): void {
-  if (length <= width) copy(from, length)
-  else {
-    copy(from, width - 1)
-    ellipsis()
-  }
-}
-
-function hexDigits(from: u32, length: u32, width: u32): void {
-  const cut = <u64>length * 2 > width
-  const digits = cut ? width - 1 : length * 2
-  for (let i: u32 = 0; i < digits; i++) {
-    const value = <u32>load<u8>(from + (i >>> 1))
-    const half = i & 1 ? value & 15 : value >>> 4
-    byte(half < 10 ? 0x30 + half : 0x57 + half)
-  }
-  if (cut) ellipsis()
-}
-
-function ellipsis(): void {
-  byte(0xe2)
-  byte(0x80)
-  byte(0xa6)
-}
-
-function isUtf8(from: u32, to: u32): bool {
-  while (from < to) {
-    if (to - from >= 16 && i8x16.bitmask(v128.load(from)) == 0) {
-      from += 16
-      continue
-    }
-    const length = utf8Length(from, to)
-    if (length == 0) return false
-    from += length
-  }
-  return true
 }
