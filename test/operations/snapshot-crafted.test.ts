@@ -4,7 +4,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { adler32 } from '../../src/formats/checksum/adler32.ts'
 import { SNAPSHOT_FINDINGS } from '../../src/formats/snapshot/findings.ts'
 import type { SnapshotNode } from '../../src/formats/snapshot/node.ts'
@@ -248,4 +248,30 @@ test('a node of a megabyte is read across pieces, two gigabytes that are not the
   expect(result).toMatchObject({ verdict: 'damaged', nodes: 1, serverAccepts: false })
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(64 << 20)
   rmSync(folder, { recursive: true })
+})
+
+test('every node with an undefined list or owner is counted, among thousands of lists and sessions', async () => {
+  const ids = Array.from({ length: 6000 }, (_, i) => BigInt(i + 1))
+  const owner = (id: bigint) => BigInt.asIntN(64, 0xc8004bec80000000n + id)
+  const nodes = ids.flatMap((id) => [
+    node(`/right-${id}`, { aclRef: id, ephemeralOwner: owner(id) }),
+    ...(id % 1000n === 0n ? [node(`/owner-${id}`, { ephemeralOwner: owner(1n << 32n) + 1n })] : []),
+    ...(id > 5997n ? [node(`/list-${id}`, { aclRef: 0n })] : []),
+  ])
+  const sessions = ids.map((id) => ({ id: owner(id), timeoutMs: 1 }))
+  const folder = mkdtempSync(join(tmpdir(), 'zkops-counted-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'snapshot.1')
+  const counted = async () =>
+    (await verifyOne(file)).findings.flatMap(({ code, evidence }) => (evidence?.nodes ? [[code, evidence.nodes]] : []))
+  writeFileSync(file, snapshot([...BASE, ...nodes], { sessions, acls: ids.map((id) => [id, OPEN]) }))
+  expect(await counted()).toEqual([
+    ['snapshot.acl-undefined', 3],
+    ['snapshot.ephemeral-without-session', 6],
+  ])
+  // the kernel is used again, and has met them before
+  for (const aclRef of [0n, 6000n, 6000n]) {
+    writeFileSync(file, snapshot([...BASE, node('/a', { aclRef })]))
+    expect(await counted()).toEqual([['snapshot.acl-undefined', 1]])
+  }
 })

@@ -43,7 +43,8 @@ export class SnapshotInput {
     this.readAt = readAt
     const noting: ReadBytes = async (into) => {
       const count = await read(into)
-      this.last = Uint8Array.from([...this.last, ...into.subarray(Math.max(0, count - 5), count)].slice(-5))
+      this.last =
+        count >= 5 ? into.slice(count - 5, count) : Uint8Array.of(...this.last, ...into.subarray(0, count)).slice(-5)
       return count
     }
     this.window = new Window(kernel, noting, chunkBytes, { first: FIRST_FREE })

@@ -31,7 +31,8 @@ export interface Stray extends Place {
   readonly parent: string
 }
 
-const SMALL_REFS = 1 << 16
+const ANY_FLAG = 0xff
+const UNUSUAL = ANY_FLAG & ~NODE_FLAG.owned
 const MOST_NAMED = 10
 /** Of a path, in bytes. */
 const MOST_TOLD = 4096
@@ -47,43 +48,36 @@ export class NodeChecks {
   private readonly noSlash = found()
   private readonly tooLong = found()
   private readonly strayNodes: Stray[] = []
-  /** 1 for references that are defined; larger ones are looked up each time. */
-  private readonly knownAcls = new Uint8Array(SMALL_REFS)
   private quotaOfRoot: Place | undefined
   private quotaHasChildren = false
-  private lastUndefined = false
   lastPath: string | undefined
 
   setSessions(sessions: SessionTable): void {
     this.sessions = sessions
   }
 
+  /** Takes every batch of one reading, in order. */
   batch(batch: NodeBatch): void {
     const { table, count } = batch
     for (let row = 0; row < count; row++) {
-      const word = row * ROW_WORDS
-      const flags = table[word + ROW.flags]!
-      if ((flags & 0xff) !== 0 || this.lastUndefined) this.flagged(batch, row, flags)
-      if (flags >>> 8 >= 3) this.checkQuota(batch, row)
+      // what is not defined is counted for every node that names it
+      if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
+      if (row < count) this.check(batch, row)
     }
-    for (const row of this.siblings.addRows(table, count)) note(this.twice, batch, row)
+    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) note(this.twice, batch, row)
     this.lastPath = pathText(batch, count - 1)
   }
 
-  private flagged(batch: NodeBatch, row: number, flags: number): void {
+  private check(batch: NodeBatch, row: number): void {
     const { view, table } = batch
+    const flags = table[row * ROW_WORDS + ROW.flags]!
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
-    // an undefined list is noted for every node that names it
-    if (flags & NODE_FLAG.otherAcl || this.lastUndefined) {
-      const ref = view.getUint32(aclAt + 4)
-      const small = view.getUint32(aclAt) === 0 && ref < SMALL_REFS
-      this.lastUndefined = (!small || this.knownAcls[ref] === 0) && !this.checkAcl(batch, row, small ? ref : undefined)
+    if (flags & NODE_FLAG.firstUse || this.noAcl.count > 0) {
+      const ref = view.getBigInt64(aclAt)
+      if (batch.acls.list(ref) === undefined) note(this.noAcl, batch, row, ref)
     }
-    if (flags & NODE_FLAG.owned) {
-      const high = view.getUint32(aclAt + STAT.ephemeralOwner)
-      const low = view.getUint32(aclAt + STAT.ephemeralOwner + 4)
-      if (!this.sessions.has(high, low)) this.checkOwner(batch, row)
-    }
+    if (flags & NODE_FLAG.owned) this.checkOwner(batch, row, aclAt + STAT.ephemeralOwner)
+    if (flags & NODE_FLAG.system) this.checkQuota(batch, row)
     if (flags & NODE_FLAG.noSlash) note(this.noSlash, batch, row)
     if (flags & NODE_FLAG.overLimit) note(this.tooLong, batch, row)
     if (flags & NODE_FLAG.parentNotOpen && this.strayNodes.length < MOST_STRAYS) {
@@ -92,25 +86,15 @@ export class NodeChecks {
     }
   }
 
-  /** Whether it is defined. */
-  private checkAcl(batch: NodeBatch, row: number, small: number | undefined): boolean {
-    const { aclRef } = nodeAt(batch, row)
-    const defined = batch.acls.list(aclRef) !== undefined
-    if (!defined) note(this.noAcl, batch, row, aclRef)
-    else if (small !== undefined) this.knownAcls[small] = 1
-    return defined
-  }
-
-  /** An owner that is no session of the table. */
-  private checkOwner(batch: NodeBatch, row: number): void {
-    const { ephemeralOwner } = nodeAt(batch, row).stat
-    if (nodeKind(ephemeralOwner) === 'ephemeral') note(this.noSession, batch, row, ephemeralOwner)
+  private checkOwner(batch: NodeBatch, row: number, at: number): void {
+    const { view } = batch
+    if (this.sessions.has(view.getInt32(at), view.getInt32(at + 4))) return
+    const owner = view.getBigInt64(at)
+    if (nodeKind(owner) === 'ephemeral') note(this.noSession, batch, row, owner)
   }
 
   /** Limits without a child that would stand for the whole tree: PathTrie.addPath does not take an empty path. */
   private checkQuota(batch: NodeBatch, row: number): void {
-    const at = batch.table[row * ROW_WORDS + ROW.at]!
-    if (batch.view.getInt32(at) < ROOT_QUOTA.length || batch.bytes[at + 5] !== 0x7a) return
     const path = pathText(batch, row)
     if (this.quotaOfRoot !== undefined && path.startsWith(`${this.quotaOfRoot.path}/`)) this.quotaHasChildren = true
     if (path.startsWith(ROOT_QUOTA) && path.endsWith('/zookeeper_limits')) {
@@ -195,6 +179,13 @@ export class NodeChecks {
       ...(this.rootQuota ? [rootQuota(file, this.quotaOfRoot!)] : []),
     ]
   }
+}
+
+/** The first node from `row` on with one of these flags, or `count`. */
+function nextFlagged(table: Uint32Array, row: number, count: number, flags: number): number {
+  const words = ROW_WORDS
+  for (let at = row * words + ROW.flags; row < count && (table[at]! & flags) === 0; at += words) row++
+  return row
 }
 
 function rootQuota(file: string, where: Place): Finding {

@@ -3,8 +3,6 @@
  *
  * Global sessions only, in no order. A count below zero is none.
  */
-import { WordPairs } from './word-pairs.ts'
-
 export const SESSION_BYTES = 12
 
 /** The sessions of a snapshot, as they lie there. */
@@ -17,30 +15,51 @@ export interface SessionTable {
   has(high: number, low: number): boolean
 }
 
-/** Ids of one server have the same high word; with the low one this still tells it. */
-function spread(high: number, low: number): number {
-  return (high ^ Math.imul(low, 0x9e3779b1)) >>> 0
-}
-
 /** `bytes`: SESSION_BYTES for each session. */
 export function sessionTable(bytes: Uint8Array): SessionTable {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const count = bytes.length / SESSION_BYTES
-  let ids: WordPairs | undefined
-  const readAll = (): WordPairs => {
-    const all = new WordPairs()
-    for (let at = 0; at < bytes.length; at += SESSION_BYTES)
-      all.add(spread(view.getUint32(at), view.getUint32(at + 4)), view.getUint32(at + 4))
-    return all
-  }
+  let ids: IdSet | undefined
   return {
     count,
     id: (i) => view.getBigInt64(i * SESSION_BYTES),
     timeoutMs: (i) => view.getInt32(i * SESSION_BYTES + 8),
     has(high, low) {
-      ids ??= readAll()
-      return ids.has(spread(high, low), low)
+      ids ??= new IdSet(view, count)
+      return ids.has(high | 0, low | 0)
     },
+  }
+}
+
+/** The ids of a table, open-addressed; words are signed. */
+class IdSet {
+  private readonly view: DataView
+  /** Where a session ends in `view`; 0: free. */
+  private readonly slots: Int32Array
+  private readonly shift: number
+
+  constructor(view: DataView, count: number) {
+    this.view = view
+    this.shift = Math.clz32(count) - 1
+    this.slots = new Int32Array(2 ** (32 - this.shift))
+    for (let at = 0; at < view.byteLength; at += SESSION_BYTES) {
+      this.slots[this.slotOf(view.getInt32(at), view.getInt32(at + 4))] = at + SESSION_BYTES
+    }
+  }
+
+  has(high: number, low: number): boolean {
+    return this.slots[this.slotOf(high, low)] !== 0
+  }
+
+  /** Its own, or the free one where it would be. A server counts its ids up: Fibonacci hashing keeps such apart. */
+  private slotOf(high: number, low: number): number {
+    const { view, slots } = this
+    let slot = Math.imul(Math.imul(high, 0x85ebca6b) + low, 0x9e3779b1) >>> this.shift
+    for (; slots[slot] !== 0; slot = (slot + 1) & (slots.length - 1)) {
+      const at = slots[slot]! - SESSION_BYTES
+      if (view.getInt32(at + 4) === low && view.getInt32(at) === high) break
+    }
+    return slot
   }
 }
 

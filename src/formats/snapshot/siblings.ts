@@ -1,29 +1,70 @@
 /*
- * Finds a path that comes twice. Nodes come depth first, so the children of a node are all seen before it is left: one
- * set for each depth is enough, and it is emptied when the next node above it begins. Memory goes by the widest open
- * node, not by the number of nodes.
+ * Finds a path that comes twice. Nodes come depth first, so the children of a node are all seen before it is left: they are
+ * kept as a compiler keeps the names of nested scopes, on one stack with a chained hash table over it. Memory goes by the
+ * widest open nodes, not by the number of nodes.
  */
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
-import { WordPairs } from './word-pairs.ts'
+
+const FIRST_ENTRIES = 1 << 12
 
 export class Siblings {
-  private readonly levels: WordPairs[] = []
+  /** Three words each: two of the hash, and where the entry before it in its bucket is. None is at 0. */
+  private stack = new Int32Array(3 * FIRST_ENTRIES)
+  private top = 3
+  /** Where the latest entry of each is. */
+  private buckets = new Int32Array(FIRST_ENTRIES)
+  /** Where the entries of each depth begin, down to that of the last node. */
+  private readonly scopes: number[] = []
+  private depth = -1
 
-  /** Adds the first `count` rows of a kernel's table; those that were there already. */
-  addRows(table: Uint32Array, count: number): readonly number[] {
-    const twins: number[] = []
-    for (let row = 0; row < count; row++) if (this.addRow(table, row)) twins.push(row)
-    return twins
+  /** Adds the rows [row, count) of a kernel's table up to the first that was there already, and returns that, or `count`. */
+  addRows(table: Uint32Array, row: number, count: number): number {
+    while (this.top + 3 * (count - row) > this.stack.length) this.grow()
+    return this.push(table, row, count)
   }
 
-  /** True when it was there already. */
-  addRow(table: Uint32Array, row: number): boolean {
-    const { levels } = this
-    const word = row * ROW_WORDS
-    const depth = table[word + ROW.flags]! >>> 8
-    while (levels.length < depth + 2) levels.push(new WordPairs())
-    const below = levels[depth + 1]!
-    if (below.size > 0) below.clear()
-    return levels[depth]!.add(table[word + ROW.hash]!, table[word + ROW.hash + 1]!)
+  /** Apart from `grow`, whose first call would throw the compiled loop away. */
+  private push(table: Uint32Array, row: number, count: number): number {
+    const { stack, buckets, scopes } = this
+    const { flags, hash } = ROW
+    const words = ROW_WORDS
+    const mask = buckets.length - 1
+    let { top, depth } = this
+    for (; row < count; row++) {
+      const now = table[row * words + flags]! >>> 8
+      while (depth < now) scopes[++depth] = top
+      if (depth > now) {
+        for (const left = scopes[now + 1]!; top > left; top -= 3) buckets[stack[top - 3]! & mask] = stack[top - 1]!
+        depth = now
+      }
+      const first = table[row * words + hash]! | 0
+      const second = table[row * words + hash + 1]! | 0
+      const scope = scopes[now]!
+      const latest = buckets[first & mask]!
+      let at = latest
+      while (at >= scope && ((stack[at]! ^ first) | (stack[at + 1]! ^ second)) !== 0) at = stack[at + 2]!
+      if (at >= scope) break
+      stack[top] = first
+      stack[top + 1] = second
+      stack[top + 2] = latest
+      buckets[first & mask] = top
+      top += 3
+    }
+    this.top = top
+    this.depth = depth
+    return row
+  }
+
+  private grow(): void {
+    const stack = new Int32Array(2 * this.stack.length)
+    const buckets = new Int32Array(2 * this.buckets.length)
+    stack.set(this.stack)
+    for (let at = 3; at < this.top; at += 3) {
+      const bucket = stack[at]! & (buckets.length - 1)
+      stack[at + 2] = buckets[bucket]!
+      buckets[bucket] = at
+    }
+    this.stack = stack
+    this.buckets = buckets
   }
 }

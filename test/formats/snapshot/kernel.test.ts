@@ -15,7 +15,6 @@ import {
 import { plainSnapshotKernel } from '../../../src/formats/snapshot/kernel/plain.ts'
 import { type SnapshotEnd, type SnapshotPart, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { Siblings } from '../../../src/formats/snapshot/siblings.ts'
-import { WordPairs } from '../../../src/formats/snapshot/word-pairs.ts'
 import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
 import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
 
@@ -41,8 +40,8 @@ async function scanned(kernel: SnapshotKernel, bytes: Uint8Array, piece: number)
     const { table, count, base } = next.value
     for (let row = 0; row < count; row++) {
       const [start, dataAt, aclAt, flags, ...hash] = table.subarray(row * ROW_WORDS, (row + 1) * ROW_WORDS)
-      // whether a node is the first of its batch goes by the pieces
-      rows.push([start! + base, dataAt! + base, aclAt! + base, flags! & ~NODE_FLAG.otherAcl, ...hash])
+      // a kernel may set that one more often than it must
+      rows.push([start! + base, dataAt! + base, aclAt! + base, flags! & ~NODE_FLAG.firstUse, ...hash])
     }
   }
 }
@@ -120,11 +119,11 @@ describe.each([
   })
 
   test('parents, depth and limits', () => {
-    const { otherAcl, parentNotOpen, noSlash, overLimit } = NODE_FLAG
+    const { firstUse, parentNotOpen, noSlash, overLimit } = NODE_FLAG
     const long = `/a/${'x'.repeat(120)}`
     const paths = ['', '/a', '/a/b', '/a/b/c', '/a/d', '/ab', '/a/e', 'x', '/', '/f'].filter((path) => path !== '/')
     const { flags } = walk(nodes(...paths, long))
-    expect(flags.map((flag) => [flag >>> 8, flag & 0xff & ~otherAcl])).toEqual([
+    expect(flags.map((flag) => [flag >>> 8, flag & 0xff & ~firstUse])).toEqual([
       [0, 0],
       [1, 0],
       [2, 0],
@@ -146,7 +145,7 @@ test('paths that differ have other hashes', () => {
     ...Array.from({ length: 200_000 }, (_, i) => `/lock-${String(i).padStart(10, '0')}`),
     ...Array.from({ length: 50_000 }, () => `/${random().toString(36)}/${random().toString(36)}`),
   ]
-  const pairs = new WordPairs()
+  const pairs = new Set<string>()
   const bytes = snapshot(
     ['', ...paths].map((path) => node(path, { data: null })),
     { kernel: wasm },
@@ -154,23 +153,22 @@ test('paths that differ have other hashes', () => {
   wasm.reserve(FIRST_FREE + bytes.length)
   wasm.bytes().set(bytes, FIRST_FREE)
   let at = FIRST_FREE + 16 + 4 + bytes.subarray(20).indexOf(Buffer.from('anyone')) + 6
-  let seen = 0
   for (;;) {
     const count = wasm.frame(at, FIRST_FREE + bytes.length, 0, { limit: 1000, most: 1000, digest: false })
     for (let row = 0; row < count; row++) {
       const [hash1, hash2] = wasm.table().subarray(row * ROW_WORDS + 4, row * ROW_WORDS + 6)
-      if (!pairs.add(hash1!, hash2!)) seen++
+      pairs.add(`${hash1} ${hash2}`)
     }
     at = wasm.stopAt()
     if (wasm.stopKind() !== NODE_STOP.tableFull) break
   }
-  expect([seen, wasm.stopKind()]).toEqual([paths.length + 1, NODE_STOP.end])
+  expect([pairs.size, wasm.stopKind()]).toEqual([paths.length + 1, NODE_STOP.end])
 })
 
 test('siblings that come twice are found, whatever lies between', () => {
   const siblings = new Siblings()
   const add = (depth: number, name: number) =>
-    siblings.addRows(Uint32Array.of(0, 0, 0, depth << 8, name, name * 7), 1).length > 0
+    siblings.addRows(Uint32Array.of(0, 0, 0, depth << 8, name, name * 7), 0, 1) === 0
   expect(add(0, 0)).toBe(false)
   for (let i = 1; i <= 1000; i++) {
     expect(add(1, i)).toBe(false)
@@ -178,6 +176,26 @@ test('siblings that come twice are found, whatever lies between', () => {
   }
   expect(add(1, 500)).toBe(true)
   expect(add(1, 1001)).toBe(false)
+})
+
+test('siblings are known across the growth of their table, and forgotten with their parent', () => {
+  const siblings = new Siblings()
+  // many share a bucket, and differ in one word only
+  const names = Array.from({ length: 20_000 }, (_, i) => [0, 0, 0, 2 << 8, Math.imul(i >> 1, 0x9e3779b0), i & 1])
+  const table = Uint32Array.from([...names, [0, 0, 0, 1 << 8, 7, 7]].flat())
+  const twins = () => names.filter((_, row) => siblings.addRows(table, row, row + 1) === row).length
+  expect([twins(), twins()]).toEqual([0, names.length])
+  siblings.addRows(table, names.length, names.length + 1)
+  expect(twins()).toBe(0)
+})
+
+test('both kernels have the same digest with paths and values of every length', () => {
+  const random = seeded(2)
+  for (const length of [...Array(300).keys(), 4096, 100_001]) {
+    const data = Uint8Array.from({ length }, () => random() * 256)
+    const nodes = [...BASE, node(`/${'p'.repeat(length + 1)}`, { data })]
+    expect(snapshot(nodes, { kernel: wasm }).equals(snapshot(nodes, { kernel: plain })), `${length}`).toBe(true)
+  }
 })
 
 test('CRC-32 is that of zlib', () => {

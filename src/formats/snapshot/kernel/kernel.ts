@@ -85,16 +85,18 @@ export const NODE_FLAG = {
   overLimit: 2,
   /** A path that is not empty and has no slash: a server takes it for the root. */
   noSlash: 4,
-  /** Another access list than the node before has, or the first node of a batch. */
-  otherAcl: 8,
+  /** Below /zookeeper/. */
+  system: 8,
   /** ephemeralOwner is not zero. */
   owned: 16,
+  /** Set for the first node with its access list, and for the first with its owner; others may have it too. */
+  firstUse: 32,
 } as const
 
 /** Rows that fit the table. */
 export const ROWS = 1 << 14
 /** The table lies behind the module's own data, then the output of the line writer, then the caller's bytes. */
-export const TABLE_AT = 5 << 16
+export const TABLE_AT = 6 << 16
 export const OUTPUT_AT = TABLE_AT + ROWS * ROW_WORDS * 4
 export const OUTPUT_BYTES = 1 << 20
 export const FIRST_FREE = OUTPUT_AT + OUTPUT_BYTES + 64

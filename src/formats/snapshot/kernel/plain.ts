@@ -10,7 +10,7 @@ import { pathHash } from './path-hash.ts'
 import { USAGE_NUMBERS } from './usage.ts'
 
 const SLASH = 0x2f
-const EXCLUDED = Buffer.from('/zookeeper/')
+const SYSTEM = Buffer.from('/zookeeper/')
 
 export function plainSnapshotKernel(): SnapshotKernel {
   const memory = new PlainMemory(FIRST_FREE)
@@ -40,7 +40,6 @@ export function plainSnapshotKernel(): SnapshotKernel {
   }
 
   const addToDigest = (path: Uint8Array, data: Uint8Array, statAt: number): void => {
-    if (EXCLUDED.every((byte, i) => path[i] === byte)) return
     const stat = memory.bytes.subarray(statAt, statAt + 60)
     const ordered = Buffer.concat([
       stat.subarray(0, 16),
@@ -76,7 +75,6 @@ export function plainSnapshotKernel(): SnapshotKernel {
       let at = from
       let before = given
       let rows = 0
-      let lastAcl = 0n
       const stop = (): NodeStop | undefined => {
         if (to - at < 4) return NODE_STOP.needMore
         const pathLength = view.getUint32(at)
@@ -94,14 +92,14 @@ export function plainSnapshotKernel(): SnapshotKernel {
         if (aclAt + 68 > to) return NODE_STOP.needMore
         const parentLength = parentLengthOf(path, pathLength)
         if (!isConfig(bytes, path, dataAt)) note(aclAt + 8)
-        let flags = 0
+        let flags: number = NODE_FLAG.firstUse
         if (parentLength < 0) flags |= pathLength > 0 ? NODE_FLAG.noSlash : 0
         else if (!isOpen(path, parentLength, before)) flags |= NODE_FLAG.parentNotOpen
-        if (rows === 0 || view.getBigInt64(aclAt) !== lastAcl) flags |= NODE_FLAG.otherAcl
-        lastAcl = view.getBigInt64(aclAt)
+        const isSystem = pathLength >= SYSTEM.length && SYSTEM.every((byte, i) => bytes[path + i] === byte)
+        if (isSystem) flags |= NODE_FLAG.system
         if (view.getBigInt64(aclAt + 52) !== 0n) flags |= NODE_FLAG.owned
         if (pathLength > limit || dataLength > limit) flags |= NODE_FLAG.overLimit
-        if (wanted) addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
+        if (wanted && !isSystem) addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
         const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
         const row = rows * ROW_WORDS
         table[row + ROW.at] = at

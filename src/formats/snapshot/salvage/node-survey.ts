@@ -159,7 +159,7 @@ export class NodeSurvey {
         }
       }
       if (kind === 'tree') {
-        if (this.siblings.addRow(table, row)) break
+        if (this.siblings.addRows(table, row, row + 1) === row) break
         beforeRow = attachedRow
         attachedRow = row
         this.orphan = null

@@ -5,7 +5,7 @@
  *           aversion:int ephemeralOwner:long pzxid:long                     DataTree.serializeNode, DataNode.serialize
  *   end  => ustring "/"
  */
-import { isConfig } from '../../../formats/kernel/assembly/config-path'
+import { isConfig } from '../../../formats/kernel/assembly/system-paths'
 import { aclOfId, keepAclId, useAcl } from './acls'
 import { lookAheadNodes, NODE_REST } from './ahead'
 import { copyShort, give, take } from './heap'

@@ -56,12 +56,6 @@ export function pathState(path: u32, length: u32, flags: u32, set: u32): u32 {
   return state
 }
 
-/** "/zookeeper/" and what is below it are not in the digest. */
-export function excluded(path: u32, length: u32): bool {
-  // "/zookeep", "per/"
-  return length >= 11 && load<u64>(path) == 0x7065656b6f6f7a2f && load<u32>(path, 7) == 0x2f726570
-}
-
 /** UTF-16 units, as Java counts a path's length. */
 export function units(path: u32, length: u32): u64 {
   let count: u64 = 0

@@ -1,5 +1,6 @@
 /* Rows: made, changed and removed, with everything that is counted from them: kinds, sizes, the tree digest. */
 import { carried, crc32 } from '../../../formats/kernel/assembly/crc32'
+import { isSystem } from '../../../formats/kernel/assembly/system-paths'
 import { aclMissing, leaveAcl, pointAtAcl, releaseAcl } from './acls'
 import { copyShort, give, take } from './heap'
 import { notAscii } from './hash'
@@ -27,7 +28,7 @@ import {
   STATE,
 } from './layout'
 import { addSlot, openSlots, removeSlot, slotCount, slotTable } from './lookup'
-import { excluded, openPaths, pathAt, pathState, units, writePath } from './paths'
+import { openPaths, pathAt, pathState, units, writePath } from './paths'
 import { firstOf, setFirstOf } from './sessions'
 
 const CONTAINER: i64 = i64.MIN_VALUE
@@ -76,7 +77,7 @@ export function insert(parent: u32, path: u32, length: u32, h: u64, acl: u32): u
     flags |= NOT_ASCII
     notAsciiNodes++
   }
-  if (excluded(path, length)) flags |= EXCLUDED
+  if (isSystem(path, length)) flags |= EXCLUDED
   store<u32>(row + PARENT, parent)
   store<u32>(row + HASH2, <u32>(h >>> 32))
   store<u32>(row + NAME, flags)

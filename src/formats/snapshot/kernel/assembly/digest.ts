@@ -23,7 +23,6 @@ export function resetDigest(): void {
 
 /** Adds a node; `statAt` is where its stored stat begins. */
 export function addToDigest(path: u32, pathLength: u32, data: u32, dataLength: u32, statAt: u32): void {
-  if (isExcluded(path, pathLength)) return
   const to = <u32>stat
   // czxid mzxid | pzxid | ctime mtime | version cversion aversion ephemeralOwner
   v128.store(to, v128.load(statAt))
@@ -42,17 +41,6 @@ export function addToDigest(path: u32, pathLength: u32, data: u32, dataLength: u
 @inline
 function nodeDigest(running: u32, data: u32, dataLength: u32, ordered: u32): u64 {
   return <u64>(~crc32(crc32(running, data, dataLength), ordered, 60))
-}
-
-/** Below /zookeeper/, with the slash: /zookeeper itself counts. */
-function isExcluded(path: u32, length: u32): bool {
-  // "/zookeep", "er/"
-  return (
-    length >= 11 &&
-    load<u64>(path) == 0x7065656b6f6f7a2f &&
-    load<u16>(path, 8) == 0x7265 &&
-    load<u8>(path, 10) == 0x2f
-  )
 }
 
 function isAscii(at: u32, length: u32): bool {

@@ -13,7 +13,7 @@
  *
  * ../plain.ts is the same in JavaScript: for runtimes without SIMD, and the tests' second opinion.
  */
-import { isConfig } from '../../../kernel/assembly/config-path'
+import { isConfig, isSystem } from '../../../kernel/assembly/system-paths'
 import { adler32 } from '../../../kernel/assembly/scan'
 import { addToDigest, resetDigest } from './digest'
 
@@ -34,8 +34,14 @@ const BAD_DATA_LENGTH: u32 = 5
 const PARENT_NOT_OPEN: u32 = 1
 const OVER_LIMIT: u32 = 2
 const NO_SLASH: u32 = 4
-const OTHER_ACL: u32 = 8
+const SYSTEM: u32 = 8
 const OWNED: u32 = 16
+const FIRST_USE: u32 = 32
+
+/** References of access lists, and owners, that were met: each has one place, which it takes from whatever was there. */
+const MET_BITS: u32 = 12
+const metAcls: usize = memory.data(8 << 12, 8)
+const metOwners: usize = memory.data(8 << 12, 8)
 
 export let stopKind: u32 = 0
 export let stopAt: u32 = 0
@@ -56,6 +62,10 @@ export function begin(): void {
   maxZxid = i64.MIN_VALUE
   maxTimeMs = i64.MIN_VALUE
   resetDigest()
+  memory.fill(metAcls, 0, 8 << MET_BITS)
+  memory.fill(metOwners, 0, 8 << MET_BITS)
+  // the place of reference 0, which has not been met; 1 belongs elsewhere
+  store<u64>(metAcls, 1)
 }
 
 /**
@@ -79,7 +89,6 @@ export function frame(
   let zxids = i64x2.splat(maxZxid)
   let times = i64x2.splat(maxTimeMs)
   let last = zxids
-  let lastAcl: u64 = 0
   while (rows < capacity) {
     if (to - at < 4) {
       kind = NEED_MORE
@@ -123,10 +132,10 @@ export function frame(
     if (slashes == 0) {
       if (pathLength > 0) flags = NO_SLASH
     } else if (!isOpen(path, lastSlash, before)) flags = PARENT_NOT_OPEN
-    const acl = load<u64>(aclAt)
-    if (rows == 0 || acl != lastAcl) flags |= OTHER_ACL
-    lastAcl = acl
-    if (load<u64>(statAt, 44) != 0) flags |= OWNED
+    if (isSystem(path, pathLength)) flags |= SYSTEM
+    const owner = bswap<u64>(load<u64>(statAt, 44))
+    if (owner != 0) flags |= OWNED | meet(metOwners, owner)
+    flags |= meet(metAcls, bswap<u64>(load<u64>(aclAt)))
     if (pathLength > limit || dataLength > limit) flags |= OVER_LIMIT
 
     // czxid and mzxid, ctime and mtime, ephemeralOwner and pzxid
@@ -136,7 +145,7 @@ export function frame(
       last = larger(last, v128.load(statAt, 44))
     }
 
-    if (digest) addToDigest(path, pathLength, dataAt + 4, dataLength, statAt)
+    if (digest && !(flags & SYSTEM)) addToDigest(path, pathLength, dataAt + 4, dataLength, statAt)
     const row = table + rows * 24
     store<u32>(row, at)
     store<u32>(row, dataAt, 4)
@@ -153,6 +162,16 @@ export function frame(
   stopKind = kind
   stopAt = at
   return rows
+}
+
+/** FIRST_USE unless `value` is in its place. Both kinds are counted up, and Fibonacci hashing keeps such apart. */
+// @ts-ignore: decorator
+@inline
+function meet(met: usize, value: u64): u32 {
+  const place = met + (<u32>((value * 0x9e3779b97f4a7c15) >>> (64 - MET_BITS)) << 3)
+  if (load<u64>(place) == value) return 0
+  store<u64>(place, value)
+  return FIRST_USE
 }
 
 /** The larger of each of two longs; the second ones as they lie in the file. */
