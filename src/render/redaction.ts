@@ -34,7 +34,7 @@ export function nextSecretRecord(batch: RecordBatch, row: number): number {
 
 /** Every body with a value begins with its path; in other bodies a find does no harm. */
 function namesSecret({ bytes, view }: RecordBatch, at: number, end: number): boolean {
-  return at + 4 <= end && isSecretPlace(bytes, at + 4, Math.min(end, at + 4 + view.getInt32(at)))
+  return at + 4 <= end && isSecretPlace(bytes, at + 4, at + 4 + Math.min(end - at - 4, view.getInt32(at)))
 }
 
 /** multi => count:int (type:int body:buffer)* */

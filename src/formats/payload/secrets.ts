@@ -3,7 +3,7 @@
  * has harmless values too (quotas, settings), the value decides.
  */
 interface SecretPlace {
-  /** Begins with a slash and has at least WINDOW_BYTES. */
+  /** Begins with a slash and has at least nine bytes. */
   readonly part: Buffer
   readonly holds: string
   readonly value: RegExp | undefined
@@ -25,29 +25,36 @@ const PLACES: readonly SecretPlace[] = [
 ]
 
 /**
- * Every path of a dump is searched, so most of its bytes are skipped (Wu and Manber): by the last two bytes of a window, SKIPS
- * tells how much further a place can begin at the earliest.
+ * Every path of a dump is searched, so only samples of it are looked at: three bytes at every seventh place, of which the first
+ * nine bytes of a part always hold one. By the hash of a sample SAMPLES has a bit for each offset at which it stands in a part.
  */
-const WINDOW_BYTES = 9
-const SKIPS = new Uint8Array(1 << 16).fill(WINDOW_BYTES - 1)
-const PARTS = PLACES.map(({ part }) => part)
-for (let skip = WINDOW_BYTES - 2; skip >= 0; skip--) {
-  for (const part of PARTS) SKIPS[part.readUInt16BE(WINDOW_BYTES - 2 - skip)] = skip
+const STRIDE = 7
+const SAMPLES = new Uint8Array(1 << 13)
+const PARTS = PLACES.map(({ part }) => new Uint8Array(part))
+for (const part of PARTS) {
+  for (let offset = 0; offset < STRIDE; offset++) SAMPLES[sampleAt(part, offset)]! |= 1 << offset
+}
+
+function sampleAt(bytes: Uint8Array, at: number): number {
+  return Math.imul(bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16), 0x1e3779b1) >>> 19
 }
 
 /** Whether the path in [from, to) is at a place of secrets, whatever its value; allocates nothing. */
 export function isSecretPlace(bytes: Uint8Array, from: number, to: number): boolean {
-  const skips = SKIPS
-  for (let end = from + WINDOW_BYTES; end <= to; ) {
-    const skip = skips[(bytes[end - 2]! << 8) | bytes[end - 1]!]!
-    if (skip === 0 && beginsWithPlace(bytes, end - WINDOW_BYTES, to)) return true
-    end += skip || 1
+  const samples = SAMPLES
+  const stride = STRIDE
+  for (let at = from + stride - 1; at + 3 <= to; at += stride) {
+    for (let offsets = samples[sampleAt(bytes, at)]!, start = at; offsets !== 0; offsets >>= 1, start--) {
+      if (offsets & 1 && beginsWithPlace(bytes, start, to)) return true
+    }
   }
   return false
 }
 
 function beginsWithPlace(bytes: Uint8Array, start: number, to: number): boolean {
-  if (bytes[start] !== 0x2f) return false
+  // a second sample: /state begins as /storm does
+  const last = STRIDE - 1
+  if (bytes[start] !== 0x2f || SAMPLES[sampleAt(bytes, start + last)]! >> last === 0) return false
   for (let i = 0; i < PARTS.length; i++) {
     const part = PARTS[i]!
     if (start + part.length > to) continue
