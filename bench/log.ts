@@ -1,9 +1,9 @@
-import { spawnSync } from 'node:child_process'
 /*
  * Transaction logs: every command against its yardstick, run in turn on generated files, and its peak memory at two
  * sizes. The files lie in a folder of ZKOPS_BENCH_DIR (else of the system's temporary one), which is removed at the end.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { checkOutputs } from './log-checks.ts'
@@ -87,11 +87,20 @@ export async function* log(root: string, { megabytes }: BenchOptions): AsyncGene
     yield atMost('start-up: peak', highest(start.verify), 60, 'MiB')
 
     const read = inTurn(
-      { verify: ours(large).verify, reader: peer(reader, large.folder), c: peer(c, large.file) },
+      {
+        verify: ours(large).verify,
+        reader: peer(reader, large.folder),
+        c: peer(c, large.file),
+        idle: zkops('log', 'verify', tiny(root)),
+        small: ours(small).verify,
+        plain: [process.execPath, '--no-expose-wasm', ...ours(large).verify.slice(1)],
+      },
       ROUNDS,
     )
     yield faster("verify : ZooKeeper's own reader in a bare loop", read.verify, read.reader, 7)
     yield slower(`verify : ${c.library}`, read.verify, read.c, 2)
+    yield slower('verify : verify of a tenth', read.verify, read.small, 11)
+    yield rate('verify without WebAssembly', megabytes * 1e6, read.plain as Run[], read.idle as Run[], 1200)
 
     const dryRun = ([program, ...args]: Command): Command => [program, ...args.slice(0, -1), '--dry-run']
     const written = inTurn(
@@ -137,17 +146,16 @@ export async function* log(root: string, { megabytes }: BenchOptions): AsyncGene
       rmSync(file)
     }
 
-    if (hasCommand(root, 'log:stat')) {
-      const stat = (one: BenchLog, ...flags: string[]) => zkops('log', 'stat', ...flags, one.file)
-      const counted = inTurn(
-        { stat: stat(large), exact: stat(large, '--exact'), small: stat(small), reader: peer(reader, large.folder) },
-        ROUNDS,
-      )
-      yield faster("stat : ZooKeeper's own reader in a bare loop", counted.stat, counted.reader, 2)
-      yield peak('peak: stat', counted.stat as Run[], counted.small as Run[], MOST_MIB)
-      const perPath = ((highest(counted.exact) - highest(counted.stat)) * 2 ** 20) / large.paths
-      yield atMost(`peak: stat --exact, of ${large.paths} distinct paths each`, perPath, 200, 'B')
-    }
+    const stat = (one: BenchLog, ...flags: string[]) => zkops('log', 'stat', ...flags, one.file)
+    const counted = inTurn(
+      { stat: stat(large), exact: stat(large, '--exact'), small: stat(small), reader: peer(reader, large.folder) },
+      ROUNDS,
+    )
+    yield faster("stat : ZooKeeper's own reader in a bare loop", counted.stat, counted.reader, 2)
+    yield faster('stat --exact : the same', counted.exact, counted.reader, 2)
+    yield peak('peak: stat', counted.stat as Run[], counted.small as Run[], MOST_MIB)
+    const perPath = ((highest(counted.exact) - highest(counted.stat)) * 2 ** 20) / large.paths
+    yield atMost(`peak: stat --exact, of ${large.paths} distinct paths each`, perPath, 200, 'B')
 
     const peaks = [large, small].map((one) => inTurn(ours(one), 2))
     for (const job of Object.keys(ours(large)) as (keyof ReturnType<typeof ours>)[]) {
@@ -196,10 +204,6 @@ function writtenBeside(logs: readonly BenchLog[]): string[] {
 
 function tiny(root: string): string {
   return join(root, 'test/fixtures/examples/log.1')
-}
-
-function hasCommand(root: string, id: string): boolean {
-  return id in JSON.parse(readFileSync(join(root, 'oclif.manifest.json'), 'utf8')).commands
 }
 
 function over(ours: Runs, bare: Runs): number {

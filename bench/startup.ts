@@ -8,8 +8,17 @@ const ROUNDS = 21
 export function startup(root: string): Row[] {
   const zkops = (...args: string[]): Command => [process.execPath, join(root, 'bin/run.js'), ...args]
   const log = join(root, 'test/fixtures/examples/log.1')
-  const [bare, version, help, verify] = runInTurn(
-    [[process.execPath, '-e', '0'], zkops('--version'), zkops('log', 'verify', '--help'), zkops('log', 'verify', log)],
+  const snapshot = join(root, 'test/fixtures/examples/snapshot.184')
+  const completion = (line: string) => zkops('completion', 'bash', '--', `zkops ${line}`)
+  const [bare, version, help, verify, flags, znodes] = runInTurn(
+    [
+      [process.execPath, '-e', '0'],
+      zkops('--version'),
+      zkops('log', 'verify', '--help'),
+      zkops('log', 'verify', log),
+      completion('log dump --'),
+      completion(`snapshot cat ${snapshot} /app/`),
+    ],
     ROUNDS,
   )
   const bareMs = median(bare!.map((run) => run.wallMs))
@@ -21,5 +30,7 @@ export function startup(root: string): Row[] {
     atMost('log verify --help', ratio(help!, bare!), 5, 'x node -e 0'),
     atMost('log verify of a tiny log, over node -e 0', extraMs, 60, 'ms'),
     atMost('log verify of a tiny log, peak', peakMiB, 60, 'MiB'),
+    atMost('completion of a flag', median(flags!.map((run) => run.wallMs)), 200, 'ms'),
+    atMost('completion of a znode in a small snapshot', median(znodes!.map((run) => run.wallMs)), 200, 'ms'),
   ]
 }
