@@ -118,7 +118,7 @@ function notesOf({ default: standard, env, required }: FlagDoc): string {
   return notes.length === 0 ? '' : ` (${notes.join('; ')})`
 }
 
-export const code = (lines: readonly string[]): string => lines.map((line) => `    ${line}`).join('\n')
+const code = (lines: readonly string[]): string => lines.map((line) => `    ${line}`).join('\n')
 
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`

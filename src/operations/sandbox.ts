@@ -14,7 +14,7 @@ import { ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
 import { forgetEnsemble } from './live/forget.ts'
 
-export type { SandboxServer, SandboxStatus } from '../sandbox/observe.ts'
+export type { SandboxStatus } from '../sandbox/observe.ts'
 
 export interface SandboxContext {
   readonly progress: Progress

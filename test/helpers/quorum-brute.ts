@@ -11,7 +11,7 @@ const votersOf = ({ servers }: Membership): number[] =>
   [...servers].filter(([, role]) => role === 'participant').map(([id]) => id)
 
 /** QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum. */
-export function isQuorum(membership: Membership, ids: Ids): boolean {
+function isQuorum(membership: Membership, ids: Ids): boolean {
   const voters = votersOf(membership).filter((id) => ids.has(id))
   if (membership.groups.size === 0) return voters.length > Math.floor(votersOf(membership).length / 2)
   let groups = 0
@@ -26,7 +26,7 @@ export function isQuorum(membership: Membership, ids: Ids): boolean {
   return won > Math.floor(groups / 2)
 }
 
-export function* subsets(ids: readonly number[]): Generator<Set<number>> {
+function* subsets(ids: readonly number[]): Generator<Set<number>> {
   for (let bits = 0; bits < 2 ** ids.length; bits++) yield new Set(ids.filter((_, i) => Math.floor(bits / 2 ** i) % 2))
 }
 

@@ -80,7 +80,7 @@ function absences({ down, behind, empty, observing, lost }: Counterexample, name
 }
 
 /** `zk1, zk2 and zk3` */
-export function all(ids: readonly number[], names: Names): string {
+function all(ids: readonly number[], names: Names): string {
   const texts = ids.map(names)
   return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`
 }

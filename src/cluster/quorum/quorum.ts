@@ -123,7 +123,7 @@ export function disjointQuorums(
 }
 
 /** Takes members away as long as it stays a quorum. */
-export function smallest({ isQuorum, voters }: QuorumSystem, quorum: Members): Members {
+function smallest({ isQuorum, voters }: QuorumSystem, quorum: Members): Members {
   let left = quorum & voters
   for (let rest = left; rest !== 0; rest &= rest - 1) {
     const without = left & ~(rest & -rest)

@@ -11,7 +11,7 @@
 import { adler32 } from '../checksum/adler32.ts'
 
 export const SEAL_BYTES = 13
-export const DIGEST_BYTES = 20
+const DIGEST_BYTES = 20
 const LAST_ZXID_BYTES = 8
 /** All of it, in its longest form. */
 export const TRAILER_BYTES = 3 * SEAL_BYTES + DIGEST_BYTES + LAST_ZXID_BYTES

@@ -26,7 +26,7 @@ import type { Finding } from '../../support/finding.ts'
 import { isReadByOthers } from '../zoo-cfg/read-by-others.ts'
 import { type SearchPlace, searchPlace } from './search-place.ts'
 
-export type { LiveOptions, Target, TargetServer } from '../../config/inventory/target.ts'
+export type { LiveOptions, Target } from '../../config/inventory/target.ts'
 
 export interface FoundTarget {
   readonly target: Target
