@@ -52,9 +52,9 @@ export function isSecretPlace(bytes: Uint8Array, from: number, to: number): bool
 }
 
 function beginsWithPlace(bytes: Uint8Array, start: number, to: number): boolean {
-  // a second sample: /state begins as /storm does
+  // both ends of nine bytes first: /state begins as /storm does, and /brokers/ ends as /ledgers/
   const last = STRIDE - 1
-  if (bytes[start] !== 0x2f || SAMPLES[sampleAt(bytes, start + last)]! >> last === 0) return false
+  if ((SAMPLES[sampleAt(bytes, start)]! & (SAMPLES[sampleAt(bytes, start + last)]! >> last)) === 0) return false
   for (let i = 0; i < PARTS.length; i++) {
     const part = PARTS[i]!
     if (start + part.length > to) continue
