@@ -18,6 +18,9 @@ const [count = '200', number, unchanged] = process.argv.slice(2)
 /** Of processor time, so that a busy machine notices nothing. */
 const LONGEST_SECONDS = 45
 
+/** Draws the sample. After tests were written for what one sample showed, only another one tells the score. */
+const SEED = process.env.ZKOPS_SEED ?? '1'
+
 const SOURCES =
   /^(cluster\/quorum|formats\/(checksum|compression|jute|payload|snapshot|txnlog|txnlog\/txn)|formats\/kernel(?=\/(body|plain|window)\.))\/[\w-]+\.ts$/
 /** Texts for people. */
@@ -26,13 +29,16 @@ const NOT = /\/(counterexample|(end-)?findings|(end-)?servers|damage)\.ts$/
 const TESTS = [
   [/cluster\/quorum/, ['cluster/quorum.test', 'cluster/check-plan']],
   [/formats\/(checksum|compression|payload)/, ['formats/$1/']],
-  [/formats\/snapshot/, ['snapshot/kernel', 'snapshot/writer', 'snapshot-crafted']],
+  [/formats\/(\w+\/(plausible|same-acl|same-txn|node-index|filter))\./, ['formats/$1.test']],
+  [/formats\/snapshot/, ['snapshot/kernel', 'snapshot/writer', 'snapshot/filter', 'snapshot-crafted']],
   [/formats\/jute/, ['formats/jute', 'txnlog/codec']],
   [
     /formats\/(txnlog|kernel)/,
     [
       'wrong-byte',
       'txnlog/survey',
+      'txnlog/rest',
+      'txnlog/same-txn',
       'verify-log',
       'formats/kernel',
       'txnlog/codec',
@@ -64,7 +70,12 @@ const mutants = readdirSync('src', { recursive: true })
   .filter((file) => SOURCES.test(file) && !NOT.test(file))
   .map((file) => join('src', file))
   .flatMap(mutantsOf)
-  .map((one) => ({ ...one, hash: createHash('sha256').update(JSON.stringify(one)).digest('hex') }))
+  .map((one) => ({
+    ...one,
+    hash: createHash('sha256')
+      .update(JSON.stringify([SEED, one]))
+      .digest('hex'),
+  }))
   .sort((a, b) => (a.hash < b.hash ? -1 : 1))
 if (number === undefined) tryAll()
 else await tryOne(mutants[Number(number)])

@@ -1,6 +1,6 @@
 import { utimesSync, writeFileSync } from 'node:fs'
 import type { ReadBytes } from '../../src/formats/kernel/window.ts'
-import { encodeRecord, encodeTxn } from '../../src/formats/txnlog/encode.ts'
+import { encodeBody, encodeRecord, encodeTxn } from '../../src/formats/txnlog/encode.ts'
 import { writeLogHeader } from '../../src/formats/txnlog/header.ts'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { AclList, Txn, TxnBody, TxnDigest } from '../../src/formats/txnlog/types.ts'
@@ -45,6 +45,24 @@ export function create(
     { kind: 'create', path: text(path), data: bytes, acl: OPEN_ACL, ephemeral: false, parentCversion: 1 },
     options,
   )
+}
+
+/** Without `paths` in the form of 3.5. */
+export function closeSession(zxid: bigint, paths?: readonly string[]): Txn {
+  return txn(zxid, OP.closeSession, {
+    kind: 'closeSession',
+    paths: paths?.map(text) ?? null,
+    hasBody: paths !== undefined,
+  })
+}
+
+/** A multi that deletes paths, each with the type that is stored for it. */
+export function deletions(zxid: bigint, types: Readonly<Record<string, number>>): Txn {
+  const ops = Object.entries(types).map(([path, type]) => {
+    const body = { kind: 'delete', path: text(path) } as const
+    return { type, body, data: encodeBody(body) }
+  })
+  return txn(zxid, OP.multi, { kind: 'multi', ops })
 }
 
 export const record = (one: Txn): Uint8Array => encodeRecord(encodeTxn(one))

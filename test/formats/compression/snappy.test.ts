@@ -7,6 +7,7 @@ import { decodeSnappyBlock, snappyDecoder } from '../../../src/formats/compressi
 import { encodeSnappyBlock } from '../../../src/formats/compression/snappy-encode.ts'
 import { FormatError } from '../../../src/formats/errors.ts'
 import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
+import { snappy } from '../../helpers/snapshot-builder.ts'
 
 const files = readdirSync(FIXTURES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.snappy'))
 
@@ -36,6 +37,17 @@ test('bytes that do not repeat come back, however many they are', () => {
     const bytes = Uint8Array.from({ length }, () => random() * 256)
     expect(Buffer.from(decodeSnappyBlock(encodeSnappyBlock(bytes))).equals(bytes)).toBe(true)
   }
+})
+
+test('a stream of several blocks comes back, with the header of the servers and about as small as theirs', () => {
+  const theirs = files.map((name) => readFileSync(join(FIXTURES, name)))
+  const bytes = Buffer.concat([...theirs.map((one) => unpack(one, one.length)), Buffer.alloc(5000, 'abc')])
+  const ours = snappy(bytes)
+  expect(bytes.length).toBeGreaterThan(32 << 10)
+  expect(unpack(ours, 1000).equals(bytes)).toBe(true)
+  expect(ours.length).toBeLessThan(1.2 * Buffer.concat(theirs).length)
+  expect(snappy(new Uint8Array())).toEqual(theirs[0]!.subarray(0, 16))
+  for (let at = 0; at < 8; at++) expect(() => unpack(Buffer.from(ours).fill(1, at, at + 1), 1000)).toThrow(FormatError)
 })
 
 describe('bad input', () => {
