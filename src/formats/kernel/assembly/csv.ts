@@ -2,10 +2,12 @@
  * A record as a row of CSV. ../../../render/txn-csv.ts says what a row is; the two are held against each other by the
  * tests.
  */
+import { csvQuoted, csvText, csvValue } from './csv-field'
 import { BAD, fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
 import { aclArray, digestObject, errorNameAt, filePrefix, opsArray, pathsArray } from './jsonl'
-import { byte, copy, csvQuoted, csvText, csvValue, decimal, hex, isUtf8, milliseconds, position, put } from './output'
+import { byte, copy, decimal, hex, milliseconds, position, put } from './output'
 import { typeName } from './toolkit'
+import { isUtf8 } from './utf8'
 
 /** False, with some of the row written, for a record that is left to the other writer. */
 export function csvLine(

@@ -3,8 +3,10 @@
  * held against each other by the tests. The layouts of the bodies stand in body.ts.
  */
 import { permissions } from './acl'
+import { base64 } from './base64'
 import { BAD, fieldsEnd, here, int, left, long, openFields, sized, skip } from './fields'
-import { base64, byte, copy, decimal, hex, jsonString, milliseconds, moveTo, position, put } from './output'
+import { jsonString } from './json-string'
+import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
 
 /** What every line of a file begins with: `{"file":"…","offset":`, or the file's name in CSV. */
 const PREFIX_BYTES: u32 = 16384

@@ -5,7 +5,8 @@
 import { permissions } from './acl'
 import { fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
 import { errorNameAt } from './jsonl'
-import { ANY_WIDTH, byte, copy, decimal, hex, milliseconds, moveTo, position, printable, shownValue, put } from './output'
+import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
+import { ANY_WIDTH, printable, shownValue } from './printable'
 import { typeName } from './toolkit'
 
 const TYPE_WIDTH: u32 = 15

@@ -3,7 +3,8 @@
  * ../../../render/txn-toolkit.ts says what a line is; the two are held against each other and the tool by the tests.
  */
 import { BAD, here, int, left, long, openFields, sized, skip } from './fields'
-import { byte, copy, decimal, hex, javaText, put } from './output'
+import { javaText } from './java-text'
+import { byte, copy, decimal, hex, put } from './output'
 
 /** False, with some of the line written, for a record that is left to the other writer. */
 export function toolkitLine(record: u32, length: u32, second: u32, secondLength: u32, _ms: u32): bool {

@@ -6,24 +6,12 @@
  * more than the output buffer holds) the writer stops and leaves it to its caller, who has the slow
  * and complete form; so it does at an ACL reference whose text it does not have: the caller gives it and goes on.
  */
-import {
-  ANY_WIDTH,
-  base64,
-  byte,
-  copy,
-  csvText,
-  csvValue,
-  decimal,
-  hex,
-  isUtf8,
-  jsonString,
-  milliseconds,
-  moveTo,
-  position,
-  printable,
-  put,
-  shownValue,
-} from '../../../kernel/assembly/output'
+import { base64 } from '../../../kernel/assembly/base64'
+import { csvText, csvValue } from '../../../kernel/assembly/csv-field'
+import { jsonString } from '../../../kernel/assembly/json-string'
+import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from '../../../kernel/assembly/output'
+import { ANY_WIDTH, printable, shownValue } from '../../../kernel/assembly/printable'
+import { isUtf8 } from '../../../kernel/assembly/utf8'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
 const DONE: u32 = 0

@@ -1,0 +1,69 @@
+/* Fields of CSV (RFC 4180). */
+import { base64 } from './base64'
+import { byte, copy, decimal, moveTo, position, put } from './output'
+import { isUtf8 } from './utf8'
+
+/** A field of CSV (RFC 4180): in quotes when a quote, comma or line end is in it. */
+export function csvText(from: u32, to: u32): void {
+  let quoted = false
+  for (let at = from; at < to && !quoted; at += 16) {
+    const text = v128.load(at)
+    const special = v128.or(
+      v128.or(i8x16.eq(text, i8x16.splat(0x22)), i8x16.eq(text, i8x16.splat(0x2c))),
+      v128.or(i8x16.eq(text, i8x16.splat(0x0a)), i8x16.eq(text, i8x16.splat(0x0d))),
+    )
+    quoted = ctz(<u32>i8x16.bitmask(special) | 0x10000) < min<u32>(16, to - at)
+  }
+  if (!quoted) {
+    copy(from, to - from)
+    return
+  }
+  let at = position()
+  store<u8>(at++, 0x22)
+  while (from < to) {
+    const text = v128.load(from)
+    v128.store(at, text)
+    const plain = min<u32>(ctz(<u32>i8x16.bitmask(i8x16.eq(text, i8x16.splat(0x22))) | 0x10000), to - from)
+    at += plain
+    from += plain
+    if (plain == 16 || from == to) continue
+    store<u16>(at, 0x2222)
+    at += 2
+    from++
+  }
+  store<u8>(at, 0x22)
+  moveTo(at + 1)
+}
+
+/** Two fields of CSV: a value as text or in base64, or without `data` its size. A length below zero is null. */
+export function csvValue(from: u32, length: i32, data: bool): void {
+  if (length >= 0 && data) {
+    if (isUtf8(from, from + length)) csvText(from, from + length)
+    else {
+      put('base64:')
+      base64(from, from + length)
+    }
+  }
+  byte(0x2c)
+  if (length >= 0 && !data) decimal(length)
+}
+
+/** JSON that was written from `start` on becomes a field of CSV; any but an empty list has quotes in it. */
+export function csvQuoted(start: u32): void {
+  let quotes: u32 = 0
+  for (let at = start; at < position(); at += 16) {
+    const bits = <u32>i8x16.bitmask(i8x16.eq(v128.load(at), i8x16.splat(0x22)))
+    quotes += popcnt(bits & ((1 << min<u32>(16, position() - at)) - 1))
+  }
+  if (quotes == 0) return
+  let from = position()
+  let to = position() + quotes + 2
+  moveTo(to)
+  store<u8>(--to, 0x22)
+  while (from > start) {
+    const value = load<u8>(--from)
+    store<u8>(--to, value)
+    if (value == 0x22) store<u8>(--to, value)
+  }
+  store<u8>(start, 0x22)
+}

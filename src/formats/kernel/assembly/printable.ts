@@ -1,0 +1,124 @@
+/* Paths and values for a person at a terminal. */
+import { byte, decimal, digitsOf, moveTo, position, put } from './output'
+import { codePoint, isUtf8, utf8Length } from './utf8'
+
+/** A value as text, or in hexadecimal, and its size; only that with a `width` of 0. A length below zero is null. */
+export function shownValue(from: u32, length: i32, width: u32): void {
+  if (length < 0) {
+    put('null')
+    return
+  }
+  if (width > 0) {
+    if (isUtf8(from, from + length)) {
+      byte(0x22)
+      printable(from, from + length, width)
+      put('" ')
+    } else {
+      put('0x')
+      hexDigits(from, length, width)
+      byte(0x20)
+    }
+  }
+  decimal(length)
+  put(' B')
+}
+
+export const ANY_WIDTH: u32 = 0xffffffff
+
+/**
+ * Text made safe for a terminal and at most `width` UTF-16 units long, a cut shown as an ellipsis, as `printable` and
+ * `shortened` of ../../../render/style.ts make it. False at what is no UTF-8.
+ */
+export function printable(from: u32, to: u32, width: u32): bool {
+  const last = width - 1
+  let at = position()
+  let units: u32 = 0
+  // where an ellipsis goes, and whether it parts a pair of surrogates
+  let cut: u32 = at
+  let parted = false
+  while (from < to && units <= width) {
+    const text = v128.load(from)
+    const special = v128.or(i8x16.lt_s(text, i8x16.splat(0x20)), i8x16.eq(text, i8x16.splat(0x7f)))
+    let count = min<u32>(ctz(<u32>i8x16.bitmask(special) | 0x10000), to - from)
+    const start = at
+    if (count > 0) {
+      v128.store(at, text)
+      at += count
+      from += count
+    } else {
+      const length = utf8Length(from, to)
+      if (length == 0) return false
+      const code = length == 1 ? <u32>load<u8>(from) : codePoint(from, length)
+      if (isUnsafe(code)) {
+        at = escapedForPeople(code, at)
+        count = at - start
+      } else {
+        store<u32>(at, load<u32>(from))
+        at += length
+        count = length == 4 ? 2 : 1
+      }
+      from += length
+    }
+    if (last - units < count) {
+      const whole = count == at - start
+      cut = whole ? start + (last - units) : start
+      parted = !whole && last > units
+    }
+    units += count
+  }
+  if (units > width) {
+    at = cut
+    if (parted) {
+      // what becomes of half a pair
+      store<u32>(at, 0xbdbfef)
+      at += 3
+    }
+    store<u32>(at, 0xa680e2)
+    at += 3
+  }
+  moveTo(at)
+  return true
+}
+
+/** Controls, and what changes the direction or cannot be seen; UNSAFE in ../../../render/style.ts. */
+function isUnsafe(code: u32): bool {
+  if (code < 0xa0) return code < 0x20 || code >= 0x7f
+  if (code < 0x200b) return code == 0x61c
+  return (
+    code <= 0x200f ||
+    (code >= 0x2028 && code <= 0x202e) ||
+    (code >= 0x2060 && code <= 0x2069) ||
+    code == 0xfeff ||
+    (code >= 0xfff9 && code <= 0xfffb)
+  )
+}
+
+/** `\n`, `\x1b`, `\u202e`; returns where the next byte goes. */
+function escapedForPeople(code: u32, at: u32): u32 {
+  store<u8>(at, 0x5c)
+  const letter: u32 = code == 10 ? 0x6e : code == 9 ? 0x74 : code == 13 ? 0x72 : code < 0x100 ? 0x78 : 0x75
+  store<u8>(at, letter, 1)
+  at += 2
+  if (letter != 0x78 && letter != 0x75) return at
+  for (let shift: i32 = letter == 0x78 ? 4 : 12; shift >= 0; shift -= 4) {
+    const digit = (code >>> shift) & 15
+    store<u8>(at++, digit < 10 ? 0x30 + digit : 0x57 + digit)
+  }
+  return at
+}
+
+/** `length` bytes in hexadecimal; when that is more than `width` digits, one less and an ellipsis. */
+function hexDigits(from: u32, length: u32, width: u32): void {
+  const fits = <u64>length * 2 <= <u64>width
+  const digits = fits ? length * 2 : width - 1
+  let at = position()
+  moveTo(at + digits)
+  while (at < position()) {
+    v128.store(at, digitsOf(load<u64>(from)))
+    from += 8
+    at += 16
+  }
+  if (fits) return
+  store<u32>(position(), 0xa680e2)
+  moveTo(position() + 3)
+}
