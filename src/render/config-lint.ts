@@ -1,5 +1,6 @@
 import type { FileVerdict, LintResult } from '../operations/zoo-cfg/lint.ts'
 import type { Finding } from '../support/finding.ts'
+import { plural } from '../support/plural.ts'
 import { SEVERITY_COLORS } from './colors.ts'
 import { printable, type Style } from './style.ts'
 
@@ -11,7 +12,7 @@ export function lintText(result: LintResult, style: Style): string {
   const blocks = [...files].map((file) => fileText(file, verdicts.get(file) ?? [], findings.get(file) ?? [], style))
   const counts = (['error', 'warning', 'info'] as const).map((severity) => {
     const count = result.findings.filter((finding) => finding.severity === severity).length
-    return `${count} ${severity === 'info' ? 'note' : severity}${count === 1 ? '' : 's'}`
+    return plural(count, severity === 'info' ? 'note' : severity)
   })
   const verdict = result.accepted ? style.color.green('accepted') : style.color.red('refused')
   const number = `${result.files.length} ${result.files.length === 1 ? 'file' : 'files'}`

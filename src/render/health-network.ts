@@ -1,5 +1,6 @@
 import type { NetworkCheck } from '../operations/health/network/check.ts'
 import { HERE, type JudgedLink, type PortKind } from '../operations/health/network/model.ts'
+import { plural } from '../support/plural.ts'
 import { columns } from './amounts.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
@@ -28,8 +29,8 @@ export function networkText(check: NetworkCheck, style: Style): string {
 function sentence({ links, views, leader }: NetworkCheck): string {
   const faults = links.filter(({ verdict }) => verdict === 'fault').length
   const looked = views.filter((view) => view.looked && view.from !== HERE).length
-  const from = looked === 0 ? 'this machine' : `this machine and ${looked} member${looked === 1 ? '' : 's'}`
-  const tried = `${links.length} port${links.length === 1 ? '' : 's'} tried from ${from}`
+  const from = looked === 0 ? 'this machine' : `this machine and ${plural(looked, 'member')}`
+  const tried = `${plural(links.length, 'port')} tried from ${from}`
   const lead = leader === null ? 'no steady leader seen' : `server ${printable(leader)} leads`
   return `${faults === 0 ? 'nothing is seen in the way' : `${faults} in the way`}; ${tried}; ${lead}`
 }

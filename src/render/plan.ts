@@ -37,7 +37,8 @@ export function checksText(verified: ChangeResult['verified'], style: Style): st
   return verified
     .map(({ check, ok, detail }) => {
       const sign = ok === null ? 'not checked' : ok ? style.color.green('verified') : style.color.red('FAILED')
-      return `${sign}: ${check}: ${printable(detail)}\n`
+      const name = detail.startsWith(`${check}: `) ? '' : `${check}: `
+      return `${sign}: ${name}${printable(detail)}\n`
     })
     .join('')
 }

@@ -1,5 +1,6 @@
 import type { VerifySnapshotResult } from '../operations/reading/examine-snapshot.ts'
 import { hex64 } from '../support/hex.ts'
+import { plural } from '../support/plural.ts'
 import { findingText } from './findings.ts'
 import { proofText } from './snapshot-show.ts'
 import { printable, type Style } from './style.ts'
@@ -8,10 +9,12 @@ import { printable, type Style } from './style.ts'
 export function snapshotVerifyText(result: VerifySnapshotResult, style: Style): string {
   const { file, compression, format, nodes, sessions, acls, digest, lastZxid, fuzzy, nameZxid, verdict, proof } = result
   const form = compression === 'none' ? '' : `, ${compression}`
+  // the blocks that tell it stand at the end, and may be lost
+  const later = verdict === 'damaged' && format !== '3.9' ? ' or later' : ''
   const proved = proof === null && verdict === 'damaged' ? 'nothing is proved' : proofText(proof ?? null, style)
   const lines = [
-    `${printable(file)}  format ${format}${form}`,
-    `  ${nodes} nodes, ${sessions} sessions, ${acls} access lists`,
+    `${printable(file)}  format ${format}${later}${form}`,
+    `  ${nodes} nodes, ${plural(sessions, 'session')}, ${plural(acls, 'access list')}`,
     nameZxid === null ? undefined : `  taken at ${hex64(nameZxid)}${verdict === 'valid' ? fuzzyText(fuzzy) : ''}`,
     digest === null ? undefined : `  ${digestText(digest)}`,
     lastZxid === null ? undefined : `  last zxid ${hex64(lastZxid)}`,

@@ -20,6 +20,7 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../suppor
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../reading/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../reading/read-snapshot.ts'
 import { snapshotZxid } from '../reading/snapshot-zxid.ts'
@@ -158,7 +159,7 @@ interface Writing {
 
 function detailOf({ nodes, gone, stays }: Census, blocks: BlockPlan, { given, kept, minor }: Writing): string {
   const parts = [
-    `${nodes} znodes, ${kept} sessions, ${DIGESTS[blocks.digest]}`,
+    `${nodes} znodes, ${plural(kept, 'session')}, ${DIGESTS[blocks.digest]}`,
     given.fuzzy === null
       ? ''
       : `fuzzy up to ${hex64(given.fuzzy.toZxid)} as the given one: it needs the logs behind it`,

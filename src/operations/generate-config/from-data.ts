@@ -7,6 +7,7 @@ import type { SizingFacts } from '../../config/profiles/facts.ts'
 import { mib } from '../../config/profiles/sizing.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
 import { logsBeside, openTree } from '../reading/open-tree.ts'
 import { statLogs } from '../stat-log.ts'
@@ -41,13 +42,13 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
   const writesPerSecond = busiest === null ? null : Math.max(Math.round(busiest.txns / 6) / 10, mean ?? 0)
   const txnBytes = stat === undefined || stat.txns === 0 ? null : Math.ceil(stat.bytes / stat.txns)
   const at = opened.zxid === null ? '' : ` at ${hex64(opened.zxid)}`
-  const logs = counted(opened.logs.length, 'log')
+  const logs = plural(opened.logs.length, 'log')
   const files = opened.snapshot === null ? logs : `${basename(opened.snapshot.file)} and ${logs} behind it`
-  const tree = `${files}${at}: ${counted(nodes + 1, 'znode')}, ${mib(dataBytes)} of paths and data, ${counted(ephemerals, 'ephemeral')}, ${counted(sessions, 'session')}`
+  const tree = `${files}${at}: ${plural(nodes + 1, 'znode')}, ${mib(dataBytes)} of paths and data, ${plural(ephemerals, 'ephemeral')}, ${plural(sessions, 'session')}`
   const rate =
     busiest === null
       ? 'no transactions'
-      : `${counted(stat!.txns, 'transaction')} of ${txnBytes} B, ${mean}/s on average, ${busiest.txns} in the busiest minute (${busiest.time})`
+      : `${plural(stat!.txns, 'transaction')} of ${txnBytes} B, ${mean}/s on average, ${busiest.txns} in the busiest minute (${busiest.time})`
   return {
     facts: {
       ...{ dataBytes, znodes: nodes + 1, ephemerals, sessions, writesPerSecond, txnBytes },
@@ -55,8 +56,4 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
     },
     findings: [...opened.findings, ...(stat?.findings ?? [])].filter(({ severity }) => severity !== 'info'),
   }
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? '' : 's'}`
 }

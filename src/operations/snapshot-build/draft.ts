@@ -8,6 +8,7 @@ import type { Compression } from '../../datadir/unpacking.ts'
 import type { Check, Loss, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
 import { passedOver } from '../reading/open-tree.ts'
 import { restoreProved } from '../reading/proved-restore.ts'
@@ -135,7 +136,7 @@ function detailOf(
 ): string {
   const without = dropped === undefined ? '' : `, without ${dropped.sessions} sessions and ${dropped.count} ephemerals`
   const closed = closedLists.length === 0 ? '' : ', znodes with lost access lists open to the superuser alone'
-  return `${tree.counts().nodes} znodes, ${sessions.size} sessions, ${exact ? 'exactly' : 'as of'} ${hex64(zxid)}${without}${closed}; ${proof}`
+  return `${tree.counts().nodes} znodes, ${plural(sessions.size, 'session')}, ${exact ? 'exactly' : 'as of'} ${hex64(zxid)}${without}${closed}; ${proof}`
 }
 
 function acceptedFinding({ why }: Doubt): Finding {

@@ -29,6 +29,7 @@ import {
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { examineSnapshot } from '../reading/examine-snapshot.ts'
 import { snapshotZxid } from '../reading/snapshot-zxid.ts'
 import { memberTexts } from '../snapshot-build/member-texts.ts'
@@ -156,7 +157,7 @@ function stepsOf(
     detail,
     reversible: true,
   })
-  const what = `${nodes} znodes, ${content.sessions.length} sessions, as of ${hex64(zxid)}; ${proof.text}`
+  const what = `${nodes} znodes, ${plural(content.sessions.length, 'session')}, as of ${hex64(zxid)}; ${proof.text}`
   return [
     write(join('version-2', name), what),
     ...texts.map((text) => write(text.name, text.text.trim())),
