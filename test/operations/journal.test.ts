@@ -143,6 +143,28 @@ test('what is no journal is none, and one that was taken away is not made anew',
   await expect(journal.step('begin', 1, '')).rejects.toMatchObject({ code: 'stopped.journal' })
 })
 
+test.each<[RegExp, string, string]>([
+  [/^.*/, 'null', 'is no journal'],
+  [/"by"/, '"bx"', 'line 1'],
+  [/"members":\[.*?]/, '"members":5', 'line 1'],
+  [/"steps"/, '"stops"', 'line 1'],
+  [/\n.*/, '\n7', 'line 2'],
+  [/"begin"/, '"begun"', 'line 2'],
+  [/"resume","by"/, '"resume","bx"', 'line 3'],
+  [/"aborted"/, 'null', 'line 4'],
+])('damage that is still JSON is an error: %s becomes %j', async (pattern, replacement, message) => {
+  const { file, step, end } = await begin()
+  await step('begin', 1, '')
+  await resumeJournal(await readJournal(file))
+  await end('aborted', '')
+  expect((await readJournal(file)).entries).toHaveLength(3)
+  writeFileSync(file, readFileSync(file, 'utf8').replace(pattern, replacement))
+  await expect(readJournal(file)).rejects.toMatchObject({
+    code: 'input.journal',
+    message: expect.stringContaining(message),
+  })
+})
+
 test('one process at a time, and a lock whose owner was killed is taken', async () => {
   const locked = withEnsembleLock('prod', async () => {
     await expect(withEnsembleLock('prod', async () => 1)).rejects.toMatchObject({ code: 'refused.locked' })

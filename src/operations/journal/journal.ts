@@ -172,23 +172,46 @@ export async function readJournal(file: string): Promise<Journal> {
     .slice(0, text.lastIndexOf('\n') + 1)
     .split('\n')
     .slice(0, -1)
-  const values = lines.map(parsed)
-  const head = values[0] as (JournalHead & { readonly zkopsJournal: unknown }) | undefined
-  if (head === undefined || head.zkopsJournal !== FORM || values.includes(undefined)) {
-    const known = head !== undefined && typeof head.zkopsJournal === 'number' && head.zkopsJournal !== FORM
-    const what = known ? 'was written by another version of zkops' : 'is no journal of a change'
+  const [first, ...entries] = lines.map(parsed)
+  const { zkopsJournal: form, ...head } = first ?? {}
+  if (form !== FORM) {
+    const what = typeof form === 'number' ? 'was written by another version of zkops' : 'is no journal of a change'
     throw new ZkopsError('input.journal', `${file} ${what}`, { file })
   }
-  const { zkopsJournal: _, ...rest } = head
-  return { ...rest, file, entries: values.slice(1) as JournalEntry[] }
+  const line = [isHead(head), ...entries.map(isEntry)].indexOf(false) + 1
+  if (line > 0) throw new ZkopsError('input.journal', `${file} is damaged in line ${line}`, { file })
+  return { ...head, file, entries } as unknown as Journal
 }
 
-function parsed(line: string): unknown {
+type Fields = Readonly<Record<string, unknown>>
+
+/** What is no object has none. */
+const fieldsOf = (value: unknown): Fields => (typeof value === 'object' ? { ...value } : {})
+
+const areTexts = (values: readonly unknown[]): boolean => values.every((one) => typeof one === 'string')
+
+function parsed(line: string): Fields {
   try {
-    return JSON.parse(line)
+    return fieldsOf(JSON.parse(line))
   } catch {
-    return undefined
+    return {}
   }
+}
+
+function isHead({ id, kind, ensemble, members, startedAt, by, plan }: Fields): boolean {
+  if (!Array.isArray(members) || !Array.isArray(fieldsOf(plan).steps)) return false
+  return areTexts([id, kind, ensemble, startedAt, ...members]) && isAuthor(fieldsOf(by))
+}
+
+function isAuthor({ user, host, pid, startedAt }: Fields): boolean {
+  return areTexts([user, host, startedAt]) && Number.isInteger(pid)
+}
+
+function isEntry({ at, event, by, outcome, step, detail }: Fields): boolean {
+  if (event === 'resume') return areTexts([at]) && isAuthor(fieldsOf(by))
+  if (!areTexts([at, detail])) return false
+  if (event === 'end') return outcome === 'done' || outcome === 'aborted'
+  return ['begin', 'done', 'failed', 'note'].includes(event as string) && Number.isInteger(step)
 }
 
 export function progressOf({ entries }: Journal): JournalProgress {
