@@ -103,7 +103,11 @@ async function readLog(kernel: Kernel, input: Uint8Array) {
   const end = await all(scanLog(kernel, readBytes(input), { limit: LIMIT }), ({ bytes, table, count }) => {
     for (let row = 0; row < count; row++) {
       const payload = bytes.subarray(table[2 * row]! + 12, table[2 * row]! + 12 + table[2 * row + 1]!)
-      assert(Buffer.from(encodeTxn(decodeTxn(payload))).equals(payload), 'a transaction reads back as another one')
+      const txn = decodeTxn(payload)
+      const written = encodeTxn(txn)
+      if (Buffer.compare(written, payload) === 0) continue
+      // true and the empty list have several forms
+      assert.deepEqual([written.length, decodeTxn(written)], [payload.length, txn])
     }
     records += count
   })
@@ -290,7 +294,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   state: {
     seeds: () =>
       texts(
-        '{"zkopsJournal":1,"id":"i","kind":"roll","ensemble":"e","members":["a:1"],"startedAt":"t","by":{"user":"u","host":"h","pid":1,"startedAt":"1"},"plan":{},"data":{}}\n{"at":"t","event":"begin","step":1,"detail":""}\n{"at":"t","event":"resume","by":{"host":"h","pid":1}}\n{"at":"t","event":"end","outcome":"done"}\n',
+        '{"zkopsJournal":1,"id":"i","kind":"roll","ensemble":"e","members":["a:1"],"startedAt":"t","by":{"user":"u","host":"h","pid":1,"startedAt":"1"},"plan":{"steps":[]},"data":{}}\n{"at":"t","event":"begin","step":1,"detail":""}\n{"at":"t","event":"resume","by":{"user":"u","host":"h","pid":1,"startedAt":"1"}}\n{"at":"t","event":"end","outcome":"done","detail":""}\n',
         '{"form":1,"target":"e","at":"2026-01-01T00:00:00Z","members":{"1":{"metrics":{},"highestZxid":null,"grown":{"a":[{"since":"2026-01-01","by":1}]}}},"places":{},"breaches":{"a":{"since":"2026-01-01","runs":1}},"leaderChanges":[]}',
         '{"zkopsUndo":3,"root":"/r","kind":"k","time":"t","entries":[{"target":"a","old":{"kind":"file","bytes":1,"sha256":"x","name":"old-1-a"},"fresh":null}],"folders":[{"folder":"","mtimeMs":1,"others":[]}]}',
         '{"zkopsPlan":1,"wanted":{},"accept":[],"plan":{"id":"x","kind":"k","base":{"version":"0x1","memberships":[["1"],["1","2"]]},"steps":[{"n":1}]}}',

@@ -14,7 +14,10 @@ import type { Txn, TxnBody } from './types.ts'
 
 const END_MARK = Uint8Array.of(0x42)
 
-/** A transaction's payload. `encodeTxn(decodeTxn(bytes))` gives the identical bytes. */
+/**
+ * A transaction's payload. `encodeTxn(decodeTxn(bytes))` gives the identical bytes for all that a server writes; of what it only
+ * reads, a boolean above 1 becomes 1 and a count below -1 becomes 0.
+ */
 export function encodeTxn({ header, body, digest, trailing }: Txn): Uint8Array {
   const output = juteWriter()
   output.long(header.session)
