@@ -48,7 +48,7 @@ function runAll(names: readonly string[]): void {
     const args = [fileURLToPath(import.meta.url), '--seconds', values.seconds, '--seed', values.seed]
     // the kernel ends a reader that runs in a circle
     const bounded = ['-c', `ulimit -t ${Math.ceil(seconds) + 60} && exec "$@"`, 'sh', process.execPath]
-    const { status, stderr, stdout } = spawnSync('sh', [...bounded, '--max-old-space-size=1024', ...args], {
+    const { status, signal, stderr, stdout } = spawnSync('sh', [...bounded, '--max-old-space-size=1024', ...args], {
       // one that blocks takes no processor time
       timeout: (seconds + 60) * 10_000,
       env: { ...process.env, ZKOPS_FUZZ: name },
@@ -59,7 +59,7 @@ function runAll(names: readonly string[]): void {
     process.exitCode = 1
     const kept = `${fileOf(name)}-${Date.now()}`
     if (existsSync(fileOf(name))) renameSync(fileOf(name), kept)
-    process.stdout.write(`${stderr.slice(0, 2000) || 'it did not end'}\nthe input: ${kept}\n`)
+    process.stdout.write(`${stderr.slice(0, 2000) || `it was ended by ${signal}`}\nthe input: ${kept}\n`)
   }
 }
 
