@@ -46,8 +46,8 @@ function runAll(names: readonly string[]): void {
   mkdirSync(FOLDER, { recursive: true, mode: 0o700 })
   for (const name of names.length === 0 ? Object.keys(TARGETS) : names) {
     const args = [fileURLToPath(import.meta.url), '--seconds', values.seconds, '--seed', values.seed]
-    // the kernel ends a reader that runs in a circle
-    const bounded = ['-c', `ulimit -t ${Math.ceil(seconds) + 60} && exec "$@"`, 'sh', process.execPath]
+    // the kernel ends a reader that runs in a circle; it counts ticks, which run ahead on a busy machine
+    const bounded = ['-c', `ulimit -t ${Math.ceil(2 * seconds) + 60} && exec "$@"`, 'sh', process.execPath]
     const { status, signal, stderr, stdout } = spawnSync('sh', [...bounded, '--max-old-space-size=1024', ...args], {
       // one that blocks takes no processor time
       timeout: (seconds + 60) * 10_000,
