@@ -63,10 +63,12 @@ function gathering(selector: Selector): (batch: NodeBatch) => Uint8Array {
     if (gathered.length < all.length) gathered = new Uint8Array(2 * all.length)
     let used = 0
     for (let row = 0; row < count; row++) {
-      if (!selector.stays(batch, row)) continue
-      const from = nodeIndex(batch, row)
-      gathered.set(bytes.subarray(from, end(row)), used)
-      used += end(row) - from
+      const first = row
+      while (row < count && selector.stays(batch, row)) row++
+      if (row === first) continue
+      const run = bytes.subarray(nodeIndex(batch, first), end(row - 1))
+      gathered.set(run, used)
+      used += run.length
     }
     return gathered.subarray(0, used)
   }
