@@ -143,6 +143,8 @@ test('paths that differ have other hashes', () => {
   const random = seeded(5)
   const paths = [
     ...Array.from({ length: 200_000 }, (_, i) => `/lock-${String(i).padStart(10, '0')}`),
+    // digits at the end of one word and the start of the next
+    ...Array.from({ length: 170_000 }, (_, i) => `/brokers/topics/topic-${i}`),
     ...Array.from({ length: 50_000 }, () => `/${random().toString(36)}/${random().toString(36)}`),
   ]
   const pairs = new Set<string>()

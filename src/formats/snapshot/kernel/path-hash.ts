@@ -1,4 +1,4 @@
-const FACTOR = 0x9fb21c651e98df25n
+const FACTORS = [0xff51afd7ed558ccdn, 0xc4ceb9fe1a85ec53n]
 
 /**
  * 64 bits of a hash of the path in [from, to), as two words, and the slashes in it; the same as in assembly/index.ts.
@@ -10,7 +10,9 @@ export function pathHash(bytes: Uint8Array, from: number, to: number): readonly 
   let shift = 0n
   let slashes = 0
   const add = (): void => {
-    hash = BigInt.asUintN(64, (((hash << 23n) | (hash >> 41n)) ^ word) * FACTOR)
+    hash ^= word
+    for (const factor of FACTORS) hash = BigInt.asUintN(64, (hash ^ (hash >> 33n)) * factor)
+    hash ^= hash >> 33n
     word = 0n
     shift = 0n
   }
@@ -20,8 +22,6 @@ export function pathHash(bytes: Uint8Array, from: number, to: number): readonly 
     shift += 8n
     if (shift === 64n) add()
   }
-  if (shift > 0n) add()
-  hash = BigInt.asUintN(64, (hash ^ (hash >> 32n)) * 0xd6e8feb86659fd93n)
-  hash ^= hash >> 32n
+  add()
   return [Number(hash & 0xffffffffn), Number(hash >> 32n), slashes]
 }

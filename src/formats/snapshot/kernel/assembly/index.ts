@@ -226,11 +226,18 @@ function hash(path: u32, length: u32, to: u32): void {
   let hash: u64 = 0x9e3779b97f4a7c15 ^ <u64>length
   let at = path
   const end = path + length
-  for (; end - at >= 8; at += 8) hash = (rotl<u64>(hash, 23) ^ load<u64>(at)) * 0x9fb21c651e98df25
-  if (at < end) {
-    const rest = load<u64>(at) & ((<u64>1 << ((end - at) << 3)) - 1)
-    hash = (rotl<u64>(hash, 23) ^ rest) * 0x9fb21c651e98df25
-  }
-  hash = (hash ^ (hash >>> 32)) * 0xd6e8feb86659fd93
-  store<u64>(to, hash ^ (hash >>> 32))
+  for (; end - at >= 8; at += 8) hash = mixed(hash ^ load<u64>(at))
+  store<u64>(to, mixed(hash ^ (load<u64>(at) & ((<u64>1 << ((end - at) << 3)) - 1))))
+}
+
+/**
+ * The finalizer of MurmurHash3. Equal hashes are taken for a path that comes twice, so every step mixes in full: one multiplication
+ * leaves a difference in the highest byte where it is, and the next digits of a numbered name cancel it.
+ */
+// @ts-ignore: decorator
+@inline
+function mixed(value: u64): u64 {
+  value = (value ^ (value >>> 33)) * 0xff51afd7ed558ccd
+  value = (value ^ (value >>> 33)) * 0xc4ceb9fe1a85ec53
+  return value ^ (value >>> 33)
 }
