@@ -88,7 +88,7 @@ export interface SnapshotScanOptions {
   readonly limit: number
   /** Compute the tree digest. */
   readonly digest: boolean
-  readonly chunkBytes?: number
+  readonly chunkBytes?: number | undefined
   /** Any bytes of the input, where it is a plain file: then a damaged length takes no memory. */
   readonly readAt?: ReadAt | undefined
 }

@@ -5,7 +5,7 @@
  */
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
-const FIRST_ENTRIES = 1 << 12
+const FIRST_ENTRIES = 1 << 16
 
 export class Siblings {
   /** Three words each: two of the hash, and where the entry before it in its bucket is. None is at 0. */

@@ -68,10 +68,13 @@ export interface ExamineOptions extends ReadSnapshotOptions {
   readonly staleDigest?: boolean
 }
 
+/** Twice the usual: hardly a node is looked at again, so fewer reads count for more than the processor's cache. */
+const CHUNK_BYTES = 1 << 20
+
 export async function examineSnapshot(snapshot: ReadableSnapshot, options: ExamineOptions): Promise<ExaminedSnapshot> {
   const checks = new NodeChecks()
   let done: SnapshotDone | undefined
-  for await (const part of readSnapshot(snapshot, options)) {
+  for await (const part of readSnapshot(snapshot, options, CHUNK_BYTES)) {
     if (part.kind === 'sessions') checks.setSessions(part.sessions)
     else if (part.kind === 'nodes') checks.batch(part)
     else if (part.kind === 'end') done = part

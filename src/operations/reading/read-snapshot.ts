@@ -44,13 +44,14 @@ const INPUT_END = { short: 'eof', length: 'fatal', value: 'broken' } as const
 export async function* readSnapshot(
   { file, open }: ReadableSnapshot,
   { juteMaxbuffer, digest = false, signal, progress }: ReadSnapshotOptions,
+  chunkBytes?: number,
 ): AsyncGenerator<SnapshotPart | SnapshotDone> {
   const source = open?.(signal) ?? (await openSource(file, signal))
   const kernel = takeKernel()
   try {
     startReading(progress, file, source)
     const { read, broken } = unpackedBytes(source, progress)
-    const options = { limit: payloadLimit(juteMaxbuffer), digest, readAt: source.readAt }
+    const options = { limit: payloadLimit(juteMaxbuffer), digest, chunkBytes, readAt: source.readAt }
     const parts = scanSnapshot(kernel, read, options)
     for (;;) {
       const next = await parts.next()

@@ -183,7 +183,7 @@ test('siblings that come twice are found, whatever lies between', () => {
 test('siblings are known across the growth of their table, and forgotten with their parent', () => {
   const siblings = new Siblings()
   // many share a bucket, and differ in one word only
-  const names = Array.from({ length: 20_000 }, (_, i) => [0, 0, 0, 2 << 8, Math.imul(i >> 1, 0x9e3779b0), i & 1])
+  const names = Array.from({ length: 140_000 }, (_, i) => [0, 0, 0, 2 << 8, Math.imul(i >> 1, 0x9e3779b0), i & 1])
   const table = Uint32Array.from([...names, [0, 0, 0, 1 << 8, 7, 7]].flat())
   const twins = () => names.filter((_, row) => siblings.addRows(table, row, row + 1) === row).length
   expect([twins(), twins()]).toEqual([0, names.length])

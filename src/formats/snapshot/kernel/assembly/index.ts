@@ -133,9 +133,9 @@ export function frame(
       if (pathLength > 0) flags = NO_SLASH
     } else if (!isOpen(path, lastSlash, before)) flags = PARENT_NOT_OPEN
     if (isSystem(path, pathLength)) flags |= SYSTEM
-    const owner = bswap<u64>(load<u64>(statAt, 44))
+    const owner = load<u64>(statAt, 44)
     if (owner != 0) flags |= OWNED | meet(metOwners, owner)
-    flags |= meet(metAcls, bswap<u64>(load<u64>(aclAt)))
+    flags |= meet(metAcls, load<u64>(aclAt))
     if (pathLength > limit || dataLength > limit) flags |= OVER_LIMIT
 
     // czxid and mzxid, ctime and mtime, ephemeralOwner and pzxid
@@ -164,7 +164,7 @@ export function frame(
   return rows
 }
 
-/** FIRST_USE unless `value` is in its place. Both kinds are counted up, and Fibonacci hashing keeps such apart. */
+/** FIRST_USE unless `value` is in its place. */
 // @ts-ignore: decorator
 @inline
 function meet(met: usize, value: u64): u32 {
