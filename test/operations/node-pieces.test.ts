@@ -39,20 +39,18 @@ describe.each([
     await loadSnapshot(tree, readBytes(WHOLE), 0)
     const rows = WANTED.map(({ path }) => tree.kernel.find(path))
     const output = juteWriter()
-    let nodes = 0
     for await (const piece of nodePieces(tree, rows, [file], new AbortController().signal, undefined, batchBytes)) {
-      output.bytes(piece.bytes)
-      nodes += piece.nodes
+      output.bytes(piece)
     }
-    return { bytes: output.result(), nodes }
+    return output.result()
   }
 
   test.each(FORMS)('rows come out as they lay in snapshot.1%s, in batches of any size', async (end, pack) => {
     const expected = juteWriter()
     for (const one of WANTED) writeNode(expected, one)
     for (const batchBytes of [1, 300_000, 4 << 20]) {
-      const { bytes, nodes } = await written(`snapshot.1${end}`, pack(WHOLE), batchBytes)
-      expect([Buffer.compare(bytes, expected.result()), nodes]).toEqual([0, WANTED.length])
+      const bytes = await written(`snapshot.1${end}`, pack(WHOLE), batchBytes)
+      expect(Buffer.compare(bytes, expected.result())).toBe(0)
     }
   })
 

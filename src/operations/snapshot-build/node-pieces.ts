@@ -10,15 +10,9 @@ import { ValueBatch } from './values.ts'
 const BATCH_BYTES = 40 << 20
 const PIECE_BYTES = 1 << 20
 
-/** Whole nodes; the bytes are of use until the next piece is asked for. */
-interface NodePiece {
-  readonly bytes: Uint8Array
-  readonly nodes: number
-}
-
 /**
- * These rows as they lie in a snapshot; `aclOf` gives the reference of each, that of the tree when not given. Throws
- * `input.*`, `stopped.input-changed`.
+ * These rows as they lie in a snapshot, in pieces of whole nodes, each of use until the next is asked for. `aclOf` gives the
+ * reference of a row, that of the tree when not given. Throws `input.*`, `stopped.input-changed`.
  */
 export async function* nodePieces(
   { kernel }: Tree,
@@ -27,20 +21,18 @@ export async function* nodePieces(
   signal: AbortSignal,
   aclOf: (row: number) => bigint = kernel.aclId,
   batchBytes = BATCH_BYTES,
-): AsyncGenerator<NodePiece> {
+): AsyncGenerator<Uint8Array> {
   const all = kernel.counts()
   // a small tree takes a small batch; a unit of UTF-16 is three bytes at most
   let batch = new ValueBatch(
     Math.min(batchBytes, all.valueBytes + 3 * all.pathUnits + all.nodes * (8 + AFTER_DATA_BYTES)),
   )
-  let pieces: NodePiece[] = []
+  let pieces: Uint8Array[] = []
   let from = 0
   let at = 0
-  let nodes = 0
   const endPiece = (): void => {
-    if (nodes > 0) pieces.push({ bytes: batch.bytes.subarray(from, at), nodes })
+    if (at > from) pieces.push(batch.bytes.subarray(from, at))
     from = at
-    nodes = 0
   }
   /** 0, or the size of a node that the batch has no room for. */
   const add = (row: number): number => {
@@ -57,11 +49,10 @@ export async function* nodePieces(
     view.setBigInt64(restAt, aclOf(row))
     bytes.set(kernel.statBytes(row), restAt + 8)
     at = restAt + AFTER_DATA_BYTES
-    nodes++
     if (at - from >= PIECE_BYTES) endPiece()
     return 0
   }
-  async function* endBatch(): AsyncGenerator<NodePiece> {
+  async function* endBatch(): AsyncGenerator<Uint8Array> {
     endPiece()
     await batch.fill(sources, signal)
     yield* pieces

@@ -57,7 +57,7 @@ export async function* treeBytes(
     aclCount: acls.length,
   })
   for await (const piece of nodePieces(tree, rows, sources, signal)) {
-    writer.rawNodes(piece.bytes)
+    writer.rawNodes(piece)
     yield* take()
   }
   const digest = writer.digest()

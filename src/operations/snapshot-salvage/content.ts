@@ -84,7 +84,7 @@ async function* partNodes(
       else if (older !== null) {
         const { tree, sources } = older
         const rows = part.rows === 'all' ? tree.walkRows() : part.rows
-        for await (const { bytes } of nodePieces(tree, rows, sources, signal, older.aclOf)) yield bytes
+        yield* nodePieces(tree, rows, sources, signal, older.aclOf)
       }
     }
     for (const range of ranges) yield* reader.nodes(range)
