@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { expect, test } from 'vitest'
 import { type AdminAccess, queryAdmin } from '../../src/net/admin/admin-access.ts'
 
@@ -36,4 +36,17 @@ test('another service on the port does not get the digest password', async () =>
 
 test('TLS settings never fall back to HTTP', async () => {
   expect(await query({ ...login('digest'), tls: {} }, 'digest a:b', ZOOKEEPER)).toEqual(['server.tls'])
+})
+
+test('the attempt with HTTPS gets only the time that HTTP has left', async () => {
+  let connections = 0
+  await using server = createTcpServer((socket) => {
+    socket.on('error', () => {}).resume()
+    if (++connections === 1) setTimeout(() => socket.end('\x15\x03\x03\x00\x02\x02\x50'), 500)
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const place = { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
+  const error = await queryAdmin(place, 'monitor', { timeoutMs: 3000, tls: null }).catch((thrown) => thrown)
+  expect([connections, error.code]).toEqual([2, 'server.timeout'])
+  expect(Number(/(\d+) ms/.exec(error.message)[1])).toBeLessThan(2600)
 })

@@ -41,6 +41,10 @@ export function queryAdmin(
   options: Omit<AdminOptions, 'auth'> & AdminSettings,
 ): Promise<AdminReply> {
   const { timeoutMs, maxBytes, signal, admin } = options
-  const limits = { timeoutMs, maxBytes, signal, onChallenge: admin?.auth }
-  return overHttpOrHttps(options, (tls) => adminCommand({ host, port, tls }, command, limits))
+  const limits = { maxBytes, signal, onChallenge: admin?.auth }
+  const deadline = performance.now() + timeoutMs
+  const restMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
+  return overHttpOrHttps(options, (tls) =>
+    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: restMs() }),
+  )
 }
