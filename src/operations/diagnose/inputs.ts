@@ -74,7 +74,7 @@ export function findInputs(paths: readonly string[]): Inputs {
         entry.isDirectory() &&
         depth < MAX_DEPTH &&
         !SKIPPED_DIRECTORY.test(entry.name) &&
-        !VIRTUAL_DIRECTORY.test(path)
+        !VIRTUAL_DIRECTORY.test(canonical(path))
       )
         walk(path, depth + 1)
     }
