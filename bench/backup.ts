@@ -15,6 +15,7 @@ import { generateTree } from './generate-tree.ts'
 import type { BenchOptions } from './main.ts'
 import { type Command, ENV, type Run, runOnce } from './measure.ts'
 import { atMost, faster, type Row, slower, told } from './rows.ts'
+import { SERVER_JVM_FLAGS } from './server-flags.ts'
 
 const ZNODES_PER_MB = 1000
 const TXNS_PER_MB = 3200
@@ -61,7 +62,13 @@ export async function* backupArchive(root: string, { megabytes }: BenchOptions):
   const name = `bench-backup-${process.pid}`
   const repo = join(tmpdir(), name)
   const installation = await locate({ version: '3.9.5', progress: noProgress })
-  const settings = { members: 1, observers: 0, standalone: true, properties: ['forceSync=no'], jvmFlags: [] }
+  const settings = {
+    members: 1,
+    observers: 0,
+    standalone: true,
+    properties: ['forceSync=no'],
+    jvmFlags: SERVER_JVM_FLAGS,
+  }
   const { connect, servers } = await up({ installation, name, ...settings, timeoutMs: 120_000, progress: noProgress })
   const args = [join(root, 'bin/run.js'), 'backup', 'archive', servers[0]!.config, '--repo', repo, '--format', 'jsonl']
   const archiver = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'], env: ENV })

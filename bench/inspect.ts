@@ -8,6 +8,7 @@ import { generateSnapshot, SNAPSHOT_NAME } from './generate-snapshot.ts'
 import type { BenchOptions } from './main.ts'
 import { type Command, median, runInTurn } from './measure.ts'
 import { atMost, type Row, slower } from './rows.ts'
+import { SERVER_JVM_FLAGS } from './server-flags.ts'
 
 const ROUNDS = 3
 const BATCH = 1000
@@ -39,7 +40,7 @@ export async function* inspectOffline(root: string, { megabytes }: BenchOptions)
 /** A Kafka cluster of 100,000 partitions at the default size, on a standalone server. */
 export async function* inspectLive(root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
   const partitions = megabytes * 100
-  await using server = await startEnsemble({ members: 0, jvmFlags: ['-Xmx1g'] })
+  await using server = await startEnsemble({ members: 0, jvmFlags: SERVER_JVM_FLAGS })
   const { connect } = server
   // The znodes are persistent, because this process cannot keep a session alive while it waits for the commands.
   const creates = [...kafkaTree('/kafka', partitions)].map(

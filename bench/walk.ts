@@ -12,13 +12,14 @@ import { quietJars } from './log-peers.ts'
 import type { BenchOptions } from './main.ts'
 import { type Command, ENV, type Run, runOnce } from './measure.ts'
 import { atMost, faster, type Row } from './rows.ts'
+import { SERVER_JVM_FLAGS } from './server-flags.ts'
 
 const CHILDREN = 1000
 const VALUE = Buffer.alloc(100, 'x')
 
 /** Walks of a live tree, against zkCli and ZooKeeper's asynchronous client. Below `--size 1000`, only the small tree. */
 export async function* walk(root: string, { megabytes }: BenchOptions): AsyncGenerator<Row> {
-  await using server = await startEnsemble({ members: 0, jvmFlags: ['-Xmx2g'] })
+  await using server = await startEnsemble({ members: 0, jvmFlags: SERVER_JVM_FLAGS })
   const { connect } = server
   const folder = mkdtempSync(join(tmpdir(), 'zkops-bench-'))
   try {

@@ -7,13 +7,14 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findJava } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { startEnsemble } from '../test/helpers/ensemble.ts'
+import { quietJars } from './log-peers.ts'
 import type { BenchOptions } from './main.ts'
 import { type Command, type Run, runOnce } from './measure.ts'
 import { atMost, faster, type Row } from './rows.ts'
+import { SERVER_JVM_FLAGS } from './server-flags.ts'
 
 const VALUE = 'v'.repeat(100)
 const PARENTS = 100
-const JVM_FLAGS = ['-Xmx1500m', '-XX:TieredStopAtLevel=4']
 
 /**
  * Bulk changes on a standalone server, beside zkCli. The default size is 200,000 znodes and 1,000,000 children, and
@@ -23,12 +24,12 @@ export async function* znodes(root: string, { megabytes }: BenchOptions): AsyncG
   const parts = (process.env.ZKOPS_BENCH_ZNODES ?? 'delete,import,wide').split(',')
   const folder = mkdtempSync(join(tmpdir(), 'zkops-bench-'))
   const { classPath } = await locate({ version: '3.9.5', progress: noProgress })
-  await using ensemble = await startEnsemble({ zookeeper: '3.9.5', members: 0, jvmFlags: JVM_FLAGS })
+  await using ensemble = await startEnsemble({ zookeeper: '3.9.5', members: 0, jvmFlags: SERVER_JVM_FLAGS })
   const { connect } = ensemble
   const zkCli: Command = [
     findJava(),
     '-cp',
-    classPath.join(':'),
+    classPath.flatMap(quietJars).join(':'),
     'org.apache.zookeeper.ZooKeeperMain',
     '-server',
     connect,
