@@ -8,6 +8,8 @@ export interface JuteWriter {
   int(value: number): void
   long(value: bigint): void
   buffer(value: Uint8Array | null): void
+  /** In UTF-8. */
+  text(value: string): void
   /** Starts a vector; null for a null one. */
   count(value: number | null): void
   bytes(value: Uint8Array): void
@@ -52,6 +54,18 @@ export function juteWriter(): JuteWriter {
     buffer(value) {
       int(value === null ? -1 : value.length)
       if (value !== null) bytes(value)
+    },
+    text(value) {
+      // Most text is ASCII, which is copied without an intermediate buffer.
+      const start = make(4 + value.length)
+      view.setInt32(start, value.length)
+      let i = 0
+      for (; i < value.length && value.charCodeAt(i) < 0x80; i++) output[start + 4 + i] = value.charCodeAt(i)
+      if (i === value.length) return
+      at = start
+      const encoded = Buffer.from(value)
+      int(encoded.length)
+      bytes(encoded)
     },
     count: (value) => int(value ?? -1),
     result: () => output.subarray(0, at),

@@ -11,16 +11,7 @@ import { FormatError } from '../errors.ts'
 import type { JuteReader } from '../jute/reader.ts'
 import type { JuteWriter } from '../jute/writer.ts'
 import { readData, readNames, readStat, readText, writeText, type ZnodeStat } from './records.ts'
-import {
-  type CreateMode,
-  type CreateOptions,
-  check,
-  create,
-  type Request,
-  remove,
-  request,
-  setData,
-} from './requests.ts'
+import { type CreateMode, type CreateOptions, createType, type Request, request, writeCreate } from './requests.ts'
 
 export type MultiOp =
   | ({
@@ -54,10 +45,7 @@ export interface Failure {
 
 export function multi(ops: readonly MultiOp[]): Request<(MultiResult | Failure)[]> {
   const write = (output: JuteWriter): void => {
-    for (const { type, body } of ops.map(single)) {
-      writeHeader(output, type)
-      output.bytes(body)
-    }
+    for (const op of ops) writeOperation(output, op)
     writeHeader(output, -1)
   }
   return request(14, write, (input) => readResults(input, ops, readWriteResult))
@@ -75,17 +63,14 @@ export function multiRead(ops: readonly ReadOp[]): Request<(ReadValue | Failure)
   return request(22, write, (input) => readResults(input, ops, readReadResult))
 }
 
-function single(op: MultiOp): Request<unknown> {
-  switch (op.type) {
-    case 'create':
-      return create(op.path, op.data, op.mode ?? 'persistent', op)
-    case 'setData':
-      return setData(op.path, op.data, op.version ?? -1)
-    case 'delete':
-      return remove(op.path, op.version ?? -1)
-    case 'check':
-      return check(op.path, op.version)
-  }
+const TYPES = { delete: 2, setData: 5, check: 13 } as const
+
+function writeOperation(output: JuteWriter, op: MultiOp): void {
+  writeHeader(output, op.type === 'create' ? createType(op.mode ?? 'persistent', op) : TYPES[op.type])
+  writeText(output, op.path)
+  if (op.type === 'setData') output.buffer(op.data)
+  if (op.type === 'create') writeCreate(output, op.data, op.mode ?? 'persistent', op)
+  else output.int(op.version ?? -1)
 }
 
 function writeHeader(output: JuteWriter, type: number): void {

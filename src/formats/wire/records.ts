@@ -112,7 +112,8 @@ export function readEvent(input: JuteReader): WatchEvent | null {
 }
 
 export function writeText(output: JuteWriter, text: string | null): void {
-  output.buffer(text === null ? null : Buffer.from(text))
+  if (text === null) output.buffer(null)
+  else output.text(text)
 }
 
 export function writeAcl(output: JuteWriter, acl: readonly Acl[]): void {

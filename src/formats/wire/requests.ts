@@ -85,20 +85,30 @@ export const WHO_AM_I = request(107, nothing, (input) =>
   readList(input, () => ({ scheme: readText(input), user: readText(input) })),
 )
 
-export function create(path: string, data: Uint8Array | null, mode: CreateMode, { acl, ttlMs }: CreateOptions) {
-  const type = ttlMs !== undefined ? 21 : mode === 'container' ? 19 : 1
-  return onPath(type, path, readText, (output) => {
-    output.buffer(data)
-    writeAcl(output, acl ?? OPEN_ACL)
-    if (ttlMs === undefined) return output.int(CREATE_FLAGS[mode])
+export const createType = (mode: CreateMode, { ttlMs }: CreateOptions): number =>
+  ttlMs !== undefined ? 21 : mode === 'container' ? 19 : 1
+
+/** Writes the fields that follow the path. */
+export function writeCreate(
+  output: JuteWriter,
+  data: Uint8Array | null,
+  mode: CreateMode,
+  { acl, ttlMs }: CreateOptions,
+): void {
+  output.buffer(data)
+  writeAcl(output, acl ?? OPEN_ACL)
+  if (ttlMs === undefined) output.int(CREATE_FLAGS[mode])
+  else {
     output.int(mode === 'sequential' ? 6 : 5)
     output.long(BigInt(ttlMs))
-  })
+  }
+}
+
+export function create(path: string, data: Uint8Array | null, mode: CreateMode, options: CreateOptions) {
+  return onPath(createType(mode, options), path, readText, (output) => writeCreate(output, data, mode, options))
 }
 
 export const remove = (path: string, version: number) => onPath(2, path, nothing, (output) => output.int(version))
-
-export const check = (path: string, version: number) => onPath(13, path, nothing, (output) => output.int(version))
 
 export const exists = (path: string, watch: boolean) => onPath(3, path, readStat, (output) => output.boolean(watch))
 
