@@ -47,9 +47,24 @@ export async function looksLikeExport(file: string): Promise<boolean> {
   return start.toString('utf8', 0, count).trimStart().startsWith('{')
 }
 
-/** A regular file is validated completely before this returns. Throws `input.*`. */
+/** Whether the last line is a trailer with the checksum of all other bytes, as in a file that nothing has altered. */
+async function isUnaltered(file: string, signal: AbortSignal): Promise<boolean> {
+  const hash = createHash('sha256')
+  let last: Buffer = Buffer.alloc(0)
+  for await (const lines of readLineBatches(file, signal)) {
+    if (lines.length === 0) continue
+    hash.update(Buffer.concat([last, ...lines.slice(0, -1)]))
+    last = lines.at(-1)!
+  }
+  return parseLine(last)?.sha256 === hash.digest('hex')
+}
+
+/** Damage to a regular file is reported before this returns. Throws `input.*`. */
 export async function openExport(file: string, options: ReadExportOptions): Promise<ExportFile> {
-  if (file !== '-' && (await isRegular(file))) for await (const _ of readExport(file, options));
+  // Parsing the file in advance is slow, and the records are validated again when they are read.
+  if (file !== '-' && (await isRegular(file)) && !(await isUnaltered(file, options.signal))) {
+    for await (const _ of readExport(file, options));
+  }
   const batches = readExport(file, options)
   const header = (await batches.next()).value as ExportHeader
   async function* records(): AsyncGenerator<ZnodeRecord> {
@@ -103,7 +118,8 @@ async function* readExport(
         count++
         batch.push(record as ZnodeRecord)
       }
-      hash.update(content).update('\n')
+      if (line.length === content.length + 1 && line.at(-1) === 0x0a) hash.update(line)
+      else hash.update(content).update('\n')
     }
     if (batch.length > 0) yield batch
   }
