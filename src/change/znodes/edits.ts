@@ -61,10 +61,23 @@ export interface EditList {
 
 const byPhase = <T>(make: () => T) => Object.fromEntries(PHASES.map((phase) => [phase, make()])) as Record<Phase, T>
 
+type Create = Extract<Edit, { op: 'create' }>
+
+/** A create that differs from the one before it only in these fields is spooled without the others. */
+type ShortCreate = readonly [path: string, data: string | null]
+
+function isAlike(a: Create, b: Create | undefined): boolean {
+  if (a.type !== b?.type || a.ttlMs !== b.ttlMs || a.provisional !== b.provisional) return false
+  const same = ({ perms, scheme, id }: Acl, i: number): boolean =>
+    perms === b.acl[i]!.perms && scheme === b.acl[i]!.scheme && id === b.acl[i]!.id
+  return a.acl.length === b.acl.length && a.acl.every(same)
+}
+
 export function createEditList(): EditList {
   const spools = byPhase<Spool>(createSpool)
   const phases = byPhase<PhaseSummary>(() => ({ ...tally(), bytes: 0 }))
   const hash = createHash('sha256')
+  let lastCreate: Create | undefined
   return {
     phases,
     add(phase, edit) {
@@ -73,11 +86,16 @@ export function createEditList(): EditList {
       hash.update(`${phase} ${bytes} ${seen} ${edit.path}\n`)
       record(phases[phase], { path: edit.path, bytes })
       phases[phase].bytes += bytes
-      spools[phase].append(`${JSON.stringify(edit)},`)
+      const isShort = edit.op === 'create' && isAlike(edit, lastCreate)
+      if (edit.op === 'create') lastCreate = edit
+      spools[phase].append(`${JSON.stringify(isShort ? [edit.path, edit.data] : edit)},`)
     },
     *read(phase) {
+      let full: Edit | undefined
       for (const block of spools[phase].blocks()) {
-        yield* JSON.parse(`[${block.toString('utf8', 0, block.length - 1)}]`) as Edit[]
+        for (const item of JSON.parse(`[${block.toString('utf8', 0, block.length - 1)}]`) as (Edit | ShortCreate)[]) {
+          yield 'op' in item ? (full = item) : { ...(full as Create), path: item[0], data: item[1] }
+        }
       }
     },
     fingerprint: () => hash.copy().digest('hex'),

@@ -1,5 +1,6 @@
 /* Reads every written znode back after a change. */
 import type { Check } from '../../support/change.ts'
+import { pipelined } from '../../support/pipelined.ts'
 import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
 import { isStoredAs } from './acl.ts'
@@ -7,6 +8,9 @@ import type { Connection } from './connection.ts'
 import { dataBytes, type Edit, type EditList, PHASES, unpackData } from './edits.ts'
 import { type LiveZnode, record, sameData, tally } from './model.ts'
 import { REPLY_BYTES, readStats, readValues, WINDOW } from './read.ts'
+
+/** The server answers one batch while the previous one is compared. */
+const IN_FLIGHT = 2
 
 const GROUPS = [
   { check: 'created', phases: ['create'], state: 'read back with the planned value and ACL' },
@@ -27,14 +31,16 @@ export async function verifyEdits(
   progress.start('verify', total, 'items')
   const checks: Check[] = []
   let done = 0
+  const read = async (batch: readonly Edit[]): Promise<Record<'values' | 'stats', readonly LiveZnode[]>> => {
+    const paths = batch.map(({ path }) => path)
+    const { op } = batch[0]!
+    const values = op === 'setacl' ? [] : await readValues(connection, paths)
+    return { values, stats: op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : [] }
+  }
   for (const { check, phases, state } of GROUPS) {
     const verdicts = { ok: tally<string>(), differs: tally<string>(), denied: tally<string>() }
     for (const phase of phases) {
-      for (const batch of batches(edits.read(phase), skipped)) {
-        const paths = batch.map(({ path }) => path)
-        const { op } = batch[0]!
-        const values = op === 'setacl' ? [] : await readValues(connection, paths)
-        const stats = op === 'setacl' || op === 'create' ? await readAcls(connection, batch, values) : []
+      for await (const [batch, { values, stats }] of pipelined(batches(edits.read(phase), skipped), read, IN_FLIGHT)) {
         for (const [i, edit] of batch.entries()) record(verdicts[verdictOf(edit, values[i], stats[i])], edit.path)
         progress.update((done += batch.length))
       }
@@ -63,9 +69,15 @@ async function readAcls(
   batch: readonly Edit[],
   values: readonly LiveZnode[],
 ): Promise<LiveZnode[]> {
+  let last: { readonly czxid: bigint; readonly acl: unknown; readonly group: string } | undefined
   const groups = batch.map((edit, i) => {
     const stat = values[i]?.stat
-    return edit.op === 'create' && stat?.aversion === 0 ? `${stat.czxid} ${JSON.stringify(edit.acl)}` : edit.path
+    if (edit.op !== 'create' || stat?.aversion !== 0) return edit.path
+    const { czxid } = stat
+    if (last?.czxid !== czxid || last.acl !== edit.acl) {
+      last = { czxid, acl: edit.acl, group: `${czxid} ${JSON.stringify(edit.acl)}` }
+    }
+    return last.group
   })
   const samples = new Map(groups.map((group, i) => [group, i]))
   const read = await readStats(

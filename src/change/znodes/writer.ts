@@ -3,15 +3,16 @@
  * saves the old content, and sends one multi. If that fails, the edits are sent singly to find the ones in conflict.
  * After a lost reply it reads the znodes to see what was applied, and never repeats a write blindly.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ZkopsError } from '../../support/errors.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { isApplied, obstacleTo, readStates, undoEntryOf } from './conditions.ts'
 import { type Connection, isTransient } from './connection.ts'
 import { dataBytes, type Edit, requestBytes } from './edits.ts'
-import { type Conflict, type LiveZnode, record, type Tally } from './model.ts'
+import { type Conflict, record, type Tally } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
 import { sendOne, sendTogether } from './requests.ts'
-import type { UndoWriter } from './undo-file.ts'
+import type { UndoEntry, UndoWriter } from './undo-file.ts'
 
 export interface WriterOptions {
   readonly connection: Connection
@@ -51,12 +52,25 @@ interface Pending {
   readonly index: number
 }
 
+interface Batch {
+  readonly edits: readonly Edit[]
+  /** The undo entries of creates, which do not depend on a read. */
+  readonly entries: readonly UndoEntry[] | undefined
+  /** The size limit at the time when the batch was formed. */
+  readonly maxBytes: number
+}
+
 export function createWriter({ connection, undo, rate, packetBytes, conflicts }: WriterOptions): Writer {
   const skipped = new Set<string>()
   let batchBytes = packetBytes / PACKET_SHARE
   let written = 0
 
-  function* batches(edits: Iterable<Edit>): Generator<Edit[]> {
+  function batchOf(edits: readonly Edit[]): Batch {
+    const entryOf = (edit: Edit): UndoEntry => undoEntryOf(edit, { path: edit.path, state: 'missing' })
+    return { edits, entries: edits[0]!.op === 'create' ? edits.map(entryOf) : undefined, maxBytes: batchBytes }
+  }
+
+  function* batches(edits: Iterable<Edit>): Generator<Batch, undefined> {
     let batch: Edit[] = []
     let request = 0
     let reply = 0
@@ -65,7 +79,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       const size = requestBytes(connection.real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
       const full = batch.length >= Math.min(BATCH_EDITS, rate.batchSize) || reply > REPLY_BYTES
       if (batch.length > 0 && (full || request + size > batchBytes)) {
-        yield batch
+        yield batchOf(batch)
         batch = []
         request = reply = 0
       }
@@ -73,7 +87,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       request += size
       reply += 'seen' in edit ? edit.seen.bytes : 0
     }
-    if (batch.length > 0) yield batch
+    if (batch.length > 0) yield batchOf(batch)
   }
 
   function skip({ path }: Edit, reason: string): void {
@@ -81,27 +95,39 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     skipped.add(path)
   }
 
-  async function writeBatch(planned: readonly Edit[]): Promise<void> {
-    const creating = planned[0]!.op === 'create'
-    if (!creating) await connection.recover()
-    const states = creating ? undefined : await readStates(connection, planned)
-    const ready: (readonly [Edit, LiveZnode])[] = []
+  /** Returns the edits whose znodes still match the plan, with their undo entries. */
+  async function matching(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: UndoEntry[] }> {
+    await connection.recover()
+    const states = await readStates(connection, planned)
+    const edits: Edit[] = []
+    const entries: UndoEntry[] = []
     for (const [index, edit] of planned.entries()) {
-      const live = states?.[index] ?? { path: edit.path, state: 'missing' }
+      const live = states[index]!
       // The znode that another client has created first is not ours to complete.
       if (edit.op !== 'create' && edit.seen.czxid === null && skipped.has(edit.path)) continue
       if (edit.op === 'delete' && live.state === 'missing') continue
       const obstacle = obstacleTo(edit, live)
-      if (obstacle === undefined) ready.push([edit, live])
-      else skip(edit, obstacle)
+      if (obstacle !== undefined) skip(edit, obstacle)
+      else {
+        edits.push(edit)
+        entries.push(undoEntryOf(edit, live))
+      }
     }
-    if (ready.length === 0) return
-    await undo.begin(ready.map(([edit, live]) => undoEntryOf(edit, live)))
-    written += ready.length
-    await send(ready.map(([edit], index) => ({ edit, index })))
+    return { edits, entries }
   }
 
-  async function send(all: readonly Pending[]): Promise<void> {
+  async function writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
+    const { edits, entries } = batch.entries ? { ...batch, entries: batch.entries } : await matching(batch.edits)
+    if (edits.length === 0) return
+    await undo.begin(entries)
+    written += edits.length
+    await send(
+      edits.map((edit, index) => ({ edit, index })),
+      whileWaiting,
+    )
+  }
+
+  async function send(all: readonly Pending[], whileWaiting: () => void): Promise<void> {
     const unapplied: number[] = []
     let left = all
     let failures = 0
@@ -142,9 +168,13 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     left = await recheck(left)
     while (left.length > 0) {
       const edits = left.map(({ edit }) => edit)
-      const results = await Promise.allSettled(
+      const replies = Promise.allSettled(
         together ? [sendTogether(connection, edits)] : edits.map((edit) => sendOne(connection, edit)),
       )
+      // The request is sent at the end of this turn of the event loop.
+      await nextTurn()
+      whileWaiting()
+      const results = await replies
       connection.signal.throwIfAborted()
       const errors: unknown[] = results.map((result) => (result.status === 'rejected' ? result.reason : undefined))
       if (errors.every((error) => error === undefined)) {
@@ -187,11 +217,18 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     skipped,
     async write(edits, onProgress) {
       let done = 0
-      for (const batch of batches(edits)) {
-        await rate.take(batch.length)
-        connection.signal.throwIfAborted()
-        await writeBatch(batch)
-        onProgress((done += batch.length))
+      const remaining = batches(edits)
+      let ahead: IteratorResult<Batch, undefined> | undefined
+      // The next batch is formed while the server applies the current one.
+      const peek = (): Batch | undefined => (ahead ??= remaining.next()).value
+      for (let next = peek(); next !== undefined; next = peek()) {
+        ahead = undefined
+        for (const batch of next.maxBytes === batchBytes ? [next] : batches(next.edits)) {
+          await rate.take(batch.edits.length)
+          connection.signal.throwIfAborted()
+          await writeBatch(batch, peek)
+          onProgress((done += batch.edits.length))
+        }
       }
     },
   }

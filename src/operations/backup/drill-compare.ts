@@ -1,6 +1,7 @@
 /* Compares the tree that a server serves with the tree in a backup. */
+
+import { pipelined } from '../../support/pipelined.ts'
 import { sha256 } from '../../support/sha256.ts'
-import { pipelined } from '../../znodes/live/pipeline.ts'
 import { isAbsent, type TreeSource, type Znode } from '../../znodes/source.ts'
 
 export interface Compared {

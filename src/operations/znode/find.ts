@@ -1,5 +1,5 @@
+import { pipelined } from '../../support/pipelined.ts'
 import { type FindCriteria, findZnodes } from '../../znodes/find.ts'
-import { pipelined } from '../../znodes/live/pipeline.ts'
 import { isAbsent, type TreeSource, type Znode } from '../../znodes/source.ts'
 
 /** As findZnodes, but rereads each match with its ACL. Matches that are deleted or unreadable by then are omitted. */

@@ -1,7 +1,8 @@
 /* The Scan of a live tree. */
+
+import { pipelined } from '../../support/pipelined.ts'
 import { isAbsent, type Scan, type Znode, znodeOf } from '../source.ts'
 import { BATCH_BYTES, BATCH_OPS } from './batches.ts'
-import { pipelined } from './pipeline.ts'
 import type { Visited, WalkParts } from './sorted-walk.ts'
 
 export interface ScanParts extends Pick<WalkParts, 'reader' | 'real'> {

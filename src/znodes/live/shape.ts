@@ -1,8 +1,9 @@
 /* Batched reads of a live tree for callers that choose the znodes: a pruned shape, and values by path. */
+
+import { pipelined } from '../../support/pipelined.ts'
 import { baseName, childPath } from '../../support/znode-path.ts'
 import { type PathValue, type TreeShape, type Znode, znodeOf } from '../source.ts'
 import { BATCH_OPS } from './batches.ts'
-import { pipelined } from './pipeline.ts'
 import type { Visited, WalkParts } from './sorted-walk.ts'
 
 const IN_FLIGHT = 4
