@@ -54,7 +54,7 @@ export default class ZnodeLs extends ZkopsCommand {
       }
       const listing = await listZnode(source, { path, depth, onFindings })
       this.print(listingText(listing, flags.long, this.stdoutTerminal.style))
-      return listingJson(listing, source)
+      return listingJson(this.jsonEnabled() ? listing : { path, children: [] }, source)
     })
   }
 }
