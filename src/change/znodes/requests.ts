@@ -35,7 +35,9 @@ export async function sendOne({ session, real }: Connection, edit: Edit): Promis
 /** Applies all edits or none. Returns the zxid of the transaction if it wrote values. A multi cannot set ACLs. */
 export async function sendTogether({ session, real }: Connection, edits: readonly Edit[]): Promise<string | null> {
   const ops = edits.flatMap((edit) => (edit.op === 'setacl' ? [] : operationOf(edit, real(edit.path))))
-  const [first] = await session().multi(ops)
-  if (first?.type === 'setData') return hex64(first.stat.mzxid)
-  return first?.type === 'create' ? creationZxid(session(), ops[0]!.path) : null
+  const readZxid = (): Promise<string | null> | null =>
+    ops[0]?.type === 'create' ? creationZxid(session(), ops[0].path) : null
+  // A session answers in order, so the read need not wait. The native client writes in another session, and reads again.
+  const [[first], created] = await Promise.all([session().multi(ops), readZxid()])
+  return first?.type === 'setData' ? hex64(first.stat.mzxid) : (created ?? readZxid())
 }

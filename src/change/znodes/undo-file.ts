@@ -49,10 +49,13 @@ export type UndoEntry = { readonly path: string } & (
 /** Identifies a written value without storing it. */
 export const dataHash = (data: Uint8Array | null): string | null => (data === null ? null : sha256(data))
 
+export const undoLines = (entries: readonly UndoEntry[]): Buffer =>
+  Buffer.from(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
+
 export interface UndoWriter {
   readonly bytes: number
-  /** Returns when the entries are on disk. Throws `stopped.journal`. */
-  begin(entries: readonly UndoEntry[]): Promise<void>
+  /** Returns when the entries, or their `undoLines`, are on disk. Throws `stopped.journal`. */
+  begin(entries: readonly UndoEntry[] | Buffer): Promise<void>
   /** `skipped`: the entries that were certainly not applied. `zxid` is known if one transaction applied the others. */
   end(zxid: string | null, skipped: readonly number[]): Promise<void>
   close(): Promise<void>
@@ -80,8 +83,8 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
       })
     }
   }
-  const append = async (text: string): Promise<void> => {
-    const buffer = Buffer.from(text)
+  const append = async (content: string | Buffer): Promise<void> => {
+    const buffer = typeof content === 'string' ? Buffer.from(content) : content
     for (let done = 0; done < buffer.length; ) {
       done += (await handle.write(buffer, done, buffer.length - done, bytes + done)).bytesWritten
     }
@@ -98,7 +101,7 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
     },
     begin: (entries) =>
       guarded(async () => {
-        await append(entries.map((entry) => `${JSON.stringify(entry)}\n`).join(''))
+        await append(Buffer.isBuffer(entries) ? entries : undoLines(entries))
         await handle.sync()
       }),
     end: (zxid, skipped) => guarded(() => append(`${JSON.stringify({ outcome: 'applied', zxid, skipped })}\n`)),

@@ -12,7 +12,7 @@ import { dataBytes, type Edit, requestBytes } from './edits.ts'
 import { type Conflict, record, type Tally } from './model.ts'
 import { REPLY_BYTES } from './read.ts'
 import { sendOne, sendTogether } from './requests.ts'
-import type { UndoEntry, UndoWriter } from './undo-file.ts'
+import { type UndoEntry, type UndoWriter, undoLines } from './undo-file.ts'
 
 export interface WriterOptions {
   readonly connection: Connection
@@ -55,7 +55,7 @@ interface Pending {
 interface Batch {
   readonly edits: readonly Edit[]
   /** The undo entries of creates, which do not depend on a read. */
-  readonly entries: readonly UndoEntry[] | undefined
+  readonly entries: Buffer | undefined
   /** The size limit at the time when the batch was formed. */
   readonly maxBytes: number
 }
@@ -67,7 +67,11 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
 
   function batchOf(edits: readonly Edit[]): Batch {
     const entryOf = (edit: Edit): UndoEntry => undoEntryOf(edit, { path: edit.path, state: 'missing' })
-    return { edits, entries: edits[0]!.op === 'create' ? edits.map(entryOf) : undefined, maxBytes: batchBytes }
+    return {
+      edits,
+      entries: edits[0]!.op === 'create' ? undoLines(edits.map(entryOf)) : undefined,
+      maxBytes: batchBytes,
+    }
   }
 
   function* batches(edits: Iterable<Edit>): Generator<Batch, undefined> {

@@ -68,7 +68,7 @@ export async function openExport(file: string, options: ReadExportOptions): Prom
   const batches = readExport(file, options)
   const header = (await batches.next()).value as ExportHeader
   async function* records(): AsyncGenerator<ZnodeRecord> {
-    for await (const batch of batches) yield* batch as readonly ZnodeRecord[]
+    for await (const batch of batches) for (const record of batch as readonly ZnodeRecord[]) yield record
   }
   return { header, records: records() }
 }
