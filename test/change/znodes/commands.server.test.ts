@@ -1,7 +1,7 @@
 /* The commands that change znodes, on standalone servers. ZooKeeper's Java client writes and reads back. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { base64, digestId, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/java-client.ts'
@@ -253,4 +253,16 @@ describe.each(['3.4.14', '3.9.5'])('ZooKeeper %s', (zookeeper) => {
     writeFileSync(join(directory, 'large'), Buffer.alloc(1 << 20))
     expect(await cli.execute('create', root, '--file', 'large')).toMatchObject(refusedAs('value-too-large'))
   })
+})
+
+test('import and rm shrink their batches for a server with a small jute.maxbuffer', async () => {
+  await using ensemble = await startEnsemble({ members: 0, jvmFlags: ['-Djute.maxbuffer=40000'] })
+  const java = await javaClient(ensemble)
+  onTestFinished(() => java.close())
+  const cli = znodeCli(scratchDirectory(), ensemble.connect)
+  await createWide(java, '/a', 2500)
+  await cli.json(['export', '/a', '--output', 'e.jsonl'])
+  expect(await cli.execute('import', 'e.jsonl', '--to', '/b')).toMatchObject({ ...DONE, counts: { create: 2501 } })
+  expect(await java.dump('/b')).toEqual(await java.dump('/a'))
+  expect(await cli.execute(...removal('/b'))).toMatchObject({ ...DONE, counts: { delete: 2501 } })
 })

@@ -2,6 +2,7 @@ import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { aclSummary, OPEN, parseAcl, sameAcl } from '../../../src/change/znodes/acl.ts'
+import { createEditList } from '../../../src/change/znodes/edits.ts'
 import { encodeAcl } from '../../../src/change/znodes/json.ts'
 import { comparePaths } from '../../../src/change/znodes/model.ts'
 import { createSpool } from '../../../src/change/znodes/spool.ts'
@@ -135,6 +136,24 @@ describe('export files', () => {
     expect(exitCode).toBe(1)
     expect(result.differences).toContainEqual({ change: 'removed', path: '/app/queue/item-0000000001', fields: [] })
   })
+})
+
+test('spooled creates are read back exactly, whichever fields they share', () => {
+  const random = seeded(7)
+  const pick = (items) => items[random() < 0.9 ? 0 : Math.floor(random() * items.length)]
+  const acls = ['world:anyone:cdrwa', 'world:anyone:r', 'sasl:anyone:r', 'sasl:app:r', 'world:anyone:cdrwa,sasl:app:r']
+  const creates = Array.from({ length: 20_000 }, (_, i) => ({
+    op: 'create',
+    path: `/r/${i}`,
+    data: pick([btoa(`value ${i}`), '', null]),
+    acl: parseAcl(pick(acls)),
+    provisional: pick([false, true]),
+    ...pick([{ type: 'persistent' }, { type: 'container' }, { type: 'ttl', ttlMs: 1 }, { type: 'ttl', ttlMs: 2 }]),
+  }))
+  const edits = createEditList()
+  for (const edit of creates) edits.add('create', edit)
+  expect([...edits.read('create')]).toEqual(creates)
+  edits.close()
 })
 
 describe('undo files', () => {

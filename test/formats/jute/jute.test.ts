@@ -30,6 +30,21 @@ test('what is written is read back, and nothing is left', () => {
   )
 })
 
+test('text is written as a buffer of its UTF-8 bytes', () => {
+  const text = fc.tuple(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'binary' }))
+  fc.assert(
+    fc.property(fc.array(text.map((parts) => parts.join(''))), (texts) => {
+      const [direct, encoded] = [juteWriter(), juteWriter()]
+      for (const one of texts) {
+        direct.text(one)
+        encoded.buffer(Buffer.from(one))
+      }
+      expect(Buffer.compare(direct.result(), encoded.result())).toBe(0)
+    }),
+    { numRuns: 200, seed: 5 },
+  )
+})
+
 test('the bytes are those of BinaryOutputArchive', () => {
   const writer = juteWriter()
   writer.boolean(true)
