@@ -9,7 +9,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findProgram } from '../../src/sandbox/programs.ts'
 import { type CliResult, ROOT, run } from '../helpers/cli.ts'
 import { FULL } from '../helpers/fixtures.ts'
-import { mustHave, pathOf } from '../helpers/tools.ts'
+import { keytabLogin, startKdc } from '../helpers/kdc.ts'
+import { scratch, startSecured } from '../helpers/secured.ts'
+import { mustHave, pathOf, testWith } from '../helpers/tools.ts'
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
 const ARCHIVE = `zkops-${version}-linux-${process.arch}`
@@ -83,6 +85,35 @@ describe.runIf(mustHave('dpkg-shlibdeps'))('a release', () => {
       expect(loaded).toMatchObject({ exitCode: 0, stdout: 'function\n' })
     })
   })
+
+  testWith('kinit')(
+    'the archive and the Debian package log in with a keytab',
+    async () => {
+      const files = scratch()
+      await using kdc = await startKdc(join(files.path, 'kdc'))
+      const login = (section, principal) =>
+        files.write(`${section}.jaas`, keytabLogin(section, principal, kdc.keytab(principal, `${section}.keytab`)))
+      await using server = await startSecured(files, {
+        version: '3.9.5',
+        settings: [
+          'authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider',
+          'enforce.auth.enabled=true',
+          'enforce.auth.schemes=sasl',
+        ],
+        jvmFlags: [
+          `-Djava.security.auth.login.config=${login('Server', 'zookeeper/localhost')}`,
+          `-Djava.security.krb5.conf=${kdc.config}`,
+        ],
+      })
+      const args = ['znode', 'ls', '/', '--connect', server.connect, '--jaas', login('Client', 'ops')]
+      const env = { PATH: path, HOME: '/nonexistent', KRB5_CONFIG: kdc.config }
+      for (const program of [`${ARCHIVE}/bin/zkops`, 'root/usr/bin/zkops']) {
+        const listed = await run(join(folder, program), [...args, '--timeout', '30s'], { cwd: '/', env })
+        expect(listed).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('zookeeper'), stderr: '' })
+      }
+    },
+    300_000,
+  )
 
   test.runIf(FULL)(
     'the same commit gives the same bytes',

@@ -61,7 +61,9 @@ test('the AdminServer provides a snapshot, and a drill serves it', async () => {
       await session.create('/ephemeral', null, 'ephemeral')
       const admin = ['--admin', `127.0.0.1:${server.status.servers[0]!.adminPort}`]
       expect((await backup('create', repo, ...admin)).code).toBe('server.auth-failed')
-      await create(repo, ...admin, '--auth-user', 'super', '--password-file', server.status.passwordFile)
+      const login = ['--admin-auth-user', 'super', '--admin-password-file', server.status.passwordFile]
+      expect((await backup('create', repo, ...admin, ...login.with(1, 'other'))).code).toBe('server.no-auth')
+      await create(repo, ...admin, ...login)
     })
     expect(await restored(repo)).toEqual(['container', 'ephemeral', 'kept'])
     expect(await restored(repo, 'latest', '--sessions', 'drop')).toEqual(['container', 'kept'])
