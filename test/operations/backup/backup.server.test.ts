@@ -62,7 +62,10 @@ test('the AdminServer provides a snapshot, and a drill serves it', async () => {
       const admin = ['--admin', `127.0.0.1:${server.status.servers[0]!.adminPort}`]
       expect((await backup('create', repo, ...admin)).code).toBe('server.auth-failed')
       const login = ['--admin-auth-user', 'super', '--admin-password-file', server.status.passwordFile]
+      // With the default ACL of /, the server accepts any user.
+      await session.setAcl('/', [{ perms: 17, scheme: 'world', id: 'anyone' }])
       expect((await backup('create', repo, ...admin, ...login.with(1, 'other'))).code).toBe('server.no-auth')
+      await session.setAcl('/', [{ perms: 31, scheme: 'world', id: 'anyone' }])
       await create(repo, ...admin, ...login)
     })
     expect(await restored(repo)).toEqual(['container', 'ephemeral', 'kept'])
