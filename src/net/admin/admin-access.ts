@@ -34,6 +34,10 @@ export async function overHttpOrHttps<T>(
 const speaksTls = ({ cause }: ZkopsError): boolean =>
   /CERT|SIGNATURE|INVALID_CA|ALERT/.test(systemErrorCode(cause) ?? '')
 
+/** The timeout that is left until a deadline by `performance.now()`. */
+export const restMs = ({ deadline }: { readonly deadline: number }): number =>
+  Math.max(1, Math.round(deadline - performance.now()))
+
 /** Runs one command. Credentials are sent only if the server asks for them. Throws as `adminCommand` does. */
 export function queryAdmin(
   { host, port }: Place,
@@ -43,8 +47,7 @@ export function queryAdmin(
   const { timeoutMs, maxBytes, signal, admin } = options
   const limits = { maxBytes, signal, onChallenge: admin?.auth }
   const deadline = performance.now() + timeoutMs
-  const restMs = (): number => Math.max(1, Math.round(deadline - performance.now()))
   return overHttpOrHttps(options, (tls) =>
-    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: restMs() }),
+    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: restMs({ deadline }) }),
   )
 }

@@ -8,7 +8,7 @@
  * ports only its own.
  */
 import { ZkopsError } from '../../support/errors.ts'
-import { type AdminSettings, queryAdmin } from '../admin/admin-access.ts'
+import { type AdminSettings, queryAdmin, restMs } from '../admin/admin-access.ts'
 import { fourLetterWord, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import type { TlsMaterial } from '../exchange.ts'
 import type { ObservedMember, ObserveOptions } from './model.ts'
@@ -77,8 +77,6 @@ export async function askMemberFor(
   }
   return (await askAdmin(question, member, first)) ?? askPorts(question, member, last)
 }
-
-const restMs = ({ deadline }: Limited): number => Math.max(1, Math.round(deadline - performance.now()))
 
 /** In plain, else with TLS; null when it does not carry out the command. */
 async function askAdmin(
