@@ -67,6 +67,7 @@ test('the AdminServer provides a snapshot, and a drill serves it', async () => {
       expect((await backup('create', repo, ...admin, ...login.with(1, 'other'))).code).toBe('server.no-auth')
       await session.setAcl('/', [{ perms: 31, scheme: 'world', id: 'anyone' }])
       await create(repo, ...admin, ...login)
+      await create(repo, ...admin, '--auth-user', 'super', '--password-file', server.status.passwordFile)
     })
     expect(await restored(repo)).toEqual(['container', 'ephemeral', 'kept'])
     expect(await restored(repo, 'latest', '--sessions', 'drop')).toEqual(['container', 'kept'])
