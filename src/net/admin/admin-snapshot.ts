@@ -1,16 +1,24 @@
 /* GET /commands/snapshot (3.9 and later): the server writes a snapshot and streams the file. */
 import type { IncomingMessage } from 'node:http'
+import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { converse, type Place } from '../exchange.ts'
+import { restMs } from './admin-access.ts'
 import { authorization, type Credentials, notAllowed } from './admin-server.ts'
 
 export interface AdminSnapshotOptions {
   readonly auth: Credentials | null
-  /** For taking and transferring the snapshot. */
-  readonly timeoutMs: number
+  /** For taking and transferring the snapshot, by `performance.now()`. */
+  readonly deadline: number
   readonly signal: AbortSignal
 }
+
+/** ZooKeeper 3.9 reads admin.rateLimiterIntervalInMS as microseconds, so by default it allows a snapshot every 300 ms. */
+const RETRY_DELAY_MS = 350
+const MAX_ATTEMPTS = 5
+
+class RateLimitError extends ZkopsError {}
 
 const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> = {
   429: ['the server limits the rate of snapshots', 'Wait for admin.rateLimiterIntervalInMS to pass, and retry.'],
@@ -24,6 +32,22 @@ export async function adminSnapshot(
   write: (bytes: Uint8Array) => void,
   options: AdminSnapshotOptions,
 ): Promise<bigint> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await download(place, write, options)
+    } catch (error) {
+      const isLast = attempt === MAX_ATTEMPTS || restMs(options) < 2 * RETRY_DELAY_MS
+      if (!(error instanceof RateLimitError) || isLast) throw error
+      await clock.sleep(RETRY_DELAY_MS)
+    }
+  }
+}
+
+async function download(
+  place: Place,
+  write: (bytes: Uint8Array) => void,
+  options: AdminSnapshotOptions,
+): Promise<bigint> {
   const { get } = process.getBuiltinModule('node:http')
   const path = '/commands/snapshot?streaming=true'
   const headers = { Host: hostPort(place), ...(options.auth && { Authorization: authorization(options.auth) }) }
@@ -33,7 +57,8 @@ export async function adminSnapshot(
   const zxidText = (): string => String(response?.headers.last_zxid)
   const isSnapshot = (): boolean => response?.statusCode === 200 && /^(0x[0-9a-f]{1,16}|\d{1,19})$/.test(zxidText())
   let drained: Promise<unknown> | undefined
-  await converse(place, path, { ...options, maxBytes: Number.POSITIVE_INFINITY }, (socket) => {
+  const limits = { signal: options.signal, timeoutMs: restMs(options), maxBytes: Number.POSITIVE_INFINITY }
+  await converse(place, path, limits, (socket) => {
     get({ path, headers, createConnection: () => socket }, (message) => {
       response = message.on('error', () => {})
       drained = new Promise((resolve) => message.on('close', resolve))
@@ -61,5 +86,6 @@ export async function adminSnapshot(
         'Pass the AdminServer address of a serving member with ZooKeeper 3.9 or later, or back up the data directory.',
       ])
   const code = isSnapshot() ? 'server' : 'server.answer'
-  throw new ZkopsError(code, `cannot take a snapshot on ${hostPort(place)}: ${why}`, { hint })
+  const Refusal = status === 429 ? RateLimitError : ZkopsError
+  throw new Refusal(code, `cannot take a snapshot on ${hostPort(place)}: ${why}`, { hint })
 }

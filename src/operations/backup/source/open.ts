@@ -77,7 +77,7 @@ async function fromAdmin(
   const access = { tls, admin: { auth: null, tls: admin?.tls ?? (isHttps ? (tls ?? {}) : null) } }
   return adminSource(place, access, {
     auth: admin?.auth ?? (await authOf(target, ask)),
-    timeoutMs: live.timeoutMs ?? SNAPSHOT_TIMEOUT_MS,
+    deadline: performance.now() + (live.timeoutMs ?? SNAPSHOT_TIMEOUT_MS),
     signal,
   })
 }
