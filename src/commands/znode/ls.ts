@@ -2,7 +2,8 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/znode.ts'
-import { descendants, listZnode } from '../../operations/znode/list.ts'
+import { descendants, listNames, listZnode } from '../../operations/znode/list.ts'
+import { printable } from '../../render/common/style.ts'
 import { listingJson } from '../../render/znode/json.ts'
 import type { ListingJson } from '../../render/znode/json-types.ts'
 import { foundLine, listingText } from '../../render/znode/text.ts'
@@ -36,7 +37,7 @@ export default class ZnodeLs extends ZkopsCommand {
 
   async run(): Promise<ListingJson> {
     const { args, flags } = await this.parse(ZnodeLs)
-    const depth = this.jsonEnabled() ? 'all' : flags.long ? 'stats' : 'names'
+    const acl = this.jsonEnabled()
     const onFindings = (findings: readonly Finding[]) => this.report(this.jsonEnabled() ? [] : findings)
     const path = args.znode
     const walk = { path, sync: flags.sync, rate: flags.rate }
@@ -44,7 +45,7 @@ export default class ZnodeLs extends ZkopsCommand {
       if (flags.recursive) {
         const line = foundLine({ format: 'text', long: flags.long }, source)
         const children: Znode[] = []
-        for await (const batch of descendants(source, path, { acl: depth === 'all' })) {
+        for await (const batch of descendants(source, path, { acl })) {
           // Text is printed as it arrives, so that a large tree needs little memory.
           if (this.jsonEnabled()) children.push(...batch)
           else this.output.write(batch.map(line).join(''))
@@ -52,7 +53,11 @@ export default class ZnodeLs extends ZkopsCommand {
         if (!this.jsonEnabled()) this.reportBehind(source.findings)
         return listingJson({ path, children }, source)
       }
-      const listing = await listZnode(source, { path, depth, onFindings })
+      if (!flags.long && !this.jsonEnabled()) {
+        for (const name of await listNames(source, { path, onFindings })) this.print(`${printable(name)}\n`)
+        return listingJson({ path, children: [] }, source)
+      }
+      const listing = await listZnode(source, { path, acl, onFindings })
       this.print(listingText(listing, flags.long, this.stdoutTerminal.style))
       return listingJson(this.jsonEnabled() ? listing : { path, children: [] }, source)
     })

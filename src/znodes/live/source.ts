@@ -13,7 +13,7 @@ import { liveScan } from './scan.ts'
 import { liveShape, liveValues, type ShapeParts } from './shape.ts'
 import { liveSizes } from './sizes.ts'
 import { sortedWalk, type Visited } from './sorted-walk.ts'
-import { byBytes, liveAcls, noAccess, notReadable, noZnode, readOnlyFinding, wideFinding } from './znode.ts'
+import { liveAcls, noAccess, notReadable, noZnode, readOnlyFinding, sortedByBytes, wideFinding } from './znode.ts'
 
 /** From this many znodes, a walk trades some speed for memory. */
 const LARGE_WALK = 50_000
@@ -76,7 +76,7 @@ export function liveTree(
     if (isAbsent(listed)) return [listed, []]
     const finding = wideFinding(path, listed.stat.numChildren)
     if (finding !== undefined) wide.set(path, finding)
-    return [znodeAt(path, listed.stat, acl ? await aclRef(path) : unknownAcl), listed.names.toSorted(byBytes)]
+    return [znodeAt(path, listed.stat, acl ? await aclRef(path) : unknownAcl), sortedByBytes(listed.names)]
   }
   const reader = batchReader(session)
   const note = ({ path, stat }: Pick<Visited, 'path' | 'stat'>): void => {
@@ -114,7 +114,7 @@ export function liveTree(
     },
     acls,
     stat,
-    children: (path) => request(path, async (at) => (await session.children(at)).names.toSorted(byBytes)),
+    children: (path) => request(path, async (at) => sortedByBytes((await session.children(at)).names)),
     data: (path) => request(path, session.get),
     values: (paths) => liveValues({ reader, real, limiter }, paths),
     async shape(start, skip) {

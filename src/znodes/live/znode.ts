@@ -39,13 +39,18 @@ function entryOf({ perms, scheme, id }: Acl): { perms: number; scheme: Uint8Arra
   return { perms, scheme: Buffer.from(scheme), id: Buffer.from(id) }
 }
 
-/** How names are sorted. */
-export const byBytes = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b))
+const SURROGATE = /[\ud800-\udfff]/
+
+/** Sorts by UTF-8 bytes. Without surrogates, that is the order of the far faster default sort. */
+export function sortedByBytes(names: readonly string[]): string[] {
+  if (!names.some((name) => SURROGATE.test(name))) return names.toSorted()
+  return names.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
+}
 
 export function notReadable(paths: readonly string[]): readonly Finding[] {
   if (paths.length === 0) return []
   const code = 'znode.not-readable'
-  const path = paths.toSorted(byBytes)[0]!
+  const path = sortedByBytes(paths)[0]!
   const message = `no permission to read ${paths.length} ${paths.length === 1 ? 'znode' : 'znodes'} (first: ${path})`
   return [{ code, severity: 'warning', message, path, remedy: ZNODE_FINDINGS[code].remedy }]
 }
