@@ -83,7 +83,7 @@ async function carryOut(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
     const run = async () => {
       progress.start(action, edits.phases[phase].count, 'items')
       await writer.write(edits.read(phase), (done) => progress.update(done)).finally(() => progress.finish())
-      await undo.begin([])
+      await undo.begin(Buffer.alloc(0))
       return { undoBytes: undo.bytes }
     }
     return { n, unlocked: true, gate: async () => ({ n, detail, run }) }

@@ -54,8 +54,8 @@ export const undoLines = (entries: readonly UndoEntry[]): Buffer =>
 
 export interface UndoWriter {
   readonly bytes: number
-  /** Returns when the entries, or their `undoLines`, are on disk. Throws `stopped.journal`. */
-  begin(entries: readonly UndoEntry[] | Buffer): Promise<void>
+  /** Returns when the `undoLines` of a batch are on disk. Throws `stopped.journal`. */
+  begin(lines: Buffer): Promise<void>
   /** `skipped`: the entries that were certainly not applied. `zxid` is known if one transaction applied the others. */
   end(zxid: string | null, skipped: readonly number[]): Promise<void>
   close(): Promise<void>
@@ -99,9 +99,9 @@ export async function openUndoFile(file: string): Promise<UndoWriter> {
     get bytes() {
       return bytes
     },
-    begin: (entries) =>
+    begin: (lines) =>
       guarded(async () => {
-        await append(Buffer.isBuffer(entries) ? entries : undoLines(entries))
+        await append(lines)
         await handle.sync()
       }),
     end: (zxid, skipped) => guarded(() => append(`${JSON.stringify({ outcome: 'applied', zxid, skipped })}\n`)),

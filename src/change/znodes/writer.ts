@@ -8,11 +8,11 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
 import { isApplied, obstacleTo, readStates, undoEntryOf } from './conditions.ts'
 import { type Connection, isTransient } from './connection.ts'
-import { dataBytes, type Edit, requestBytes } from './edits.ts'
+import { dataBytes, type Edit } from './edits.ts'
 import { type Conflict, record, type Tally } from './model.ts'
-import { REPLY_BYTES } from './read.ts'
 import { sendOne, sendTogether } from './requests.ts'
 import { type UndoEntry, type UndoWriter, undoLines } from './undo-file.ts'
+import { type Batch, writeBatches } from './write-batches.ts'
 
 export interface WriterOptions {
   readonly connection: Connection
@@ -31,11 +31,8 @@ export interface Writer {
   write(edits: Iterable<Edit>, onProgress: (done: number) => void): Promise<void>
 }
 
-const BATCH_EDITS = 1000
 /** A client cannot read jute.maxbuffer, and the transaction is larger than the request, so a batch uses an eighth. */
 const PACKET_SHARE = 8
-/** The headers of an operation in a multi and in its transaction. */
-const OPERATION_BYTES = 24
 const MAX_CONNECTION_FAILURES = 5
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -52,47 +49,13 @@ interface Pending {
   readonly index: number
 }
 
-interface Batch {
-  readonly edits: readonly Edit[]
-  /** The undo entries of creates, which do not depend on a read. */
-  readonly entries: Buffer | undefined
-  /** The size limit at the time when the batch was formed. */
-  readonly maxBytes: number
-}
-
 export function createWriter({ connection, undo, rate, packetBytes, conflicts }: WriterOptions): Writer {
   const skipped = new Set<string>()
   let batchBytes = packetBytes / PACKET_SHARE
   let written = 0
 
-  function batchOf(edits: readonly Edit[]): Batch {
-    const entryOf = (edit: Edit): UndoEntry => undoEntryOf(edit, { path: edit.path, state: 'missing' })
-    return {
-      edits,
-      entries: edits[0]!.op === 'create' ? undoLines(edits.map(entryOf)) : undefined,
-      maxBytes: batchBytes,
-    }
-  }
-
-  function* batches(edits: Iterable<Edit>): Generator<Batch, undefined> {
-    let batch: Edit[] = []
-    let request = 0
-    let reply = 0
-    for (const edit of edits) {
-      const acl = 'acl' in edit ? edit.acl : []
-      const size = requestBytes(connection.real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
-      const full = batch.length >= Math.min(BATCH_EDITS, rate.batchSize) || reply > REPLY_BYTES
-      if (batch.length > 0 && (full || request + size > batchBytes)) {
-        yield batchOf(batch)
-        batch = []
-        request = reply = 0
-      }
-      batch.push(edit)
-      request += size
-      reply += 'seen' in edit ? edit.seen.bytes : 0
-    }
-    if (batch.length > 0) yield batchOf(batch)
-  }
+  const batches = (edits: Iterable<Edit>): Generator<Batch, undefined> =>
+    writeBatches(edits, { real: connection.real, maxEdits: rate.batchSize, maxBytes: () => batchBytes })
 
   function skip({ path }: Edit, reason: string): void {
     if (!skipped.has(path)) record(conflicts, { path, reason })
@@ -100,7 +63,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
   }
 
   /** Returns the edits whose znodes still match the plan, with their undo entries. */
-  async function matching(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: UndoEntry[] }> {
+  async function matching(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: Buffer }> {
     await connection.recover()
     const states = await readStates(connection, planned)
     const edits: Edit[] = []
@@ -117,7 +80,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
         entries.push(undoEntryOf(edit, live))
       }
     }
-    return { edits, entries }
+    return { edits, entries: undoLines(entries) }
   }
 
   async function writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
