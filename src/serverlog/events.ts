@@ -13,6 +13,7 @@ export interface Run {
   startedAt: number
   isStandalone: boolean
   version: string | undefined
+  workingDirectory: string | undefined
 }
 
 /** The lines of one file that have the same origin. */

@@ -89,6 +89,7 @@ export class Runs {
       startedAt: Number.NaN,
       isStandalone: false,
       version: undefined,
+      workingDirectory: undefined,
     }
   }
 

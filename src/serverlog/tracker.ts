@@ -80,6 +80,8 @@ export class Tracker {
       if (groups[key] !== undefined) facts[key] = ownCopy(groups[key])
     }
     if (groups.version !== undefined) run.version = facts.version
+    if (groups.workingDirectory !== undefined) run.workingDirectory = ownCopy(groups.workingDirectory)
+    if (run.workingDirectory !== undefined) resolvePaths(facts, run.workingDirectory)
   }
 
   private showsServing({ state, isStandalone, version }: Run, { rule, groups }: Match): boolean {
@@ -165,6 +167,16 @@ export class Tracker {
       count: 1,
       until: time,
     }
+  }
+}
+
+/** A ".." is kept, because the directory before it may be a symbolic link. */
+function resolvePaths(facts: Facts, workingDirectory: string): void {
+  for (const key of ['config', 'dataDir', 'dataLogDir'] as const) {
+    const path = facts[key]
+    if (path === undefined || path.startsWith('/')) continue
+    const parts = `${workingDirectory}/${path}`.split('/').filter((part) => part !== '' && part !== '.')
+    facts[key] = `/${parts.join('/')}`
   }
 }
 

@@ -11,7 +11,12 @@ function stateRule(kind: (typeof STATES)[number]): Rule {
 }
 
 export const LIFECYCLE_RULES: readonly Rule[] = [
-  { literal: 'Reading configuration from', kind: 'start', pattern: /Reading configuration from:? (?<config>\S+)/ },
+  {
+    literal: 'Reading configuration from',
+    kind: 'start',
+    // A path with spaces is recognized by its extension.
+    pattern: /Reading configuration from:? (?<config>.+?\.(?:cfg|conf|properties)(?!\S)|\S+)/,
+  },
   { literal: 'Starting quorum peer', kind: 'peer-start', pattern: /Starting quorum peer(?:, myid=(?<id>\d+))?/ },
   { literal: 'no quorum defined in config', kind: 'standalone' },
   { literal: 'Starting server', kind: 'standalone', pattern: /Starting server(?: \(org\.apache\.zookeeper.*)?\s*$/ },
@@ -28,6 +33,11 @@ export const LIFECYCLE_RULES: readonly Rule[] = [
   { literal: 'New election. My id', kind: 'fact', pattern: /My id = +(?<id>\d+)/ },
   { literal: 'Connection broken for id', kind: 'fact', pattern: /my id = (?<id>\d+)/ },
   { literal: 'Server environment:zookeeper.version', kind: 'fact', pattern: /version=(?<version>\d+\.\d+\.\d+)/ },
+  {
+    literal: 'Server environment:user.dir',
+    kind: 'fact',
+    pattern: /user\.dir=(?<workingDirectory>\/[^"]*?)(?: \(org\.apache.*)?\s?$/,
+  },
   {
     // The directory that this message calls datadir is the transaction log directory.
     literal: 'Created server with tickTime',

@@ -46,7 +46,7 @@ export interface Rule {
   readonly startCode?: string
   /**
    * Must match the first line of the record, followed by the line with the literal if that is another one. The groups
-   * `subject` and `value` go into the event; `id`, `version`, `config`, `dataDir` and `dataLogDir` describe the member.
+   * `subject` and `value` go into the event; the other groups, such as `id` and `dataDir`, describe the member.
    */
   readonly pattern?: RegExp
   /** Must match the whole record, including its stack trace. */
