@@ -25,6 +25,8 @@ export interface Stream {
   isStamped: boolean
   /** What the stream shows about each member, by id. */
   readonly facts: Map<number | undefined, Facts>
+  /** The peers whose last vote is on a later line than the last failure to reach them. */
+  readonly returnedPeers: Set<number>
 }
 
 export interface Facts {

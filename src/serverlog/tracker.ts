@@ -21,7 +21,7 @@ export class Tracker {
   private burstSize = 0
 
   constructor(file: string, tag: string, store: EventStore) {
-    this.stream = { file, tag, isServer: false, isStamped: false, facts: new Map() }
+    this.stream = { file, tag, isServer: false, isStamped: false, facts: new Map(), returnedPeers: new Set() }
     this.store = store
     this.runs = new Runs(this.stream)
   }
@@ -39,6 +39,7 @@ export class Tracker {
         return
       case 'vote':
         if (facts.votes.size < MAX_MEMBERS) facts.votes.set(Number(groups?.subject), match.time)
+        if (stream.returnedPeers.size < MAX_MEMBERS) stream.returnedPeers.add(Number(groups?.subject))
         return
       case 'fact':
         return this.learn(run, facts, groups!)
@@ -104,6 +105,7 @@ export class Tracker {
     if (endsStart(run, match)) return this.fail(run, match)
     const peer =
       kind.startsWith('peer-') && groups?.subject !== undefined ? Number(groups.subject.slice(0, 15)) : undefined
+    if (peer !== undefined) this.stream.returnedPeers.delete(peer)
     const value = kind === 'session-expired' ? this.countExpiry(time) : valueIn(groups)
     const series = this.seriesOf(run, peer === undefined ? rule : `${kind} ${peer}`)
     if (this.store.merge(series, time, value)) return

@@ -64,6 +64,15 @@ function kafka(log: string): string {
   )
 }
 
+/** Without a configuration, logback prints only the time of day. */
+export function undated(log: string): string {
+  return log.replace(
+    STOCK,
+    (_, time, level, logger, message) =>
+      `${time.slice(11).replace(',', '.')} [main] ${level} org.apache.zookeeper.server.${logger} -- ${message}`,
+  )
+}
+
 /** Each line with the UTC time of its record. */
 function timedLines(log: string): readonly (readonly [time: string, line: string])[] {
   let time = /\d{4}-\d\d-\d\d \S{12}/.exec(log)![0]

@@ -134,12 +134,13 @@ function lastSeen(
   const own = members.find(({ id }) => id === peer)
   const votes = members.flatMap((member) => (member === own ? [] : (member.votes.get(peer!) ?? [])))
   const served = own?.states.findLast(({ kind }) => kind === 'serving')
-  const time = Math.max(...votes, served?.time ?? Number.NEGATIVE_INFINITY)
+  const time = Math.max(...[...votes, served?.time ?? Number.NaN].filter((one) => !Number.isNaN(one)))
   return {
     wasUp: votes.length > 0 || served !== undefined,
     // A connection attempt that began before the peer was up can fail after its vote has arrived.
     isAfter: (event) => {
       if (peer === undefined) return statesAfter(event).some(({ kind }) => kind === 'serving')
+      if (Number.isNaN(event.until)) return event.run.stream.returnedPeers.has(peer)
       return (
         time >= event.until ||
         (served !== undefined && served === own!.states.at(-1) && own!.lastTime > event.until + ELECTION_MS)

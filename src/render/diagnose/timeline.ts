@@ -64,7 +64,7 @@ export function leaderlessText({ from, to }: LeaderlessPeriod): string {
     : `no leader for ${spanText(Math.max(0, Date.parse(to) - Date.parse(from)))}`
 }
 
-/** One sentence for each way in which the zone of the logs is known. */
+/** One sentence for each way in which the zone of the logs is known, and one for logs without dates. */
 export function zoneNotes({ logs }: DiagnoseResult): readonly string[] {
   const zones = (status: string): string =>
     [...new Set(logs.flatMap((log) => (log.timeZoneStatus === status ? [log.timeZone] : [])))].join(', ')
@@ -73,7 +73,12 @@ export function zoneNotes({ logs }: DiagnoseResult): readonly string[] {
     assumed.length === logs.length
       ? 'The logs name'
       : `${assumed.length === 1 ? `${assumed[0]!.file} names` : `${assumed.length} logs name`}`
+  const undated = logs.filter(({ timeZoneStatus }) => timeZoneStatus === null)
+  const subject = undated.length === 1 ? `${undated[0]!.file} has` : `${undated.length} logs have`
   return [
+    ...(undated.length > 0
+      ? [`${subject} no dates: the events are in file order, and periods without a leader were not checked.`]
+      : []),
     ...(assumed.length > 0
       ? [`${which} no time zone, so UTC is assumed. Pass --time-zone if the servers use another.`]
       : []),

@@ -1,10 +1,11 @@
 /* Incidents that were provoked on real servers, from their logs alone and in every layout. */
 import { describe, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
+import { zoneNotes } from '../../../src/render/diagnose/timeline.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { INCIDENTS, RECORDED_RELEASES, SAMPLED_INCIDENTS, SAMPLED_RELEASES } from '../../helpers/incidents/index.ts'
 import { expectValid } from '../../helpers/schema.ts'
-import { diagnoseFiles, LAYOUTS, recording } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, LAYOUTS, recording, undated } from '../../helpers/server-logs.ts'
 
 const CASES = [...RECORDED_RELEASES, ...SAMPLED_RELEASES].flatMap((version) => {
   const minor = Number(version.split('.')[1])
@@ -50,6 +51,11 @@ describe.each(CASES.map((one, index) => ({ ...one, index })))('$name on $version
     expect(events.map(({ time }) => time)).toEqual(events.map(({ time }) => time).sort())
   })
 
+  test('logs without dates give the same cause', async () => {
+    const files = Object.entries(logs).map(([member, log]) => [`${member}.out`, undated(log)])
+    expect((await diagnoseFiles(Object.fromEntries(files))).cause).toBe(code ?? null)
+  })
+
   test('other layouts give the same findings and roles', async () => {
     const stock = await diagnoseFiles(LAYOUTS.stock!(logs))
     for (const [layout, convert] of Object.entries(LAYOUTS).filter((_, i) => FULL || i % 4 === index % 4)) {
@@ -75,3 +81,10 @@ test.each([...RECORDED_RELEASES, ...SAMPLED_RELEASES])(
     for (const log of Object.values(logs)) expect(faults(await diagnoseFiles({ 'zookeeper.log': log }))).toEqual([])
   },
 )
+
+test.each(['zk1', 'zk2', 'zk3'])('a rolling restart gives no warning if only %s logs no dates', async (member) => {
+  const logs = recording('3.9.5', 'rolling-restart')
+  const result = await diagnoseFiles(LAYOUTS.stock!({ ...logs, [member]: undated(logs[member]!) }))
+  expect(faults(result)).toEqual([])
+  expect(zoneNotes(result)[0]).toContain(`${member}.log has no dates`)
+})
