@@ -107,9 +107,15 @@ export function missingPeers(history: History, periods: readonly Leaderless[]): 
       if (events.length === 0) return []
       const shown = events.findLast(({ kind }) => kind === 'peer-unresolved') ?? events.at(-1)!
       const isRecent = seen.wasUp && !isLeaderless && history.end - events[0]!.time < RESTART_MS
-      const severity = open.length === 0 ? 'warning' : isRecent ? 'info' : isLeaderless ? 'error' : 'warning'
+      const isUnobserved =
+        shown.kind === 'peer-unreachable' && !isLeaderless && lastOfEachMember(events).every(isOfServingObserver)
+      const isInconclusive = isRecent || isUnobserved
+      const severity = open.length === 0 ? 'warning' : isInconclusive ? 'info' : isLeaderless ? 'error' : 'warning'
       const what = shown.kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
-      const sequel = severity === 'info' ? ' when the logs end; that is normal if it was just stopped' : ''
+      const doubt = isRecent
+        ? ' when the logs end; that is normal if it was just stopped'
+        : '; the log of an observer does not show whether it returned'
+      const sequel = severity === 'info' ? doubt : ''
       const message = `${namesOf(events)} could not ${what} ${peer === undefined ? 'a member' : `server ${peer}`}${sequel}`
       const recovery =
         open.length > 0
@@ -118,6 +124,11 @@ export function missingPeers(history: History, periods: readonly Leaderless[]): 
       return [{ code: shown.code!, severity, message, events, shown, recovery, peer }]
     },
   )
+}
+
+/** A peer that restarts sends no vote to a serving observer. */
+function isOfServingObserver({ member: { states } }: MemberEvent): boolean {
+  return states.at(-1)?.kind === 'serving' && states.at(-2)?.kind === 'observing'
 }
 
 /** A later election that succeeds without the complaint shows that the peer is back, or no longer a member. */

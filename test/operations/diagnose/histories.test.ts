@@ -197,3 +197,18 @@ test('the write rate counts the transactions in the time of the log', async () =
   const { writeRates } = await diagnosePaths([directory], { withWriteRates: true })
   expect(writeRates[0]!.buckets.reduce((sum, { txns }) => sum + txns, 0)).toBe(66)
 })
+
+test.each([
+  ['OBSERVING', 'info'],
+  ['FOLLOWING', 'warning'],
+])('a peer that is not heard from again while a member is %s is a finding of severity %s', async (role, severity) => {
+  const log = [
+    line(10, 'LOOKING'),
+    line(10.1, 'Cannot open channel to 3 at election address /127.0.0.1:3888'),
+    line(10.5, role),
+    line(10.6, 'Learner received UPTODATE message'),
+    line(600, 'Processing srvr command from /127.0.0.1:40424'),
+  ]
+  const { findings } = await diagnoseFiles({ 'zk.log': log.join('') })
+  expect(findings).toMatchObject([{ code: 'diagnose.peer-unreachable', severity }])
+})
