@@ -1,3 +1,4 @@
+import { dirname, win32 } from 'node:path'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { advertisedHosts, hostKind } from '../topology.ts'
 import { filesRule } from './rule.ts'
@@ -69,13 +70,16 @@ export const rule = filesRule(
         own.set(`${host} ${what}`, member)
         // two with the same id have another problem
         if (other === undefined || memberId(other) === id) continue
+        const isRelative = /Dir$/.test(key) && !win32.isAbsolute(setting.value)
+        const isApart = isRelative && dirname(other.file) !== dirname(member.file)
         // with members the admin server's port only costs the admin server
-        const level = key === 'admin.serverPort' ? 'MEDIUM' : undefined
+        const level = key === 'admin.serverPort' || isApart ? 'MEDIUM' : undefined
+        const condition = isRelative ? ', if both servers have the same working directory' : ''
         yield {
           member,
           setting,
           level,
-          message: `${what} on ${host} is also used by ${other.file}`,
+          message: `${what} on ${host} is also used by ${other.file}${condition}`,
           evidence: { host, other: other.file },
         }
       }
