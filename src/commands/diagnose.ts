@@ -45,7 +45,7 @@ export default class Diagnose extends ZkopsCommand {
   }
   static override flags = {
     html,
-    all: Flags.boolean({ summary: 'Print every timeline row and every informational lint finding.' }),
+    all: Flags.boolean({ summary: 'Print every timeline row and every lint finding.' }),
     'time-zone': Flags.string({
       summary: 'Zone of log times without one, such as Asia/Shanghai, +08:00 or local (default: UTC).',
       helpValue: '<zone>',

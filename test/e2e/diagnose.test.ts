@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -44,6 +44,47 @@ test('files in an archive are named by the archive, also on the page', async () 
   expect(JSON.parse(stdout).findings[0].file).toMatch(/^logs\.tgz\/server-logs\/zk\d\.log$/)
   const page = readFileSync(join(scratch, 'page.html'), 'utf8')
   expect([page.includes('zkops-archive-'), page.match(/class="lane"/g)?.length]).toEqual([false, 3])
+})
+
+/** Three members on one host, each with its configuration in a directory of its own. */
+function writeMembers(name: string, dataDir: string): void {
+  const servers = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:288${id}:388${id}`)
+  for (const id of [1, 2, 3]) {
+    const directory = join(scratch, name, String(id))
+    const settings = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', `dataDir=${dataDir}`, `clientPort=218${id}`]
+    mkdirSync(directory, { recursive: true })
+    writeFileSync(join(directory, 'zoo.cfg'), [...settings, ...servers, ''].join('\n'))
+    writeFileSync(join(directory, 'myid'), `${id}\n`)
+  }
+}
+
+test('a relative dataDir is not known to be shared, and equal advice is printed once', async () => {
+  writeMembers('relative', 'data')
+  const { stdout } = await zkops(['diagnose', 'relative'], { cwd: scratch })
+  expect(stdout).toMatch(/^The evidence shows no cause/)
+  expect(stdout).toMatch(/warning config\.shared-port: .*if both servers have the same working directory/)
+  expect(stdout.match(/config\.no-autopurge.*/g)).toEqual([expect.stringContaining('also in 2 other files')])
+  const all = await zkops(['diagnose', 'relative', '--all'], { cwd: scratch })
+  expect(all.stdout.match(/config\.no-autopurge/g)).toHaveLength(3)
+})
+
+test('the next command for configurations in an archive works as printed', async () => {
+  writeMembers('absolute', join(scratch, 'shared'))
+  await run('tar', ['czf', join(scratch, 'conf.tgz'), '-C', scratch, 'absolute'])
+  const { cause, findings } = JSON.parse((await zkops(['diagnose', 'conf.tgz', '--json'], { cwd: scratch })).stdout)
+  expect(cause).toBe('config.shared-port')
+  const lint = await zkops([...findings[0].next.split(' ').slice(1), '--json'], { cwd: scratch })
+  expect(JSON.parse(lint.stdout).findings).toContainEqual(
+    expect.objectContaining({ code: cause, file: 'conf.tgz/absolute/2/zoo.cfg' }),
+  )
+})
+
+test('config diff and config explain read configurations in an archive', async () => {
+  writeMembers('members', '/data')
+  await run('tar', ['czf', join(scratch, 'members.tgz'), '-C', scratch, 'members'])
+  const [first, second] = ['members.tgz/members/1/zoo.cfg', 'members.tgz/members/2/zoo.cfg']
+  expect((await zkops(['config', 'diff', first, second], { cwd: scratch })).stdout).toMatch(/clientPort.*2181.*2182/s)
+  expect((await zkops(['config', 'explain', second], { cwd: scratch })).stdout).toMatch(/clientPort +2182/)
 })
 
 test('--ensemble adds the health check and writes no state', async () => {

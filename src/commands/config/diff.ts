@@ -24,6 +24,7 @@ export default class ConfigDiff extends ZkopsCommand {
   ]
   static override related = ['config lint', 'config explain', 'config fmt', 'roll config']
   static override completion = { first: 'config', second: 'config', '--live': 'server' } as const
+  static override archiveInputs = ['first', 'second']
   static override args = {
     first: Args.string({
       description: 'configuration file, or a directory with a subdirectory per member',

@@ -17,6 +17,7 @@ export default class ConfigExplain extends ZkopsCommand {
   ]
   static override related = ['config lint', 'config diff', 'config fmt', 'roll config']
   static override completion = { subject: 'key-or-config' } as const
+  static override archiveInputs = ['subject']
   static override args = { subject: Args.string({ description: 'configuration key or file' }) }
   static override flags = {
     zookeeper: zookeeperLine({ summary: 'ZooKeeper release or release line (default: the newest).' }),

@@ -49,6 +49,7 @@ export default class ConfigLint extends ZkopsCommand {
     'roll upgrade',
   ]
   static override completion = { configs: 'config' } as const
+  static override archiveInputs = ['configs']
   static override strict = false
   static override args = {
     configs: Args.string({

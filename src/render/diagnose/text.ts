@@ -1,5 +1,6 @@
 import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
-import { countText } from '../common/amounts.ts'
+import { groupBy } from '../../support/group.ts'
+import { countOf, countText } from '../common/amounts.ts'
 import { SEVERITY_COLORS } from '../common/colors.ts'
 import { clockText } from '../common/duration.ts'
 import { placesOf } from '../common/findings.ts'
@@ -25,13 +26,24 @@ export function diagnoseText(result: DiagnoseResult, style: Style, showsAll: boo
       ? []
       : [
           heading(cause === null ? 'Findings' : 'Other findings'),
-          ...others.flatMap((finding) => findingLines(finding, style, false)),
+          ...(showsAll ? others : withoutRepeats(others)).flatMap((finding) => findingLines(finding, style, false)),
           ...(hidden === 0 ? [] : [`${hidden} informational lint findings are not shown; pass --all.`]),
         ],
     serverLines(result, style),
     timelineLines(result, style, showsAll),
   ]
   return `${blocks.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n')}\n`
+}
+
+/** Members usually share their settings, so lint gives the same advice for each file. */
+function withoutRepeats(findings: readonly DiagnosisFinding[]): readonly DiagnosisFinding[] {
+  const keyOf = (finding: DiagnosisFinding): DiagnosisFinding | string =>
+    finding.source === 'lint' ? `${finding.severity} ${finding.code} ${finding.message}` : finding
+  return [...groupBy(findings, keyOf).values()].map(([first, ...repeats]) =>
+    repeats.length === 0
+      ? first!
+      : { ...first!, message: `${first!.message}; also in ${countOf(repeats.length, 'other file')}` },
+  )
 }
 
 function missingEvidence({ logs, health }: DiagnoseResult): readonly string[] {
