@@ -6,7 +6,7 @@ import { createEditList } from '../../../src/change/znodes/edits.ts'
 import { encodeAcl } from '../../../src/change/znodes/json.ts'
 import { comparePaths } from '../../../src/change/znodes/model.ts'
 import { createSpool } from '../../../src/change/znodes/spool.ts'
-import { openUndoFile, readUndoFile, type UndoEntry } from '../../../src/change/znodes/undo-file.ts'
+import { openUndoFile, readUndoFile, type UndoEntry, undoLines } from '../../../src/change/znodes/undo-file.ts'
 import { openExport } from '../../../src/znodes/stream/export-read.ts'
 import { exportChunks } from '../../../src/znodes/stream/export-write.ts'
 import type { ZnodeRecord } from '../../../src/znodes/stream/record.ts'
@@ -168,12 +168,12 @@ describe('undo files', () => {
   test('a torn line is dropped, an unanswered batch is kept, and skipped writes are left out', async () => {
     const file = join(scratchDirectory(), 'c.undo')
     const first = await openUndoFile(file)
-    await first.begin([entry('/unanswered')])
+    await first.begin(undoLines([entry('/unanswered')]))
     await first.close()
     appendFileSync(file, '{"op":"delete","path":"/torn')
     expect(await paths(file)).toEqual(['/unanswered'])
     const second = await openUndoFile(file)
-    await second.begin([entry('/skipped'), entry('/applied')])
+    await second.begin(undoLines([entry('/skipped'), entry('/applied')]))
     await second.end(null, [0])
     await second.close()
     expect(await paths(file, second.bytes)).toEqual(['/unanswered', '/applied'])
