@@ -30,7 +30,17 @@ export default defineConfig({
         },
       },
       // Each worker may run a whole ensemble, and all of them share two cores.
-      { test: { ...shared, name: 'servers', include: [SERVER_TESTS], maxWorkers: 2, sequence: { groupOrder: 1 } } },
+      {
+        test: {
+          ...shared,
+          name: 'servers',
+          include: [SERVER_TESTS],
+          maxWorkers: 2,
+          sequence: { groupOrder: 1 },
+          // A test can take several times as long while the other worker starts an ensemble.
+          testTimeout: 240_000,
+        },
+      },
     ],
   },
 })
