@@ -46,6 +46,10 @@ export interface AskOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+/** The timeout that is left until a deadline by `performance.now()`. */
+export const restMs = ({ deadline }: { readonly deadline: number }): number =>
+  Math.max(1, Math.round(deadline - performance.now()))
+
 /** A timeout after the TCP connection was established. */
 export class StalledError extends ZkopsError {}
 

@@ -3,10 +3,9 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { RATE, ZNODE, ZNODE_FLAGS } from '../../cli/flags/znode.ts'
 import { descendants, listNames, listZnode } from '../../operations/znode/list.ts'
-import { printable } from '../../render/common/style.ts'
 import { listingJson } from '../../render/znode/json.ts'
 import type { ListingJson } from '../../render/znode/json-types.ts'
-import { foundLine, listingText } from '../../render/znode/text.ts'
+import { foundLine, listingText, nameLine } from '../../render/znode/text.ts'
 import type { Finding } from '../../support/finding.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 import type { Znode } from '../../znodes/source.ts'
@@ -54,7 +53,7 @@ export default class ZnodeLs extends ZkopsCommand {
         return listingJson({ path, children }, source)
       }
       if (!flags.long && !this.jsonEnabled()) {
-        for (const name of await listNames(source, { path, onFindings })) this.print(`${printable(name)}\n`)
+        for (const name of await listNames(source, { path, onFindings })) this.print(nameLine(name))
         return listingJson({ path, children: [] }, source)
       }
       const listing = await listZnode(source, { path, acl, onFindings })

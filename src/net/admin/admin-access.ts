@@ -1,6 +1,6 @@
 /* Chooses HTTP or HTTPS for the AdminServer, whose TLS settings are independent of the client port's. */
 import { isCode, systemErrorCode, type ZkopsError } from '../../support/errors.ts'
-import type { Place, TlsMaterial } from '../exchange.ts'
+import { type Place, restMs, type TlsMaterial } from '../exchange.ts'
 import { type AdminOptions, type AdminReply, adminCommand, type Credentials } from './admin-server.ts'
 
 export interface AdminAccess {
@@ -33,10 +33,6 @@ export async function overHttpOrHttps<T>(
 
 const speaksTls = ({ cause }: ZkopsError): boolean =>
   /CERT|SIGNATURE|INVALID_CA|ALERT/.test(systemErrorCode(cause) ?? '')
-
-/** The timeout that is left until a deadline by `performance.now()`. */
-export const restMs = ({ deadline }: { readonly deadline: number }): number =>
-  Math.max(1, Math.round(deadline - performance.now()))
 
 /** Runs one command. Credentials are sent only if the server asks for them. Throws as `adminCommand` does. */
 export function queryAdmin(

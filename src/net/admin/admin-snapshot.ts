@@ -3,8 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
-import { converse, type Place } from '../exchange.ts'
-import { restMs } from './admin-access.ts'
+import { converse, type Place, restMs } from '../exchange.ts'
 import { authorization, type Credentials, notAllowed } from './admin-server.ts'
 
 export interface AdminSnapshotOptions {

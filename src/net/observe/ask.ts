@@ -8,9 +8,9 @@
  * ports only its own.
  */
 import { ZkopsError } from '../../support/errors.ts'
-import { type AdminSettings, queryAdmin, restMs } from '../admin/admin-access.ts'
+import { type AdminSettings, queryAdmin } from '../admin/admin-access.ts'
 import { fourLetterWord, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
-import type { TlsMaterial } from '../exchange.ts'
+import { restMs, type TlsMaterial } from '../exchange.ts'
 import type { ObservedMember, ObserveOptions } from './model.ts'
 
 export interface Question {

@@ -1,6 +1,6 @@
 /* What the sources of a member have in common. */
 import { ZkopsError } from '../../support/errors.ts'
-import { StalledError, type TlsMaterial } from '../exchange.ts'
+import { restMs, StalledError, type TlsMaterial } from '../exchange.ts'
 import type { MemberAnswer, MemberPlace, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
 
 export interface SourceContext extends Pick<ObserveOptions, 'sasl' | 'admin'> {
@@ -15,7 +15,7 @@ export type AskSource = (context: SourceContext) => Promise<MemberAnswer>
 
 /** For one exchange that has to end by the deadline. */
 export function askOptions({ deadline, signal }: SourceContext) {
-  return { timeoutMs: Math.max(1, Math.round(deadline - performance.now())), maxBytes: MAX_BYTES, signal }
+  return { timeoutMs: restMs({ deadline }), maxBytes: MAX_BYTES, signal }
 }
 
 /** Metrics and configuration are some tens of kilobytes; a hundred members may lie at the same time. */

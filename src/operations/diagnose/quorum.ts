@@ -106,17 +106,11 @@ export function missingPeers(history: History, periods: readonly Leaderless[]): 
       const events = open.length > 0 ? open : all.filter((event) => outages.has(event))
       if (events.length === 0) return []
       const shown = events.findLast(({ kind }) => kind === 'peer-unresolved') ?? events.at(-1)!
-      const isRecent = seen.wasUp && !isLeaderless && history.end - events[0]!.time < RESTART_MS
-      const isUnobserved =
-        shown.kind === 'peer-unreachable' && !isLeaderless && lastOfEachMember(events).every(isOfServingObserver)
-      const isInconclusive = isRecent || isUnobserved
-      const severity = open.length === 0 ? 'warning' : isInconclusive ? 'info' : isLeaderless ? 'error' : 'warning'
+      const isRecent = seen.wasUp && history.end - events[0]!.time < RESTART_MS
+      const doubt = open.length === 0 || isLeaderless ? undefined : doubtAbout(events, shown, isRecent)
+      const severity = doubt !== undefined ? 'info' : open.length > 0 && isLeaderless ? 'error' : 'warning'
       const what = shown.kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
-      const doubt = isRecent
-        ? ' when the logs end; that is normal if it was just stopped'
-        : '; the log of an observer does not show whether it returned'
-      const sequel = severity === 'info' ? doubt : ''
-      const message = `${namesOf(events)} could not ${what} ${peer === undefined ? 'a member' : `server ${peer}`}${sequel}`
+      const message = `${namesOf(events)} could not ${what} ${peer === undefined ? 'a member' : `server ${peer}`}${doubt ?? ''}`
       const recovery =
         open.length > 0
           ? undefined
@@ -124,6 +118,14 @@ export function missingPeers(history: History, periods: readonly Leaderless[]): 
       return [{ code: shown.code!, severity, message, events, shown, recovery, peer }]
     },
   )
+}
+
+/** The end of the message if open complaints do not show that the peer is still missing. */
+function doubtAbout(events: readonly MemberEvent[], shown: MemberEvent, isRecent: boolean): string | undefined {
+  if (isRecent) return ' when the logs end; that is normal if it was just stopped'
+  if (shown.kind === 'peer-unreachable' && lastOfEachMember(events).every(isOfServingObserver))
+    return '; the log of an observer does not show whether it returned'
+  return undefined
 }
 
 /** A peer that restarts sends no vote to a serving observer. */

@@ -16,12 +16,14 @@ import { znodeJson } from './json.ts'
 const HEAD = ['TYPE', 'BYTES', 'CHILDREN', 'VERSION', 'MODIFIED (UTC)', 'NAME'] as const
 const RIGHT = [1, 2, 3]
 
+export const nameLine = (name: string): string => `${printable(name)}\n`
+
 /** Names, one a line; `long`: a table. */
 export function listingText({ path, children }: Listing, long: boolean, { color }: Style): string {
   const above = path === '/' ? 1 : path.length + 1
-  const names = children.map((child) => printable(child.path.slice(above)))
-  if (!long || children.length === 0) return names.map((name) => `${name}\n`).join('')
-  const rows = children.map((child, i) => [...rowOf(child), names[i]!])
+  const names = children.map((child) => child.path.slice(above))
+  if (!long || children.length === 0) return names.map(nameLine).join('')
+  const rows = children.map((child, i) => [...rowOf(child), printable(names[i]!)])
   const [head, ...lines] = columns([HEAD, ...rows], RIGHT)
   return [color.bold(head), ...lines].map((line) => `${line}\n`).join('')
 }
