@@ -31,3 +31,10 @@ test.each([
   const { servers } = await diagnoseFiles({ 'zk.log': started(config, '/data', directory) })
   expect(servers).toMatchObject([{ config: expected, dataDir: '/data' }])
 })
+
+test('a configuration stays relative after a rotation before user.dir, and the next command uses the dataDir', async () => {
+  const zk1 = started('config/zookeeper.properties', './data', '/opt/kafka')
+  const { servers, findings } = await diagnoseFiles(LAYOUTS['rotated and gzipped']!({ zk1 }))
+  expect(servers).toMatchObject([{ config: 'config/zookeeper.properties', dataDir: '/opt/kafka/data' }])
+  expect(findings[0]!.next).toBe('zkops data doctor /opt/kafka/data --server 3.9.5')
+})
