@@ -49,17 +49,26 @@ function openJks(bytes: Uint8Array, password: string, unchecked: boolean): Opene
   })
 }
 
+const PASSWORD_ERROR = /decrypt|passphrase|password/i
+const PROBES = ['probe 1', 'probe 2', 'probe 3']
+
+function keyError(key: string, passphrase: string): string | undefined {
+  try {
+    createPrivateKey({ key, passphrase })
+    return undefined
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
 function openPem(text: string, password: string): OpenedStore {
   const blocks = [...pemBlocks(text)]
   const key = blocks.find(({ name }) => name.endsWith('PRIVATE KEY'))?.pem
-  if (key !== undefined) {
-    try {
-      createPrivateKey({ key, passphrase: password })
-    } catch (error) {
-      const why = (error as Error).message
-      const wrong = /decrypt|passphrase|password/i.test(why)
-      return wrong ? { state: 'password', why: 'incorrect password for the private key' } : { state: 'damaged', why }
-    }
+  const why = key === undefined ? undefined : keyError(key, password)
+  if (why !== undefined) {
+    // One in 256 wrong passwords fails like a damaged key. Only a damaged key also fails that way with other passwords.
+    const wrong = PASSWORD_ERROR.test(why) || PROBES.some((probe) => PASSWORD_ERROR.test(keyError(key!, probe) ?? ''))
+    return wrong ? { state: 'password', why: 'incorrect password for the private key' } : { state: 'damaged', why }
   }
   const certificates = blocks.filter(({ name }) => name === 'CERTIFICATE').map(({ pem }) => Buffer.from(pem, 'latin1'))
   const hasKey = key !== undefined
