@@ -28,7 +28,7 @@ export async function freePorts(count: number, taken: ReadonlySet<number>): Prom
   return ports
 }
 
-function isFree(port: number): Promise<boolean> {
+export function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer()
     server.on('error', () => resolve(false))

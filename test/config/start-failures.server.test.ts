@@ -6,10 +6,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { parseJvmFlags } from '../../src/config/jvm-env.ts'
 import { lintConfigs } from '../../src/operations/config/lint.ts'
 import { locate } from '../../src/sandbox/locate.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { findJava } from '../../src/sandbox/programs.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { run } from '../helpers/cli.ts'
+import { reservePorts } from '../helpers/ports.ts'
 
 test.each([
   '-Xmx64m',
@@ -36,7 +36,7 @@ test.each([
   async (setting) => {
     const dataDir = mkdtempSync(join(tmpdir(), 'zkops-class-'))
     onTestFinished(() => rmSync(dataDir, { recursive: true }))
-    const [port] = await freePorts(1, new Set())
+    const [port] = await reservePorts(1)
     const file = join(dataDir, 'zoo.cfg')
     writeFileSync(
       file,

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { maxOf } from '../../src/support/bigint.ts'
 import { hex, startArchiver } from './backup.ts'
 import { zkops } from './cli.ts'
 import { startEnsemble } from './ensemble.ts'
 import { seeded } from './fixtures.ts'
+import { reservePorts } from './ports.ts'
 import { startServer } from './server.ts'
 
 const ROOT = '/app'
@@ -118,7 +118,7 @@ export async function withRestoredEnsemble(
   directory: string,
   work: (connect: string, dataDir: string) => Promise<void>,
 ): Promise<void> {
-  const ports = await freePorts(9, new Set())
+  const ports = await reservePorts(9)
   const output = join(directory, 'members')
   mkdirSync(directory)
   writeFileSync(

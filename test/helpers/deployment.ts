@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { stringify } from 'yaml'
 import { fourLetterWord } from '../../src/net/admin/four-letter.ts'
 import { locate } from '../../src/sandbox/locate.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { findJava } from '../../src/sandbox/programs.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { quoted } from '../../src/support/shell-words.ts'
 import { BIN, type CliOptions, ROOT, run, zkops } from './cli.ts'
 import { addressesOf, type Layout, layoutLines } from './deployment-layouts.ts'
+import { reservePorts } from './ports.ts'
 
 export interface DeploymentOptions {
   readonly layout?: Layout
@@ -35,7 +35,7 @@ export async function startDeployment(options: DeploymentOptions = {}) {
   const { classPath } = await locate({ version: zookeeper, progress: noProgress })
   const dir = mkdtempSync(join(tmpdir(), 'zkops-deployment-'))
   const network = `127.0.${randomInt(2, 255)}`
-  const free = await freePorts(4 * ALL_IDS.length, new Set())
+  const free = await reservePorts(4 * ALL_IDS.length)
   const ids = ALL_IDS.slice(0, Math.max(size, 1))
 
   const member = (id: number) => {

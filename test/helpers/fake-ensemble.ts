@@ -1,9 +1,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { clock } from '../../src/support/clock.ts'
 import { type FakeMember, fakeMember, fakeWords } from './fake-member.ts'
+import { reservePorts } from './ports.ts'
 
 type Mode = 'leader' | 'follower' | 'observer'
 
@@ -36,7 +36,7 @@ export class FakeEnsemble implements AsyncDisposable {
     versions: readonly string[] = ['3.8.6', '3.8.6', '3.8.6'],
     observers: readonly number[] = [],
   ): Promise<FakeEnsemble> {
-    const ports = await freePorts(versions.length, new Set())
+    const ports = await reservePorts(versions.length)
     const ensemble = new FakeEnsemble(ports, versions, observers, fields)
     for (const [i] of versions.entries()) await ensemble.begin(i + 1)
     return ensemble

@@ -2,8 +2,8 @@ import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import { type JoinerOptions, planJoiner } from '../../src/operations/config/joiner/joiner.ts'
 import { planInit } from '../../src/operations/data/init.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import type { TestEnsemble } from './ensemble.ts'
+import { reservePorts } from './ports.ts'
 
 const filesOf = ({ status }: TestEnsemble) => dirname(dirname(status.servers[0]!.config))
 
@@ -16,7 +16,7 @@ export async function makeJoiners(
   role: string,
   like: Pick<JoinerOptions, 'from' | 'live'> = { from: filesOf(ensemble) },
 ) {
-  const ports = await freePorts(4 * ids.length, new Set())
+  const ports = await reservePorts(4 * ids.length)
   const portsOf = (i: number) => ports.slice(4 * i, 4 * i + 4) as [number, number, number, number]
   const servers = ids.map((_, i) => {
     const [quorum, election, client] = portsOf(i)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { onTestFinished } from 'vitest'
 import { isListening } from '../../src/net/listening.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
+import { reservePorts } from './ports.ts'
 
 export const REALM = 'ZKOPS.TEST'
 
@@ -41,7 +41,7 @@ localhost = ${REALM}
 export async function startKdc(directory: string): Promise<Kdc> {
   mkdirSync(directory, { recursive: true })
   const file = (name: string): string => join(directory, name)
-  const port = (await freePorts(1, new Set()))[0]!
+  const port = (await reservePorts(1))[0]!
   writeFileSync(file('krb5.conf'), krb5Config(port))
   writeFileSync(
     file('kdc.conf'),

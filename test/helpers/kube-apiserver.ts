@@ -5,14 +5,14 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished, vi } from 'vitest'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { type CliResult, run } from './cli.ts'
+import { reservePorts } from './ports.ts'
 
 type Kubectl = (...args: readonly string[]) => Promise<CliResult>
 
 /** Starts both servers until the end of the current test, and returns a kubectl that can only reach them. */
 export async function startApiServer(cwd: string): Promise<Kubectl> {
-  const [client, peer, port] = await freePorts(3, new Set())
+  const [client, peer, port] = await reservePorts(3)
   const [clientUrl, peerUrl] = [client, peer].map((one) => `http://127.0.0.1:${one}`)
   const token = randomUUID()
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })

@@ -5,9 +5,9 @@ import { homedir, tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3'
 import { vi } from 'vitest'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
 import { run } from './cli.ts'
+import { reservePorts } from './ports.ts'
 import { mustHave } from './tools.ts'
 
 const PREFIX = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'zkops/minio')
@@ -36,7 +36,7 @@ async function install(): Promise<void> {
 export async function startMinio() {
   if (!existsSync(PROGRAM)) await install()
   const directory = mkdtempSync(join(tmpdir(), 'zkops-minio-'))
-  const [port] = await freePorts(1, new Set())
+  const [port] = await reservePorts(1)
   const endpoint = `http://127.0.0.1:${port}`
   const bucket = 'backups'
   const env = {

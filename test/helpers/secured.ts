@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { type CliResult, zkops } from './cli.ts'
+import { reservePorts } from './ports.ts'
 import { type RealServer, startServer } from './server.ts'
 
 export interface Scratch {
@@ -56,7 +56,7 @@ const LOGBACK = `<configuration>
 /** Starts an ensemble of one voter, or a standalone server for 3.4. */
 export async function startSecured(files: Scratch, setup: Setup): Promise<SecuredEnsemble> {
   const { version, tlsOnly = false, adminServer = false } = setup
-  const ports = await freePorts(8, new Set())
+  const ports = await reservePorts(8)
   const portsOf = (id: number) => {
     const [quorum, election, client, admin] = ports.slice(4 * id - 4) as [number, number, number, number]
     return { quorum, election, client, admin }

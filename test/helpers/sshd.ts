@@ -4,8 +4,8 @@ import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isListening } from '../../src/net/listening.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
+import { reservePorts } from './ports.ts'
 
 export interface Sshd extends AsyncDisposable {
   /** The words in front of a host: its own configuration, keys and known hosts. */
@@ -19,7 +19,7 @@ export async function startSshd(folder: string, path: string): Promise<Sshd> {
   // where it locks itself in as root; the package leaves that to the start of its service
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
   for (const key of ['host', 'user']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file(key)])
-  const [port] = (await freePorts(1, new Set())) as [number]
+  const [port] = (await reservePorts(1)) as [number]
   writeFileSync(file('banner'), 'Authorized use only.\n')
   const server = [
     `Banner ${file('banner')}`,

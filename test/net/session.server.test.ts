@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { errorCodeOf } from '../../src/net/client/errors.ts'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { runCommand } from '../../src/net/remote/run.ts'
-import { freePorts } from '../../src/sandbox/ports.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
+import { reservePorts } from '../helpers/ports.ts'
 import { makeCertificates, type TestCertificates, tlsProperties } from '../helpers/tls.ts'
 
 const WAIT_MS = 15_000
@@ -20,7 +20,7 @@ describe.each(['3.5.10', '3.9.5'])('TLS with a server of %s', (zookeeper) => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-tls-'))
     files = await makeCertificates(folder)
-    ;[port] = (await freePorts(1, new Set())) as [number]
+    ;[port] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper, members: 0, properties: tlsProperties(files, port) })
   })
   afterAll(async () => {
@@ -82,7 +82,7 @@ describe('nobody there', () => {
   afterAll(() => silent.close())
 
   test('a closed port is refused at once, a silent one in time', async () => {
-    const [port] = await freePorts(1, new Set())
+    const [port] = await reservePorts(1)
     await expect(open(`127.0.0.1:${port}`)).rejects.toMatchObject({ code: 'server.refused' })
     const startedAt = performance.now()
     await expect(open(`127.0.0.1:${silentPort},127.0.0.1:${port}`)).rejects.toMatchObject({ code: 'server.timeout' })
@@ -90,7 +90,7 @@ describe('nobody there', () => {
   })
 
   test('TLS with a closed and with a silent port', async () => {
-    const [port] = await freePorts(1, new Set())
+    const [port] = await reservePorts(1)
     await expect(open(`127.0.0.1:${port}`, { tls: {} })).rejects.toMatchObject({ code: 'server.refused' })
     await expect(open(`127.0.0.1:${silentPort}`, { tls: {} })).rejects.toMatchObject({ code: 'server.timeout' })
   })

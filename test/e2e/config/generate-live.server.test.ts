@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { planGenerate } from '../../../src/operations/config/generate/generate.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { isRunning, readIdentity } from '../../../src/sandbox/process.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { install, serverCommand, serving, start, stockClient, stop } from '../../helpers/generated.ts'
 import { RELEASES } from '../../helpers/oracle.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 const PROFILES = ['dev', 'small', 'medium', 'large', 'observer', 'cross-dc']
 /** Voters and observers. */
@@ -36,7 +36,7 @@ describe.each(cases)('$profile on $version, $voters voters and $observers observ
   test('start from the generated files, elect and serve', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-generated-'))
     const ids = Array.from({ length: voters + observers }, (_, i) => i + 1)
-    const ports = await freePorts(4 * ids.length, new Set())
+    const ports = await reservePorts(4 * ids.length)
     const clientPorts = ids.map((_, i) => ports[4 * i + 2]!)
     const servers = ids.map((id, i) => {
       const [quorum, election, client] = ports.slice(4 * i)

@@ -2,10 +2,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { install, type StartedServer, serverCommand, serving, start, stop } from '../../helpers/generated.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 test.for(FULL ? ['3.5.10', '3.8.6', '3.9.5'] : ['3.9.5'])(
   'only the superuser can reconfigure an ensemble generated with --reconfig on %s',
@@ -22,7 +22,7 @@ test.for(FULL ? ['3.5.10', '3.8.6', '3.9.5'] : ['3.9.5'])(
       expect(result.exitCode, result.stdout + result.stderr).toBe(exitCode)
       return result.stdout
     }
-    const ports = await freePorts(16, new Set())
+    const ports = await reservePorts(16)
     const servers = [1, 2, 3, 4].map((id) => {
       const [client, quorum, election, admin] = ports.slice(4 * id - 4) as [number, number, number, number]
       return { id, host: '127.0.0.1', clientHost: '127.0.0.1', ports: { client, quorum, election, admin } }

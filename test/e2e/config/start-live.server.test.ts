@@ -9,10 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { fourLetterWord } from '../../../src/net/admin/four-letter.ts'
 import { planGenerate } from '../../../src/operations/config/generate/generate.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { BIN, run } from '../../helpers/cli.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { mode, type StartedServer, serverCommand, serving, start, stockClient, stop } from '../../helpers/generated.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 const IDS = [1, 2, 3]
 
@@ -47,7 +47,7 @@ test.each(FULL ? ['3.6.4', '3.7.2', '3.8.6', '3.9.5'] : ['3.9.5'])(
   'members of %s start in containers, tell no leader from death, and vote only with data',
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-start-'))
-    const ports = await freePorts(9, new Set())
+    const ports = await reservePorts(9)
     const clientPorts = IDS.map((_, i) => ports[3 * i + 2]!)
     const servers = IDS.map((id, i) => `${id}=zk${id}:${ports[3 * i]}:${ports[3 * i + 1]};${clientPorts[i]}`)
     const hosts = join(folder, 'hosts')

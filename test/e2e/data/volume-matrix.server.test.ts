@@ -6,10 +6,10 @@ import { afterAll, expect, test } from 'vitest'
 import type { Role } from '../../../src/datadir/startup/settings.ts'
 import { fourLetterWord } from '../../../src/net/admin/four-letter.ts'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 import { BIN, run, zkops } from '../../helpers/cli.ts'
 import { FULL } from '../../helpers/fixtures.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { startServer } from '../../helpers/server.ts'
 import { createVolume, FAULTS, LAYOUTS, MATRIX, type MatrixCase, type Volume } from '../../helpers/volumes.ts'
 
@@ -32,7 +32,7 @@ type Work = (session: Session, srvr: string) => Promise<void>
 
 /** A member runs as the only voter, so it serves its own files and nothing from a leader. */
 async function serve(version: string, role: Role, { dataDir, dataLogDir }: Volume, work: Work): Promise<void> {
-  const [clientPort, quorum, election] = (await freePorts(3, new Set())) as [number, number, number]
+  const [clientPort, quorum, election] = (await reservePorts(3)) as [number, number, number]
   const config = join(mkdtempSync(join(home, 'conf-')), 'zoo.cfg')
   const member = ['standaloneEnabled=false', 'initLimit=20', 'syncLimit=10', `server.1=127.0.0.1:${quorum}:${election}`]
   const lines = [

@@ -10,11 +10,11 @@ import { withSession } from '../../../src/net/client/session.ts'
 import type { EnsembleConnections } from '../../../src/operations/ensemble/clients/connections.ts'
 import type { EnsembleSessions } from '../../../src/operations/ensemble/clients/sessions.ts'
 import type { EnsembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { BIN, zkops } from '../../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { expectValid } from '../../helpers/schema.ts'
 import { makeCertificates, tlsProperties } from '../../helpers/tls.ts'
 
@@ -258,7 +258,7 @@ test('what a whitelist of srvr and no AdminServer hide is said, with the setting
 test('both client ports are asked, and no session is called lonely when one cannot be', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-clients-'))
   const files = await makeCertificates(folder)
-  const [securePort] = (await freePorts(1, new Set())) as [number]
+  const [securePort] = (await reservePorts(1)) as [number]
   await using ensemble = await startEnsemble({
     zookeeper: '3.8',
     members: 0,
@@ -289,7 +289,7 @@ test('both client ports are asked, and no session is called lonely when one cann
 })
 
 test('nobody there is exit 4', async () => {
-  const [port] = await freePorts(1, new Set())
+  const [port] = await reservePorts(1)
   for (const what of ['sessions', 'connections', 'watches'] as const) {
     expect(await ask(what, ['--connect', `127.0.0.1:${port}`])).toMatchObject({ exitCode: 4 })
   }

@@ -7,11 +7,11 @@ import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { canary, PATIENT, until } from '../../helpers/canary.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { connectedSessions } from '../../helpers/cluster-clients.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { makeCertificates, type TestCertificates, tlsProperties } from '../../helpers/tls.ts'
 
 /* Canaries where something is in the way. */
@@ -45,7 +45,7 @@ describe('a server alone', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-canary-'))
     files = await makeCertificates(folder)
-    ;[securePort] = (await freePorts(1, new Set())) as [number]
+    ;[securePort] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
     await withSession({ connect: ensemble.connect, timeoutMs: 30_000 }, async (session) => {
       await session.create('/ops', null)

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { fakeMember } from '../../helpers/fake-member.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { CALM, health, healthUntil } from '../../helpers/health.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-scenarios-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -124,7 +124,7 @@ test('a member whose configuration cuts it off serves reads only', async () => {
   await using ensemble = await startEnsemble({ members: 3, jvmFlags: ['-Dreadonlymode.enabled=true'] })
   await write(ensemble.connect, '/a', 20)
   await ensemble.stop(3)
-  const [nobody] = await freePorts(1, new Set())
+  const [nobody] = await reservePorts(1)
   for (const other of [1, 2]) pointAt(ensemble, 3, other, 'election', nobody!)
   const started = ensemble.start(3).catch(() => {})
   const args = ['--connect', ensemble.connect, ...CALM]

@@ -3,11 +3,11 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { run, zkops } from '../../helpers/cli.ts'
 import { startEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { CALM, health, healthUntil, statesOf, type Verdict } from '../../helpers/health.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { startServer } from '../../helpers/server.ts'
 
 /* Real ensembles of every line, and those that allow little. */
@@ -126,7 +126,7 @@ const NO_ADMIN = ['admin.enableServer=false']
 
 /** Lines as of 3.4, which say nothing of clients; only srvr is allowed. The last ones observe. */
 async function startStatic(folder: string, hosts: readonly string[], more = NO_ADMIN, observers = 0) {
-  const ports = await freePorts(9, new Set())
+  const ports = await reservePorts(9)
   const sameHost = new Set(hosts).size === 1
   const clientPort = (i: number) => ports[sameHost ? i : 0]!
   const lines = hosts.map((host, i) => {
@@ -210,7 +210,7 @@ test('TLS: words on the secure client port, with certificates on both sides, and
   const made = ['-keyout', join(folder, 'key.pem'), '-out', join(folder, 'cert.pem')]
   await run('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '400', ...subject, ...made])
   writeFileSync(pem, ['key.pem', 'cert.pem'].map((name) => readFileSync(join(folder, name), 'utf8')).join(''))
-  const [port] = await freePorts(1, new Set())
+  const [port] = await reservePorts(1)
   await using server = await startEnsemble({
     members: 0,
     properties: {
@@ -268,7 +268,7 @@ test('TLS: words on the secure client port, with certificates on both sides, and
   }
   // where srvr is all that may be asked, a session through the same TLS tells who it is
   await server.down()
-  const [second] = await freePorts(1, new Set())
+  const [second] = await reservePorts(1)
   await using silent = await startEnsemble({
     members: 1,
     properties: {

@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { type Operator, operatorOf } from '../../helpers/operator.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { lostWrites, report, startWriter, type Writer } from '../../helpers/writer.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 })
@@ -31,7 +31,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.5'] : ['3.9.5'])(
     })
 
     test('a joiner that does not run, then the whole of P1 with one confirmation', async () => {
-      const ports = await freePorts(3, new Set())
+      const ports = await reservePorts(3)
       const nobody = `server.4=127.0.0.1:${ports[0]}:${ports[1]}:participant;127.0.0.1:${ports[2]}`
       await user.refused('refused.joiner-down', 'add', nobody)
       const joiner = await user.joiner(4)

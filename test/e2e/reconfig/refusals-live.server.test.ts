@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { startEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { operatorOf } from '../../helpers/operator.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 60_000 })
 
@@ -27,7 +27,7 @@ test('joiners that are none, and ensembles that take none', async () => {
   // one that waits for members that are not there
   const joiner = await user.joiner(4)
   await joiner.reach('follower')
-  const ports = await freePorts(2, new Set())
+  const ports = await reservePorts(2)
   const wrong = joiner.line.replace(/127\.0\.0\.1:\d+:\d+/, `127.0.0.1:${ports[0]}:${ports[1]}`)
   await user.refused('refused.joiner-differs', 'add', wrong)
   await ensemble.pause(...ensemble.status.servers.map(({ id }) => id))

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { prepareReconfig } from '../../../src/operations/reconfig/change.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { type Operator, operatorOf } from '../../helpers/operator.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { lostWrites, report, startWriter } from '../../helpers/writer.ts'
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 60_000 })
@@ -53,7 +53,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.5'] : ['3.9.5'])('%s', (z
 
   test.runIf(FULL)('other ports of a follower, and of the leader when that is accepted', async () => {
     await underLoad({ zookeeper, members: 3 }, async (user, ensemble) => {
-      const [a, b, c, d] = (await freePorts(4, new Set())) as [number, number, number, number]
+      const [a, b, c, d] = (await reservePorts(4)) as [number, number, number, number]
       const [follower, leader] = [await user.follower(), await user.leader()]
       await user.done('address', String(follower), '--spec', `127.0.0.1:${a}:${b}`)
       await user.refused('refused.leader', 'address', String(leader), '--spec', `127.0.0.1:${c}:${d}`)

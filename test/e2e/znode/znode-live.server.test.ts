@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fourLetterWord } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { BIN, type CliResult, zkops } from '../../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { expectValid } from '../../helpers/schema.ts'
 import { makeCertificates, type TestCertificates, tlsProperties } from '../../helpers/tls.ts'
 
@@ -20,7 +20,7 @@ let securePort: number
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-znode-'))
   files = await makeCertificates(folder)
-  ;[securePort] = (await freePorts(1, new Set())) as [number]
+  ;[securePort] = (await reservePorts(1)) as [number]
   ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
   await withSession({ connect: ensemble.connect, timeoutMs: 20_000 }, async (session) => {
     await session.create('/app', Buffer.from('root of it'))
@@ -265,7 +265,7 @@ async function sessions(): Promise<readonly string[]> {
 }
 
 test('nobody there is exit 4, and no session is left behind', async () => {
-  const [port] = await freePorts(1, new Set())
+  const [port] = await reservePorts(1)
   const result = await zkops(['znode', 'ls', '--connect', `127.0.0.1:${port}`, '--json'])
   expect(result.exitCode).toBe(4)
   expect(JSON.parse(result.stdout)).toMatchObject({ error: { code: 'server.refused' } })

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { locate } from '../../../src/sandbox/locate.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { reservePorts } from '../ports.ts'
 import { modeOf } from '../server.ts'
 import { openSession } from './client.ts'
 
@@ -62,7 +62,7 @@ export class Cluster implements AsyncDisposable {
 
   static async create(version: string, members: number): Promise<Cluster> {
     const { classPath } = await locate({ version, progress: noProgress })
-    return new Cluster(version, classPath, await freePorts(members * 4, new Set()))
+    return new Cluster(version, classPath, await reservePorts(members * 4))
   }
 
   get minor(): number {

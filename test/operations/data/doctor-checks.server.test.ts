@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isFine } from '../../../src/operations/data/doctor/doctor.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import type { Victim } from '../../helpers/damages.ts'
 import {
   advisedFlag,
@@ -18,6 +17,7 @@ import { type StartCase, startAll } from '../../helpers/doctor.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { create } from '../../helpers/log-builder.ts'
 import { startOn } from '../../helpers/oracle.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { startServer } from '../../helpers/server.ts'
 import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
 
@@ -42,7 +42,7 @@ test('a server logs a closeSession of the predicted size and then needs the advi
   const victim = withLogs(sessionOwning(Array.from({ length: 2200 }, (_, i) => `/${i}`.padEnd(1000, 'x'))))
   const before = await doctor(victim.dir)
   const { bytes } = withCode(before, 'tree.session-near-limit')[0]!.evidence!
-  const [clientPort] = await freePorts(1, new Set())
+  const [clientPort] = await reservePorts(1)
   const config = join(victim.dir, 'zoo.cfg')
   const lines = [`dataDir=${victim.dir}`, `clientPort=${clientPort}`, 'clientPortAddress=127.0.0.1']
   writeFileSync(config, [...lines, 'tickTime=200', 'preAllocSize=64', 'admin.enableServer=false'].join('\n'))

@@ -3,7 +3,6 @@ import { chmodSync, copyFileSync, mkdirSync, readdirSync, writeFileSync } from '
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isFine } from '../../../src/operations/data/doctor/doctor.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
 import { damagedCopy, ENTRIES, setApart } from '../../helpers/catalogue.ts'
 import { type CatalogueEntry, entry } from '../../helpers/catalogue-entry.ts'
 import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
@@ -21,6 +20,7 @@ import {
 } from '../../helpers/doctor.ts'
 import { create, record } from '../../helpers/log-builder.ts'
 import { RELEASES } from '../../helpers/oracle.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 import { startServer } from '../../helpers/server.ts'
 
 /** The first run installs the releases. */
@@ -124,7 +124,7 @@ test('3.4.6 loses the logs that are left in dataDir, until they are moved', TIME
 test('a 3.4.11 member swaps its directories, and one repair prepares them for 3.4.14', TIMEOUT, async () => {
   const victim = copyOf('3.4.14/ensemble/server.3')
   const [dataDir, logDir] = [setApart(victim), victim.dir]
-  const [clientPort, ...ports] = await freePorts(7, new Set())
+  const [clientPort, ...ports] = await reservePorts(7)
   const config = join(dataDir, 'zoo.cfg')
   const lines = [
     ...[`dataDir=${dataDir}`, `dataLogDir=${logDir}`, 'initLimit=5', 'syncLimit=2'],

@@ -29,7 +29,7 @@ import { stopsOf } from '../../../src/operations/reconfig/stop-removed.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { prechecksText } from '../../../src/render/reconfig/change.ts'
-import { freePorts } from '../../../src/sandbox/ports.ts'
+import { reservePorts } from '../../helpers/ports.ts'
 
 const line = (id: number, host = `zk${id}`) => `server.${id}=${host}:2888:3888:participant;0.0.0.0:2181`
 const LINES = [1, 2, 3].map((id) => line(id))
@@ -290,7 +290,7 @@ describe('joiners', () => {
     const listener = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
     await once(listener, 'listening')
     const { port } = listener.address() as AddressInfo
-    const [free] = await freePorts(1, new Set())
+    const [free] = await reservePorts(1)
     const { signal } = new AbortController()
     const look = (election: number, exec: string) => {
       const own = linesOf([`server.4=127.0.0.1:${free}:${election}:participant;1`]).get(4)!
