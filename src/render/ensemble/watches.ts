@@ -35,6 +35,7 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
 }
 
 const NOTES = [
+  'sessions: includes connections whose watches have all fired.',
   'fan-out: the most watches triggered by one create/set/delete/child change.',
   'Servers do not list child watches. A session counts once per path.',
 ] as const

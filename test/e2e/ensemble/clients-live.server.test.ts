@@ -126,35 +126,6 @@ describe.each(RELEASES)('%s', (zookeeper) => {
     expect(chroot.result.path).toMatchObject({ kind: 'ephemeral', owner: hex(held[0]!.session.id) })
   })
 
-  test('ephemerals of a client that was killed are told until its session is over', async () => {
-    const all = ['--connect', ensemble.connect]
-    const rounds = ['health', 'canary', ...all, '--performance', '--rounds', '100000']
-    const child = spawn(process.execPath, [BIN, ...rounds], { stdio: 'ignore' })
-    // it may be between two rounds when it is killed
-    const { session } = held[0]!
-    for (;;) {
-      const names = await session.children('/zkops-canary').then(
-        (found) => found.names,
-        () => [],
-      )
-      if (names.length > 1) break
-      await sleep(2)
-    }
-    const closed = once(child, 'close')
-    child.kill('SIGKILL')
-    await closed
-    // what was on its way when it was killed may come yet
-    await sleep(500)
-    await session.sync('/zkops-canary')
-    const left = (await session.children('/zkops-canary')).names
-    const { exitCode, result } = await ask('sessions', [...ways.at(-1)![1], '--heavy'])
-    const lonely = result.findings.filter(({ code }) => code === 'clients.no-connection')
-    expect(lonely.map(({ path }) => path!.slice('/zkops-canary/'.length)).sort()).toEqual(left.toSorted())
-    expect(exitCode).toBe(left.length > 0 ? 1 : 0)
-    expect(result.sessions.filter(({ member }) => member === null).length).toBeGreaterThanOrEqual(lonely.length)
-    expect((await zkops(['health', 'canary', ...all, '--timeout', '20s'])).stdout).toMatch(/3 of 3 members passed/)
-  })
-
   test('connections: by client, and near the limit', async () => {
     const first = ensemble.connect.split(',')[0]!
     const more: HeldSession[] = []
@@ -224,8 +195,10 @@ describe.each(RELEASES)('%s', (zookeeper) => {
       }
       await one.delete('/q/n-0000000001')
       await two.sync('/q')
+      const told = await ask('watches', ways.at(-1)![1])
+      // Servers keep counting a connection after its last watch has fired.
+      expect(told.result.members[1]).toMatchObject({ data: 0, sessions: 11 })
       if (isAtLeast(zookeeper, '3.6')) {
-        const told = await ask('watches', ways.at(-1)![1])
         expect(told.result.members[1]!.fanOut).toMatchObject({ deleted: { most: 11 } })
         expect(told.codes).toEqual([`clients.herd ${ensemble.status.servers[1]!.id}`])
         expect(told.exitCode).toBe(0)
@@ -233,6 +206,36 @@ describe.each(RELEASES)('%s', (zookeeper) => {
     } finally {
       for (const each of herd) await each.close()
     }
+  })
+
+  // This test comes last because a server can keep the watcher of a killed client, which changes the counts above.
+  test('ephemerals of a client that was killed are told until its session is over', async () => {
+    const all = ['--connect', ensemble.connect]
+    const rounds = ['health', 'canary', ...all, '--performance', '--rounds', '100000']
+    const child = spawn(process.execPath, [BIN, ...rounds], { stdio: 'ignore' })
+    // it may be between two rounds when it is killed
+    const { session } = held[0]!
+    for (;;) {
+      const names = await session.children('/zkops-canary').then(
+        (found) => found.names,
+        () => [],
+      )
+      if (names.length > 1) break
+      await sleep(2)
+    }
+    const closed = once(child, 'close')
+    child.kill('SIGKILL')
+    await closed
+    // what was on its way when it was killed may come yet
+    await sleep(500)
+    await session.sync('/zkops-canary')
+    const left = (await session.children('/zkops-canary')).names
+    const { exitCode, result } = await ask('sessions', [...ways.at(-1)![1], '--heavy'])
+    const lonely = result.findings.filter(({ code }) => code === 'clients.no-connection')
+    expect(lonely.map(({ path }) => path!.slice('/zkops-canary/'.length)).sort()).toEqual(left.toSorted())
+    expect(exitCode).toBe(left.length > 0 ? 1 : 0)
+    expect(result.sessions.filter(({ member }) => member === null).length).toBeGreaterThanOrEqual(lonely.length)
+    expect((await zkops(['health', 'canary', ...all, '--timeout', '20s'])).stdout).toMatch(/3 of 3 members passed/)
   })
 })
 

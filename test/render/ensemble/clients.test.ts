@@ -130,6 +130,7 @@ and 1 more (--top)
 
 session            watches  client              server
 0x100004bec300000        3  10.10.10.101:50001  1
+sessions: includes connections whose watches have all fired.
 fan-out: the most watches triggered by one create/set/delete/child change.
 Servers do not list child watches. A session counts once per path.
 `)

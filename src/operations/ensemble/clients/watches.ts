@@ -52,6 +52,7 @@ export interface WatchesMember extends ClientMember {
   readonly data: Count | null
   /** @description All other watches. */
   readonly children: Count | null
+  /** @description Connections that have set a data or existence watch, even if it has fired since. */
   readonly sessions: Count | null
   readonly paths: Count | null
   /** @description Watches triggered per change since the server started. Available from 3.6 on. */
