@@ -174,6 +174,7 @@ function pipeReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
 
 /** Standard input that is a pipe, socket or terminal: Node's own stream waits without a thread. */
 function stdinReader(signal: AbortSignal | undefined): Read {
+  if (signal?.aborted) throw interrupted()
   const stream = process.stdin
   // paused mode: what is not read stays where it is
   const onAbort = () => stream.destroy(interrupted())
