@@ -15,8 +15,9 @@ import { brokenFinding, endFindings, isWhole, mayBeUnderWay, type Tail, tailOf }
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
 import { type ByteSource, openAt, openSource } from '../byte-source.ts'
-import { mayBeWritten } from '../live-file.ts'
+import { changedJustNow } from '../live-file.ts'
 import { findLogs, type LogFile, type LogPlaces } from '../log-files.ts'
+import { isOpenElsewhere } from '../open-files.ts'
 import { startReading, unpackedBytes } from './unpacked.ts'
 
 /** What every command that reads logs takes. */
@@ -111,6 +112,7 @@ export async function* readLog(
     const chunkBytes = plain ? Math.min(CHUNK_BYTES, opened.sizeBytes + LEAST_CHUNK_BYTES) : undefined
     let lastZxid: bigint | null = null
     let from: ReadSoFar | undefined
+    let closed = false
     for (let reading = 1; ; reading++) {
       let records = 0
       const batches = scanLog(kernel, read, { limit: payloadLimit(juteMaxbuffer), ...pass, from, chunkBytes })
@@ -133,12 +135,14 @@ export async function* readLog(
       }
       const tail = tailOf(end)
       const again = !isWhole(tail) && plain && !pass.passFlawed && reading < READINGS && mayBeUnderWay(end)
-      if (!again || !(await mayBeWritten(log.file))) {
+      if (!again || closed || !(await changedJustNow(log.file))) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
         yield { ...done, tail, findings }
         return
       }
-      await sleep(PAUSE_MS, undefined, { signal })
+      // The writer may have finished since this reading, so one more follows even if the file is closed.
+      closed = isOpenElsewhere(log.file) === false
+      if (!closed) await sleep(PAUSE_MS, undefined, { signal })
       if (end.kind === 'records') from = { header: end.header, offset: end.offset, lastZxid: lastZxid ?? -1n }
       const reopened = await openAt(log.file, from?.offset ?? 0, signal)
       await source.close()
