@@ -46,7 +46,7 @@ umask 077
 if [ -r /proc/$$/stat ]; then start=$(cut -d' ' -f22 /proc/$$/stat); else start=$(ps -o lstart= -p $$); fi
 printf '%s\\n%s\\n' "$$" "$start" > "$1.tmp"
 mv "$1.tmp" "$1"
-[ -e "$1" ] && [ ! -e "$1.stop" ]
+[ -e "$1" ] && [ ! -e "$1.stop" ] || exit 1
 shift
 exec "$@"
 `
