@@ -2,7 +2,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 
 /** What a port does with whoever connects: answers by word, or misbehaves. */
 export type FakeBehaviour =
-  | { readonly kind: 'words'; readonly words: Readonly<Record<string, string>> }
+  | { readonly kind: 'words'; readonly words: Readonly<Record<string, string>>; readonly delayMs?: number }
   /** An HTTP server: answers by the first line of the request. */
   | { readonly kind: 'pages'; readonly pages: Readonly<Record<string, string>> }
   /** Takes connections and ends them at once, as a server does that has too many. */
@@ -54,7 +54,9 @@ function answer(socket: Socket, behaviour: FakeBehaviour): void {
   socket.once('data', (data) => {
     const word = data.toString()
     if (behaviour.kind === 'pages') return void socket.end(behaviour.pages[word.split('\r\n', 1)[0]!] ?? '')
-    socket.end(behaviour.words[word] ?? `${word} is not executed because it is not in the whitelist.\n`)
+    const reply = behaviour.words[word] ?? `${word} is not executed because it is not in the whitelist.\n`
+    if (behaviour.delayMs === undefined) socket.end(reply)
+    else setTimeout(() => socket.end(reply), behaviour.delayMs)
   })
 }
 
@@ -64,6 +66,11 @@ function listening(server: Server, port: number): Promise<void> {
     server.listen(port, '127.0.0.1', () => resolve())
   })
 }
+
+const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
+
+/** The responses of a member that is in an election. */
+export const LOOKING_WORDS = { srvr: NOT_SERVING, mntr: NOT_SERVING, conf: NOT_SERVING }
 
 export interface FakeServer {
   readonly id: number

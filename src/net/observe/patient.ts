@@ -9,12 +9,16 @@ export interface PatientAsk {
   readonly ask: (place: MemberPlace, options: ObserveOptions) => Promise<ObservedMember>
   /** When an answer came, by `performance.now()`. */
   answeredAt(answer: MemberAnswer): number | undefined
+  /** Whether the latest `ask` of its member received this response instead of repeating it. */
+  isFresh(answer: MemberAnswer): boolean
 }
 
-export function patientAsk(patienceMs: number): PatientAsk {
+/** The first query of a member has no earlier response to fall back on, so it is awaited for `firstPatienceMs`. */
+export function patientAsk(patienceMs: number, firstPatienceMs: number): PatientAsk {
   const open = new Map<string, Promise<ObservedMember>>()
   const last = new Map<string, ObservedMember>()
   const times = new WeakMap<MemberAnswer, number>()
+  const repeated = new WeakSet<MemberAnswer>()
   const begin = (key: string, place: MemberPlace, options: ObserveOptions): Promise<ObservedMember> => {
     const asked = askMember(place, options)
       .then((member) => {
@@ -28,16 +32,21 @@ export function patientAsk(patienceMs: number): PatientAsk {
   }
   return {
     answeredAt: (answer) => times.get(answer),
+    isFresh: (answer) => !repeated.has(answer),
     async ask(place, options) {
       const key = `${place.id ?? ''}@${placeKey(place)}`
+      const waitMs = open.has(key) || last.has(key) ? patienceMs : firstPatienceMs
       const asked = open.get(key) ?? begin(key, place, options)
       let timer: NodeJS.Timeout | undefined
       const late = new Promise<undefined>((resolve) => {
-        timer = setTimeout(() => resolve(undefined), patienceMs)
+        timer = setTimeout(() => resolve(undefined), waitMs)
       })
       const answered = await Promise.race([asked, late])
       clearTimeout(timer)
-      return answered ?? { ...(last.get(key) ?? NOTHING_YET), place }
+      if (answered !== undefined) return answered
+      const earlier = last.get(key) ?? NOTHING_YET
+      if (earlier.answer !== null) repeated.add(earlier.answer)
+      return { ...earlier, place }
     },
   }
 }

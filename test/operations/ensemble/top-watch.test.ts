@@ -27,9 +27,9 @@ test('a member that hangs keeps its row, and the others go on', async () => {
   await using two = await follower()
   await using hung = await fakeMember({ kind: 'silent' })
   const started = performance.now()
-  const seen = await looks(options(connectOf(one, two, hung), { count: 8 }))
-  // eight looks with a pause of 200 ms between their beginnings
-  expect(performance.now() - started).toBeLessThan(8 * 400 + 1000)
+  const seen = await looks(options(connectOf(one, two, hung), { count: 3, everyMs: 1000, timeoutMs: 30_000 }))
+  // No sample waits for the timeout of the member that hangs.
+  expect(performance.now() - started).toBeLessThan(30_000)
   for (const look of seen) await expectValid('ensemble-top', look)
   const states = seen.at(-1)!.members.map(({ id, state }) => `${id}:${state}`)
   expect(states).toEqual(['1:leading', '2:following', 'null:down'])
@@ -43,6 +43,13 @@ test('a member that hangs keeps its row, and the others go on', async () => {
     [`127.0.0.1:${hung.port}`, 'not-told'],
     ['2', 'not-told'],
   ])
+})
+
+test('the first sample waits for a member that responds more slowly than the interval', async () => {
+  const words = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' })
+  await using distant = await fakeMember({ kind: 'words', words, delayMs: 20 })
+  const [first] = await looks(options(connectOf(distant), { count: 1, everyMs: 10 }))
+  expect(first!.members.map(({ state }) => state)).toEqual(['standalone'])
 })
 
 test('a member that begins to hang is shown as it was, with the age of that, until its time is over', async () => {
@@ -80,7 +87,7 @@ test('status is watched until nobody wants more', async () => {
   const over = new AbortController()
   let seen = 0
   const watching = async () => {
-    for await (const status of watchStatus({ connect: connectOf(one), timeoutMs: 500, everyMs: 100 }, over.signal)) {
+    for await (const status of watchStatus({ connect: connectOf(one), timeoutMs: 5000, everyMs: 100 }, over.signal)) {
       expect(status.members[0]?.state).toBe('leading')
       if (++seen === 3) over.abort()
     }

@@ -67,7 +67,7 @@ const PATIENCE_MS = 1000
 const MOST_CLIENTS = 200
 
 export async function* watchTop(options: TopOptions, signal: AbortSignal): AsyncGenerator<TopPicture> {
-  const patient = patientAsk(Math.min(PATIENCE_MS, options.everyMs))
+  const patient = patientAsk(Math.min(PATIENCE_MS, options.everyMs), PATIENCE_MS)
   let known: ReadonlyMap<string, Known> = new Map()
   let connected: readonly MemberConnections[] = []
   let history = NO_HISTORY
@@ -159,19 +159,17 @@ async function askConnections(
   patient: PatientAsk,
   signal: AbortSignal,
 ) {
-  const began = performance.now() - look.tookMs
   const options: ObserveOptions = { ...(await accessOf(look.target)), timeoutMs: PATIENCE_MS, signal }
   const told: MemberConnections[] = []
   const others: TopLook['clientsMissing'][number][] = []
   await Promise.all(
     look.overview.members.map(async (one) => {
       const member = memberKey(one)
-      const answered = one.answer === null ? undefined : patient.answeredAt(one.answer)
       if ((one.answer?.metrics.get('num_alive_connections') ?? 0) > mostConnections) {
         others.push({ member, why: 'too-many' })
         return
       }
-      const fresh = answered !== undefined && answered >= began
+      const fresh = one.answer !== null && patient.isFresh(one.answer)
       const all = fresh ? await readConnections(one, options) : NOT_ASKED
       // without a session: none yet, or somebody who only asks
       const connections = all.connections.filter(({ session }) => session !== null)
