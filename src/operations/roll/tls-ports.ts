@@ -49,12 +49,16 @@ async function askPort(
   place: { readonly member: RollMember; readonly host: string; readonly port: number },
   { timeoutMs, signal, takesTls, silenceMs }: AskPorts,
 ): Promise<MemberPort> {
-  const plain = silenceMs !== null && (await takesPlain(place, { timeoutMs: silenceMs, signal }))
+  const probePlain = async (): Promise<boolean | null> =>
+    silenceMs !== null && takesPlain(place, { timeoutMs: silenceMs, signal })
+  const plain = await probePlain()
   if (plain === null) return { ...place, speaks: 'unseen', served: null }
   if (plain && !takesTls(place.member)) return { ...place, speaks: 'plain', served: null }
   const served = await servedChain(place, { timeoutMs, signal })
-  const speaks = served.state === 'tls' ? (plain ? 'both' : 'tls') : served.state === 'plain' ? 'plain' : 'unseen'
-  return { ...place, speaks, served }
+  if (served.state !== 'tls') return { ...place, speaks: served.state === 'plain' ? 'plain' : 'unseen', served }
+  // A stalled server is silent too, so the probe is repeated now that the handshake has shown it to be responsive.
+  const both = plain && (await probePlain()) !== false
+  return { ...place, speaks: both ? 'both' : 'tls', served }
 }
 
 /** As health certs judges them. */
