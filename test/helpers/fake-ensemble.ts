@@ -2,7 +2,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { clock } from '../../src/support/clock.ts'
-import { type FakeMember, fakeMember, fakeWords } from './fake-member.ts'
+import { type FakeMember, fakeMember, fakeWords, LOOKING_WORDS } from './fake-member.ts'
 import { reservePorts } from './ports.ts'
 
 type Mode = 'leader' | 'follower' | 'observer'
@@ -57,6 +57,12 @@ export class FakeEnsemble implements AsyncDisposable {
   async end(id: number): Promise<void> {
     await this.running.get(id)?.[Symbol.asyncDispose]()
     this.running.delete(id)
+  }
+
+  /** Keeps the member in an election until it is restarted. */
+  async startElection(id: number): Promise<void> {
+    await this.end(id)
+    this.running.set(id, await fakeMember({ kind: 'words', words: LOOKING_WORDS }, this.ports[id - 1]))
   }
 
   /** Away for a moment. */

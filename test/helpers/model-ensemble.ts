@@ -7,7 +7,7 @@ import { entriesOf, linesOf, withLines } from '../../src/operations/reconfig/pre
 import { parseMembership } from '../../src/quorum/membership.ts'
 import { votersOf } from '../../src/quorum/quorum.ts'
 import { type ErrorCode, ZkopsError } from '../../src/support/errors.ts'
-import { type FakeMember, fakeMember } from './fake-member.ts'
+import { type FakeMember, fakeMember, LOOKING_WORDS } from './fake-member.ts'
 
 export const PASSWORD = 'secret'
 
@@ -21,6 +21,8 @@ export interface Server {
   readonly tcp: FakeMember
   readonly line: (role?: string) => string
   up: boolean
+  /** The server is in an election: it accepts no session and reports no state. */
+  looking?: boolean
 }
 
 /** Thrown where the process would have been killed. */
@@ -61,6 +63,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
     id === model.leader ? 'leader' : membership().servers.get(id) === 'observer' ? 'observer' : 'follower'
   const wordsOf = (id: number): Readonly<Record<string, string>> => {
     if (!servers.get(id)!.up) return { srvr: '', mntr: '', conf: '' }
+    if (servers.get(id)!.looking) return LOOKING_WORDS
     const srvr = ['Zookeeper version: 3.9.5-x, built on y', `Zxid: 0x${zxid.toString(16)}`, `Mode: ${modeOf(id)}`]
     const conf = ['tickTime=2000', `serverId=${id}`, 'initLimit=10', 'syncLimit=5', 'membership: ', config()]
     const mntr = [`zk_server_state\t${modeOf(id)}`, `zk_peer_state\t${modeOf(id)} - broadcast`]
@@ -138,7 +141,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
   }
 
   model.begin = (voters, observers = []) => {
-    for (const server of servers.values()) server.up = true
+    for (const server of servers.values()) Object.assign(server, { up: true, looking: false })
     nodes.clear()
     const lines = [
       ...voters.map((id) => servers.get(id)!.line()),
@@ -150,7 +153,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
   }
   model.withSession = async ({ connect, auth }, work) => {
     const ports = connect.split(',').map((one) => Number(one.split(':')[1]))
-    const up = [...servers.values()].filter((server) => server.up && ports.includes(server.tcp.port))
+    const up = [...servers.values()].filter((server) => server.up && !server.looking && ports.includes(server.tcp.port))
     if (up.length === 0) fail('server.refused')
     const id = ++sessions
     try {

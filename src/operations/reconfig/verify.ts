@@ -69,7 +69,7 @@ export async function verifyReconfig(agreed: Agreed, context: VerifyContext): Pr
 
 /** Asks until all members have it, serve, and are in sync, or the time is over. */
 async function settle(agreed: Agreed, context: VerifyContext): Promise<Settled> {
-  const { sessions, places, signal } = context
+  const { sessions, places, down, signal } = context
   const until = clock.now() + SETTLE_MS
   for (;;) {
     const options = { ...sessions.access, discover: true, signal }
@@ -79,7 +79,9 @@ async function settle(agreed: Agreed, context: VerifyContext): Promise<Settled> 
     const configs = await Promise.all(overview.members.map((member) => configOf(member, sessions.access, signal)))
     const settled = { overview, configs }
     const open = [post1(settled, agreed, context), ...post3(settled, agreed, context), post4(settled, agreed)]
-    if (open.every(({ ok }) => ok !== false) || clock.now() > until) return settled
+    // A member whose role has changed reports no configuration until it has rejoined.
+    const rejoining = overview.members.some((member) => stateOf(member) === 'looking' && !down.has(idOf(member)!))
+    if ((!rejoining && open.every(({ ok }) => ok !== false)) || clock.now() > until) return settled
     await clock.sleep(AGAIN_MS, signal)
   }
 }

@@ -80,8 +80,9 @@ async function afterElection(found: FoundTarget, patienceMs: number, signal: Abo
   for (;;) {
     const observer = await observerOf(found, signal)
     const { leaders, members, overview } = observer.first
-    const isOver =
-      leaders.length === 1 && members.filter(({ ready, role }) => !ready && role === 'participant').length <= 1
+    const away = members.filter(({ ready, role }) => !ready && role === 'participant')
+    // One voter may have been left stopped. A voter that responds is still rejoining.
+    const isOver = leaders.length === 1 && away.length <= 1 && away.every(({ answer }) => answer === null)
     if (isOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until) return observer
     await clock.sleep(LOOK_MS, signal)
   }

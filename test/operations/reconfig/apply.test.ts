@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { abortChange } from '../../../src/change/ensemble/abort.ts'
 import { listJournals } from '../../../src/change/ensemble/find.ts'
 import { journalsFolder, progressOf } from '../../../src/change/ensemble/journal.ts'
@@ -18,7 +18,7 @@ import { useTestClock } from '../../helpers/clock.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { Crash, type ModelEnsemble, modelEnsemble, PASSWORD } from '../../helpers/model-ensemble.ts'
 
-useTestClock()
+const time = useTestClock()
 
 const model = vi.hoisted(() => ({ ensemble: undefined as unknown as ModelEnsemble }))
 vi.mock('../../../src/net/client/session.ts', () => ({
@@ -119,6 +119,27 @@ async function forget(): Promise<void> {
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll(`"pid":${process.pid},`, '"pid":4194305,'))
   }
 }
+
+test('verification waits for a new observer that is still in an election', async () => {
+  const scenario: Scenario = {
+    title: 'an observer joins',
+    voters: [1, 2, 3],
+    request: () => ({ kind: 'add', servers: [line(4, 'observer')], specs: [] }),
+    to: () => [...voters(1, 2, 3), line(4, 'observer')],
+    steps: 1,
+  }
+  const ensemble = begin(scenario)
+  const { change } = await prepare(scenario)
+  let rejoined = false
+  Object.defineProperty(ensemble.servers.get(4), 'looking', {
+    configurable: true,
+    get: () => ensemble.changes > 0 && !rejoined,
+  })
+  onTestFinished(() => void delete ensemble.servers.get(4)!.looking)
+  time.after(10_000, () => (rejoined = true))
+  const { verified } = await change.apply()
+  expect(verified.slice(0, 2)).toMatchObject([{ ok: true, detail: expect.stringContaining('4 of 4') }, { ok: true }])
+})
 
 describe.each(SCENARIOS)('$title', (scenario) => {
   test('is carried out, verified and over', async () => {

@@ -166,6 +166,24 @@ test('a second member that goes stops it', async () => {
   expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
 })
 
+test('resume waits for a finished member that is still in an election', async () => {
+  await using ensemble = await FakeEnsemble.start('timeout: 2s')
+  const stopped = await rolled(
+    ensemble,
+    doing(async (id) => {
+      await ensemble.lead(3)
+      await ensemble.restart(id)
+    }),
+  )
+  expect(order(stopped)).toEqual([1])
+  leave(stopped)
+  await ensemble.startElection(1)
+  time.after(1000, () => ensemble.restart(1))
+  const live = { inventory: ensemble.inventory }
+  const resumed = await prepareResume({ live, journal: undefined, exec: undefined }, context())
+  expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
+})
+
 test('members can change when a roll that cannot go on is given up', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const live = { inventory: ensemble.inventory }
