@@ -104,7 +104,8 @@ test('the examples of the live commands run, in the order of a rehearsal', async
     for (const written of commands.find(({ words }) => words.join(' ') === name)!.examples) {
       // nothing serves after a kill or pause of all: bring them back first
       if (name === 'sandbox start') await shell('zkops sandbox resume rehearsal')
-      const example = written.replace('zk1:2181', first)
+      // A busy machine can take several seconds to start zkops.
+      const example = written.replace('zk1:2181', first).replace(/^timeout 3 /, 'timeout 15 ')
       const { exitCode, stdout, stderr } = await shell(example)
       // on a busy machine a member may be slow to answer, which is a finding; three servers are no reason to grow
       // the ensemble that runs is not the one that was recovered

@@ -4,6 +4,7 @@
  */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { readUndoFile } from '../../src/change/znodes/undo-file.ts'
 import { prepareResume } from '../../src/operations/reconfig/resume.ts'
@@ -210,7 +211,7 @@ test('an interrupted roll config is resumed, and its undo command restores the f
   interrupt(JOURNALS.roll, 3)
 
   // The restart command asks this process, which runs the members, through a file.
-  const exec = `touch ${root}/restart.{id}; while [ -e ${root}/restarting ] || [ -e ${root}/restart.{id} ]; do sleep 0.05; done`
+  const exec = `touch ${root}/restart.{id}; while [ -e ${root}/restart.{id} ] || [ -e ${root}/restarting ]; do sleep 0.05; done`
   const restarted: number[] = []
   const timer = setInterval(async () => {
     const id = [1, 2, 3].find((one) => existsSync(join(root, `restart.${one}`)))
@@ -218,7 +219,10 @@ test('an interrupted roll config is resumed, and its undo command restores the f
     write('restarting', '')
     rmSync(join(root, `restart.${id}`))
     restarted.push(id)
-    await ensemble.restart(id)
+    await ensemble.end(id)
+    // The closed port is the only evidence of a restart, so it must outlast a stall of zkops.
+    await sleep(1500)
+    await ensemble.begin(id)
     rmSync(join(root, 'restarting'))
   }, 20)
   onTestFinished(() => clearInterval(timer))
@@ -231,7 +235,7 @@ test('an interrupted roll config is resumed, and its undo command restores the f
   const undo = JSON.parse(read(JOURNALS.roll).split('\n')[0]!).plan.undo.replace('zkops ', '')
   expect(await run(`${undo} --settle 50ms --execute --exec`, exec)).toMatchObject({ exitCode: 0, outcome: 'done' })
   expect(current()).toEqual(old)
-})
+}, 120_000)
 
 describe('health state', () => {
   const check = () => run('health check --ensemble stored --state state/health.json')

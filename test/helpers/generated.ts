@@ -82,5 +82,5 @@ export async function stockClient(port: number, ...command: readonly string[]): 
   // clients of 3.4 and 3.6 do not get along with newer Java
   const { classPath } = await locate({ version: '3.9.5', progress: noProgress })
   const main = ['-cp', classPath.join(':'), 'org.apache.zookeeper.ZooKeeperMain']
-  return (await run(findJava(), [...main, '-server', `127.0.0.1:${port}`, ...command])).stdout
+  return (await run(findJava(), [...main, '-waitforconnection', '-server', `127.0.0.1:${port}`, ...command])).stdout
 }

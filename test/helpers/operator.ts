@@ -4,6 +4,7 @@ import { expect } from 'vitest'
 import { zkops } from './cli.ts'
 import type { TestEnsemble } from './ensemble.ts'
 import { makeJoiners } from './joiners.ts'
+import { idOfState } from './roller.ts'
 import { expectValid } from './schema.ts'
 import { type RealServer, startServer } from './server.ts'
 
@@ -59,12 +60,6 @@ export async function operatorOf(ensemble: TestEnsemble, version: string, folder
   const env = { ZKOPS_PASSWORD: password, XDG_STATE_HOME: join(folder, 'state') }
   const access = ['--connect', ensemble.connect, '--auth-user', 'super']
   const joiners: RealServer[] = []
-  const state = async (wanted: string) => {
-    const { servers } = await ensemble.observe()
-    const found = servers.find((server) => server.state === wanted)
-    if (found === undefined) throw new Error(`none of ${ensemble.connect} is ${wanted}`)
-    return found.id
-  }
   const operator: Operator = {
     env,
     access,
@@ -98,8 +93,8 @@ export async function operatorOf(ensemble: TestEnsemble, version: string, folder
       const { servers } = JSON.parse(stdout) as { servers: { id: number; role: string }[] }
       return servers.map(({ id, role }) => (role === 'observer' ? `${id}o` : String(id))).join(' ')
     },
-    leader: () => state('leading'),
-    follower: () => state('following'),
+    leader: () => idOfState(ensemble, 'leading'),
+    follower: () => idOfState(ensemble, 'following'),
     async joiner(id, role = 'participant', like = undefined) {
       const [made] = await makeJoiners(ensemble, version, join(folder, `j${id}`), [id], role, like)
       const { config, clientPort, adminPort, value } = made!

@@ -1,3 +1,4 @@
+import { vi } from 'vitest'
 import { zkops } from './cli.ts'
 import type { TestEnsemble } from './ensemble.ts'
 import { expectValid } from './schema.ts'
@@ -55,8 +56,12 @@ export async function pids(ensemble: TestEnsemble): Promise<readonly (number | n
   return (await ensemble.observe()).servers.map(({ pid }) => pid)
 }
 
-export async function idOfState(ensemble: TestEnsemble, state: string): Promise<number> {
-  const found = (await ensemble.observe()).servers.find((server) => server.state === state)
-  if (found === undefined) throw new Error(`none of ${ensemble.connect} is ${state}`)
-  return found.id
+/** Polls, because a busy server can miss the timeout of a single query. */
+export function idOfState(ensemble: TestEnsemble, state: string): Promise<number> {
+  const find = async () => {
+    const found = (await ensemble.observe()).servers.find((server) => server.state === state)
+    if (found === undefined) throw new Error(`none of ${ensemble.connect} is ${state}`)
+    return found.id
+  }
+  return vi.waitFor(find, { timeout: 30_000, interval: 200 })
 }

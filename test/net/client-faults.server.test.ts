@@ -174,7 +174,7 @@ test('pings keep an idle session, and an unanswered ping ends the connection', a
       proxy.faults.silent = true
       await expect.poll(() => session.isConnected(), WAIT).toBe(false)
     },
-    { sessionTimeoutMs: 4000 },
+    { sessionTimeoutMs: 8000 },
   )
 })
 

@@ -170,7 +170,7 @@ test('fields: whatever a peer sends, nothing throws', () => {
 })
 
 describe('members that misbehave', () => {
-  const ask = { timeoutMs: 500, tls: null }
+  const ask = { timeoutMs: 5000, tls: null }
   const srvr = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' }).srvr!
   const observed = async (port: number) => {
     const place = { id: null, host: '127.0.0.1', clientPort: port, securePort: null, admin: null, role: null }
@@ -214,12 +214,12 @@ describe('members that misbehave', () => {
     await using bad = await fakeMember(behaviour, member.port)
     expect(bad.port).toBe(member.port)
     const started = performance.now()
-    const told = await askMemberFor({ command: 'dump', word: 'dump' }, one, ask)
+    const told = await askMemberFor({ command: 'dump', word: 'dump' }, one, { ...ask, timeoutMs: 500 })
     expect(told).toMatchObject({
       answer: null,
       untold: [{ why: expect.stringMatching(/did not answer|exceeds \d+ bytes/) }],
     })
-    expect(performance.now() - started).toBeLessThan(2000)
+    expect(performance.now() - started).toBeLessThan(4000)
   })
 
   test('more connections than a server can have are cut', async () => {

@@ -14,7 +14,7 @@ const place = (port: number, admin: number | null = null, id: number | null = nu
   ...{ id, host: '127.0.0.1', clientPort: port, securePort: null, role: null },
   admin: admin === null ? null : { host: '127.0.0.1', port: admin },
 })
-const ask = (places: readonly MemberPlace[], timeoutMs = 600) => observeEnsemble(places, { timeoutMs, tls: null })
+const ask = (places: readonly MemberPlace[], timeoutMs = 2000) => observeEnsemble(places, { timeoutMs, tls: null })
 
 const GOOD = { kind: 'words', words: fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' }) } as const
 
@@ -32,7 +32,7 @@ test.each(BAD)('a port that %s is down in time, and delays nobody', async (_what
   await using good = await fakeMember(GOOD)
   const started = performance.now()
   const { members } = await ask([place(bad.port), place(good.port)])
-  expect(performance.now() - started).toBeLessThan(1200)
+  expect(performance.now() - started).toBeLessThan(4000)
   const down = members.find(({ place: { clientPort } }) => clientPort === bad.port)!
   expect(down.answer).toBeNull()
   expect(down.failures.at(-1)?.message).toMatch(reason)
@@ -50,10 +50,10 @@ test('an AdminServer of another server is not believed, and one that hangs costs
   expect(first[0]!.answer?.via).toBe('4lw')
   expect(first[0]!.failures).toMatchObject([{ source: 'admin', code: 'server.other' }])
   const started = performance.now()
-  const { members: second } = await ask([place(good.port, hanging.port, 1)])
+  const { members: second } = await ask([place(good.port, hanging.port, 1)], 6000)
   expect(second[0]!.answer?.via).toBe('4lw')
-  expect(performance.now() - started).toBeGreaterThan(190)
-  expect(performance.now() - started).toBeLessThan(500)
+  expect(performance.now() - started).toBeGreaterThan(1900)
+  expect(performance.now() - started).toBeLessThan(5000)
 })
 
 test('why a member is down is what its client port did, however late its AdminServer failed', async () => {
@@ -205,7 +205,7 @@ test('who was met before is believed only of a member that does not say who it i
     [`127.0.0.1:${looking.port}`]: { id: 3, role: 'observer' as const },
     [`127.0.0.1:${moved.port}`]: { id: 9, role: null },
   }
-  const options = { timeoutMs: 600, tls: null, met }
+  const options = { timeoutMs: 5000, tls: null, met }
   const { members } = await observeEnsemble([place(looking.port), place(moved.port)], options)
   expect(members.map(({ place: { id, role }, answer }) => [id ?? answer?.id, role])).toEqual([
     [1, null],

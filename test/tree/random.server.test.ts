@@ -78,9 +78,11 @@ test.each(VERSIONS)(
       const found = dump(ours)
       ignored += ours.proof.ignored.noNode + ours.proof.ignored.nodeExists
       const wanted = theirs[i]!
+      // The kill can truncate the newest snapshot. Both restores then start from the previous one.
+      const loaded = ours.snapshot?.zxid ?? one.from!
       // 3.8.4 and 3.9.2 on refuse some of their own fuzzy snapshots
       if (/Failed to fetch acls/.test(wanted.failed ?? '')) {
-        const next = zxids.find((zxid) => zxid > (wanted.reached! < 0n ? one.from! : wanted.reached!))
+        const next = zxids.find((zxid) => zxid > (wanted.reached! < 0n ? loaded : wanted.reached!))
         expect({ name: one.name, listMissingAt: ours.proof.listMissingAt }).toEqual({
           name: one.name,
           listMissingAt: next,
@@ -95,7 +97,7 @@ test.each(VERSIONS)(
       // a server reports those too that turn out harmless
       const first = [firstMismatch, ...explained].flatMap((at) => at?.zxid ?? []).sort((a, b) => Number(a - b))[0]
       const own = ours.snapshot?.digest?.zxid
-      const wrong = snapshotDigest === 'wrong' || (snapshotDigest === 'stale' && own! > one.from!) ? own : first
+      const wrong = snapshotDigest === 'wrong' || (snapshotDigest === 'stale' && own! > loaded) ? own : first
       expect({ name: one.name, wrong }).toEqual({ name: one.name, wrong: wanted.mismatches[0] })
       if (i % 5 !== 0) continue
       const plain = await restoreHere(one, { rules, kernel: createPlainTree() })

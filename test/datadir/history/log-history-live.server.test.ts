@@ -35,7 +35,7 @@ describe.each(CASES.map((one) => [`${one.version}, ${one.how}`, one] as const))(
     await using ensemble = await startEnsemble({
       zookeeper: version,
       members,
-      properties: { tickTime: 500, extendedTypesEnabled: 'true', ...properties },
+      properties: { tickTime: 500, initLimit: 120, syncLimit: 60, extendedTypesEnabled: 'true', ...properties },
       jvmFlags: ['-Dznode.container.checkIntervalMs=300'],
     })
     const told = await tellStory(ensemble, version)
@@ -44,6 +44,8 @@ describe.each(CASES.map((one) => [`${one.version}, ${one.how}`, one] as const))(
 })
 
 async function checkAgainst(told: Told, logDir: string): Promise<void> {
+  // Only a quorum has to log the last expiry before clients see it.
+  await expect.poll(async () => (await history('/story/killed', [logDir])).events, { timeout: 60_000 }).toHaveLength(2)
   const expected = told.changes.filter(({ path }) => path === '/story' || path.startsWith('/story/'))
   const { events, findings } = await history('/story', [logDir], { recursive: true })
   expect(findings).toEqual([])

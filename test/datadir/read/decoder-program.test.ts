@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, test } from 'vitest'
 import { type ProgramDecoded, runDecoder } from '../../../src/datadir/read/decoder-program.ts'
+import { procStat } from '../../../src/support/process-identity.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-decoder-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -30,16 +31,8 @@ async function pidIn(file: string): Promise<number> {
 
 /** Waits until the process is gone; a test that hangs here has failed. */
 async function gone(pid: number): Promise<void> {
-  for (;;) {
-    try {
-      process.kill(pid, 0)
-    } catch {
-      return
-    }
-    // a zombie of another parent is gone as well
-    if (readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.startsWith('Z')) return
-    await sleep(10)
-  }
+  // A zombie of another parent counts as gone.
+  while ((procStat(pid)?.state ?? 'Z') !== 'Z') await sleep(10)
 }
 
 describe('answers', () => {

@@ -12,7 +12,8 @@ import { planned } from '../../helpers/snapshot-build.ts'
 import { startsOf } from '../../helpers/tree-oracle.ts'
 
 test('a start that deletes TTL znodes, and one behind it, without a write since', async () => {
-  const properties = { extendedTypesEnabled: 'true', snapCount: 60 }
+  // The server takes a snapshot after a random 36 to 70 transactions, so never at the last of the workload's 71.
+  const properties = { extendedTypesEnabled: 'true', snapCount: 70 }
   await using ensemble = await startEnsemble({ members: 0, zookeeper: '3.9.5', properties })
   await runJava('3.9.5', 'Workload', [ensemble.connect, '3.9.5', 'all'])
   await ensemble.kill()

@@ -3,10 +3,10 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { type CompareDataResult, compareData } from '../../../src/operations/data/compare.ts'
 import { diagnose } from '../../../src/operations/data/doctor/doctor.ts'
+import { showEpochs } from '../../../src/operations/data/epoch/inspect.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { Victim } from '../../helpers/damages.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
@@ -30,6 +30,7 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.5'] : ['3.9.5'])(
     await using ensemble = await startEnsemble({ zookeeper: version, properties: { tickTime: 1000 } })
     const write = (count: number) => runJava(version, 'Workload', [ensemble.connect, version, 'some', String(count)])
     await write(8)
+    await untilAllLogged(ensemble)
 
     // a follower stays behind
     const [follower] = await inState(ensemble, 'following')
@@ -69,12 +70,13 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.5'] : ['3.9.5'])(
     await using ensemble = await startEnsemble({ zookeeper: version, observers: 1, properties: { tickTime: 1000 } })
     const write = (count: number) => runJava(version, 'Workload', [ensemble.connect, version, 'some', String(count)])
     await write(8)
+    await untilAllLogged(ensemble)
     const leader = await loneProposal(ensemble)
     await ensemble.start(...ensemble.status.servers.map(({ id }) => id).filter((id) => id !== leader))
     await write(8)
     await ensemble.start(leader)
     await write(8)
-    await sleep(500)
+    await untilAllLogged(ensemble)
     await ensemble.kill()
     const members = keep(ensemble, join(shelf, 'back'))
     const result = await compared(members)
@@ -86,14 +88,28 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.5'] : ['3.9.5'])(
   600_000,
 )
 
+const WAIT = { timeout: 60_000, interval: 100 }
+
+async function lastZxids({ status: { servers } }: TestEnsemble): Promise<readonly bigint[]> {
+  const places = { directories: servers.map(({ dataDir }) => dataDir), logDirs: servers.map(({ logDir }) => logDir) }
+  return (await showEpochs({ ...common, ...places })).directories.map(({ lastZxid }) => lastZxid)
+}
+
+/** A write is acknowledged before the slowest member has logged it. */
+async function untilAllLogged(ensemble: TestEnsemble): Promise<void> {
+  await expect.poll(async () => new Set(await lastZxids(ensemble)).size, WAIT).toBe(1)
+}
+
 /** Its leader logs a proposal that nobody acknowledges, and all of them are killed. */
 async function loneProposal(ensemble: TestEnsemble): Promise<number> {
   const [leader] = await inState(ensemble, 'leading')
   const others = ensemble.status.servers.map(({ id }) => id).filter((id) => id !== leader)
+  const logged = async () => (await lastZxids(ensemble))[leader! - 1]!
   await ensemble.pause(...others)
+  const before = await logged()
   const { clientPort } = ensemble.status.servers.find(({ id }) => id === leader)!
   const client = connect(clientPort, '127.0.0.1', () => client.write(NEW_SESSION)).on('error', () => {})
-  await sleep(1500)
+  await expect.poll(logged, WAIT).toBeGreaterThan(before)
   await ensemble.kill()
   client.destroy()
   return leader!

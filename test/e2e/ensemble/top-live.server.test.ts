@@ -64,14 +64,14 @@ describe.each(RELEASES)('%s', (zookeeper) => {
       const mean = seen.reduce((sum, one) => sum + one, 0) / seen.length
       expect(mean).toBeGreaterThan(rate * 0.5)
       expect(mean).toBeLessThan(rate * 2)
-      expect(last.requestsPerS!).toBeGreaterThan(mean * 0.5)
+      expect(last.requestsPerS!).toBeGreaterThan(last.writesPerS! * 0.5)
       expect(last.latencyMs === null).toBe(!modern)
       expect(last.clients).toMatchObject([{ address: '127.0.0.1', connections: expect.any(Number) }])
       expect(last.clients![0]!.connections).toBeGreaterThanOrEqual(1)
       // between two looks only
-      expect(last.clients![0]!.requestsPerS!).toBeGreaterThan(mean * 0.2)
+      expect(last.clients![0]!.requestsPerS!).toBeGreaterThan(last.writesPerS! * 0.2)
 
-      const pty = zkopsInPty([...args, '--interval', '400ms', '--timeout', '2s'], { columns: 100 })
+      const pty = zkopsInPty([...args, '--interval', '400ms', '--timeout', '6s'], { columns: 100 })
       await pty.until((screen) => /leading/.test(screen) && screen.match(/following/g)?.length === 2)
       await pty.until((screen) => /127\.0\.0\.1 +\d+ +[\d,.]+ +\d+/.test(screen))
       const follower = last.members.find(({ state }) => state === 'following')!

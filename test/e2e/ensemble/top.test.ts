@@ -110,6 +110,7 @@ test('it follows the size of its window, and draws only what changes', async () 
   await pty.until(shown)
   const before = pty.output().length
   await new Promise((resolve) => setTimeout(resolve, 1500))
+  await pty.until(() => pty.output().includes('\x1b[1;1H', before))
   const drawn = pty.output().slice(before)
   // the clock, and with it a line or two for each of fifteen looks
   expect(drawn).toContain('\x1b[1;1H')

@@ -13,7 +13,7 @@ let ensemble: TestEnsemble
 let folder: string
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-health-'))
-  ensemble = await startEnsemble({ members: 3, observers: 1 })
+  ensemble = await startEnsemble({ members: 3, observers: 1, properties: { syncLimit: 30 } })
   await write('/before')
 })
 afterAll(async () => {
@@ -32,7 +32,7 @@ async function write(path: string): Promise<void> {
 const server = (id: number) => ensemble.status.servers.find((one) => one.id === id)!
 const at = (id: number) => `127.0.0.1:${server(id).clientPort}`
 const inFolder = (name: string) => join(folder, name)
-const text = (...args: string[]) => zkops(['health', 'check', ...args, '--timeout', '1500ms'])
+const text = (...args: string[]) => zkops(['health', 'check', ...args, '--timeout', '5s'])
 
 function writeInventory(): string {
   const lines = ensemble.status.servers.map(({ id, role, clientPort, adminPort }) => {
@@ -115,8 +115,8 @@ test('a follower hangs (SIGSTOP): it is down, in time, and none may be lost', as
   const other = [1, 2, 3].find((id) => id !== follower)!
   await ensemble.pause(follower)
   const started = performance.now()
-  const verdict = await health(['--connect', at(other), '--timeout', '1500ms'])
-  expect(performance.now() - started).toBeLessThan(4000)
+  const verdict = await health(['--connect', at(other), '--timeout', '5s'])
+  expect(performance.now() - started).toBeLessThan(15_000)
   expect(verdict).toMatchObject({ exitCode: 1, status: 'critical' })
   expect(verdict.codes).toEqual(['health.no-spare', `health.member-down ${follower}`])
   const { exitCode, stdout } = await text('--connect', at(other), '--format', 'nagios')

@@ -75,8 +75,10 @@ async function cutOff(ensemble: TestEnsemble, leader: string): Promise<void> {
 
 describe.each(RELEASES)('%s', (zookeeper) => {
   test('every member reaches every other; only the leader listens on its quorum port; nothing is disturbed', async () => {
-    await using ensemble = await startEnsemble({ zookeeper, members: 3, observers: 1 })
+    await using ensemble = await startEnsemble({ zookeeper, members: 3, observers: 1, properties: { syncLimit: 30 } })
     const before = await epochs(ensemble)
+    // The first election can have a false start, so only later lines count.
+    const offsets = [1, 2, 3].map((id) => serverLog(ensemble, id).length)
     await withInventory(
       ensemble,
       () => 'sh -c',
@@ -97,7 +99,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
 
         expect(await epochs(ensemble)).toEqual(before)
         // lines of handshakes, and none of anything worse
-        const logs = [1, 2, 3].map((id) => serverLog(ensemble, id)).join('\n')
+        const logs = offsets.map((offset, i) => serverLog(ensemble, i + 1).slice(offset)).join('\n')
         expect(logs).toMatch(/Exception reading or writing challenge/)
         expect(logs).toMatch(/GOODBYE/)
         expect(logs).not.toMatch(/leaving the listener|Leaving listener|Shutting down leader|shutdown Leader/i)
@@ -111,7 +113,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
         )
         const id = Number(follower!.to)
         await ensemble.pause(id)
-        const stopped = await network(['--inventory', inventory, '--timeout', '1500ms'])
+        const stopped = await network(['--inventory', inventory, '--timeout', '5s'])
         expect(stopped.exitCode).toBe(1)
         expect(codes(stopped.result)).toEqual([`error network.half-open ${id}`])
         await ensemble.resume(id)

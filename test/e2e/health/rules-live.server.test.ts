@@ -23,7 +23,9 @@ describe.each(LINES)('%s', (zookeeper) => {
     const inventory = join(folder, 'zkops.yaml')
     writeFileSync(inventory, `ensembles:\n  one:\n    servers:\n      - {id: 0, host: 127.0.0.1, ports: ${ports}}\n`)
     const state = ['--state', join(folder, 'state.json')]
-    const first = await health(['--inventory', inventory, '--local', ...state, ...CALM])
+    // Only the AdminServer reports the heap, and four-letter commands take over after a third of the timeout.
+    const patient = ['--timeout', '60s']
+    const first = await health(['--inventory', inventory, '--local', ...state, ...patient, ...CALM])
     expect(first).toMatchObject({ status: 'ok', codes: [] })
     const value = (name: string) => first.result.metrics.find((metric) => metric.name === name)?.value
     expect(value('heap_max')).toBeGreaterThan(2 ** 24)
@@ -37,7 +39,7 @@ describe.each(LINES)('%s', (zookeeper) => {
     appendFileSync(config, '\ntickTime=3000\n')
     const later = new Date(Date.now() + 120_000)
     utimesSync(config, later, later)
-    const changed = await health(['--inventory', inventory, '--local', ...state, ...CALM])
+    const changed = await health(['--inventory', inventory, '--local', ...state, ...patient, ...CALM])
     expect(changed.codes).toEqual(['health.file-differs 0', 'health.restart-pending 0'])
     expect(changed.result.findings[0]!.message).toMatch(/tickTime \(running \d+, file 3000\)/)
 
@@ -47,6 +49,7 @@ describe.each(LINES)('%s', (zookeeper) => {
       '--inventory',
       inventory,
       ...state,
+      ...patient,
       '--json',
     ])
     const result = JSON.parse(stdout) as ForecastResult

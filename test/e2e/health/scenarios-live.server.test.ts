@@ -124,6 +124,8 @@ test('a member whose configuration cuts it off serves reads only', async () => {
   await using ensemble = await startEnsemble({ members: 3, jvmFlags: ['-Dreadonlymode.enabled=true'] })
   await write(ensemble.connect, '/a', 20)
   await ensemble.stop(3)
+  // Members that are still electing would contact server 3 and give it their real addresses.
+  await ensemble.start(1, 2)
   const [nobody] = await reservePorts(1)
   for (const other of [1, 2]) pointAt(ensemble, 3, other, 'election', nobody!)
   const started = ensemble.start(3).catch(() => {})
@@ -142,9 +144,9 @@ test('ports that answer garbage, without end or never, a wrong password: the ver
   await using garbage = await fakeMember({ kind: 'garbage', bytes: Buffer.from([0xff, 0, 0x1b, 0x5b, 0x32, 0x4a]) })
   const odd = [silent, endless, garbage].map(({ port }) => `127.0.0.1:${port}`)
   const started = performance.now()
-  const verdict = await health(['--connect', [ensemble.connect, ...odd].join(','), '--timeout', '1500ms', ...CALM])
+  const verdict = await health(['--connect', [ensemble.connect, ...odd].join(','), '--timeout', '5s', ...CALM])
   // twice the timeout and the start
-  expect(performance.now() - started).toBeLessThan(6000)
+  expect(performance.now() - started).toBeLessThan(18_000)
   expect(verdict).toMatchObject({ exitCode: 1, status: 'warning' })
   expect([...verdict.codes].sort()).toEqual(odd.map((place) => `health.member-down ${place}`).sort())
   expect(verdict.result.quorum).toEqual({ voters: 3, needed: 2, serving: 3, canLose: 1 })

@@ -195,7 +195,11 @@ test('as servers come, with AdminServers at their usual port and srvr only: an o
     await using ensemble = await startStatic(folder, ['127.0.5.1', '127.0.5.2'], ['standaloneEnabled=false'], 1)
     const args = ['--connect', ensemble.places[0]!, ...CALM]
     const isAdmin = ({ via }: { readonly via: string | null }) => via === 'admin'
-    const healthy = await healthUntil(args, ({ members }) => members.length === 2 && members.every(isAdmin))
+    // An AdminServer responds before its member has synced.
+    const healthy = await healthUntil(
+      args,
+      (verdict) => statesOf(verdict) === '1:leading 2:observing' && verdict.members.every(isAdmin),
+    )
     expect([healthy.exitCode, healthy.codes, statesOf(healthy)]).toEqual([0, [], '1:leading 2:observing'])
     await ensemble.stop(2)
     expect(await health(args)).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.member-down 2'] })

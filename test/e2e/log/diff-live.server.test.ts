@@ -111,9 +111,9 @@ describe.each(FULL ? RELEASES : (['3.4.14', '3.6.4', '3.9.5'] as const))('%s', (
     await ensemble.start(first)
     await write(ensemble.connect, 'some', '5')
     const end = (await settled(server(first), server(one))).sides[1]!.lastZxid as unknown as string
-    await tail.until(() => tail.zxids().at(-1) === end)
+    await tail.until(() => tail.zxids().includes(end))
     const { stderr } = await tail.interrupt()
-    const healed = await diff(server(first), server(one))
+    const healed = await settled(server(first), server(one))
     // up to 3.5 by TRUNC and a snapshot of its own, later by SNAP: the branch stays in its old log
     const kinds = healed.only.map(({ kind }) => kind)
     expect(kinds).toEqual(kinds.includes('branch') ? ['branch', 'snapshot-sync'] : ['snapshot-sync'])
@@ -137,7 +137,7 @@ describe.each(FULL ? RELEASES : (['3.4.14', '3.6.4', '3.9.5'] as const))('%s', (
     await write(ensemble.connect, 'some', '5')
     await sleep(500)
     const other = late === one ? two : one
-    const synced = await diff(server(late), server(other))
+    const synced = await settled(server(late), server(other))
     expect(synced).toMatchObject({ verdict: 'prefix', firstDifference: null })
     expect(new Set(synced.only.map(({ kind }) => kind)), JSON.stringify(synced)).toEqual(new Set(['snapshot-sync']))
   }, 240_000)

@@ -87,7 +87,7 @@ test('| head ends it with 0 when the next record comes', async () => {
   const dir = join(folder, 'live')
   mkdirSync(dir)
   writeFileSync(join(dir, 'log.1'), log(creates(3)))
-  const line = `"${process.execPath}" "${BIN}" log tail -f --format jsonl "${dir}"; echo "exit $?" >&2`
+  const line = `"${process.execPath}" "${BIN}" log tail -f -n 1000 --format jsonl "${dir}"; echo "exit $?" >&2`
   let over = false
   const done = run('sh', ['-c', `{ ${line}; } | head -n 1`]).finally(() => {
     over = true

@@ -136,6 +136,9 @@ test('plans that are kept, and what happens in between', async () => {
   writeFileSync(file, text.replace('leaving: 4', 'leaving: 3'))
   expect((await user.reconfig(['apply', '--plan', file, '--execute'])).exitCode).toBe(3)
 
+  // The removed observer rejoins as a non-voting follower and cannot be added before that.
+  await expect.poll(async () => (await ensemble.observe()).servers[3]!.state, { timeout: 90_000 }).toBe('following')
+
   // somebody has the lock
   await withSession({ connect: voter, timeoutMs: 20_000 }, async (session) => {
     await session.create('/zkops', null, 'container').catch(() => {})

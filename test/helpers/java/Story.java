@@ -175,6 +175,8 @@ public class Story {
     }
 
     static void awaitGone(String path) throws Exception {
+        // Another session may have created the znode through another member.
+        zk.sync(path, (rc, synced, context) -> {}, null);
         for (int i = 0; i < 400; i++) {
             if (zk.exists(path, false) == null) return;
             Thread.sleep(100);

@@ -13,7 +13,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { afterAll, describe, expect, test } from 'vitest'
+import { afterAll, describe, expect, test, vi } from 'vitest'
 import { aloneIn } from '../../../src/change/files/change-lock.ts'
 import { applySwap, prepareSwap } from '../../../src/change/files/swap-files.ts'
 import { restore } from '../../../src/datadir/read/restore.ts'
@@ -165,7 +165,9 @@ test('every moment of a time can be restored afterwards', async () => {
   // into the third log: the snapshot before it must stay
   const log = readFileSync(join(place, 'version-2/log.4a'))
   const timeMs = Number(log.readBigInt64BE(16 + 32)) + 1
-  await purged(place, { keepForMs: Date.now() - timeMs })
+  // The next log starts 153 ms later, so the clock must not advance during the purge.
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now())
+  await purged(place, { keepForMs: Date.now() - timeMs }).finally(() => now.mockRestore())
   expect(names(place)).not.toContain('snapshot.0.snappy')
   const from = BigInt(
     `0x${

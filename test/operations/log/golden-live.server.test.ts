@@ -18,7 +18,8 @@ describe.each(RELEASES)('%s, live', (version) => {
     await using ensemble = await startEnsemble({
       zookeeper: version,
       members: 0,
-      properties: { tickTime: 500, extendedTypesEnabled: 'true' },
+      // A slow fsync would outlast the short session timeouts of the workload.
+      properties: { tickTime: 500, extendedTypesEnabled: 'true', forceSync: 'no' },
       jvmFlags: ['-Dznode.container.checkIntervalMs=300'],
     })
     // the client of 3.4 does not connect under Java 14 and later

@@ -142,7 +142,7 @@ describe('the last records', () => {
 describe('following', () => {
   test('an empty directory, a header that grows, records in pieces of one byte', async () => {
     const tail = follow()
-    await sleep(150)
+    await tail.until(() => tail.findings.length === 1)
     const bytes = log(creates(3))
     write('log.1', new Uint8Array())
     for (const byte of bytes) {
