@@ -35,7 +35,7 @@ describe.each((FULL ? RELEASES : (['3.4.14', '3.9.5'] as const)).map((release) =
         .map((text) => text.slice('zookeeper.'.length))
         .filter((key) => !isKnownKey(key) && !OF_CLIENTS.has(key))
       expect(unknown).toEqual([])
-    }, 120_000)
+    })
   },
 )
 

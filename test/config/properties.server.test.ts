@@ -51,7 +51,7 @@ test('random texts read as java.util.Properties reads them, in the order of its 
   for (const [i, text] of texts.entries()) {
     expect(ours(text), JSON.stringify(text.toString('latin1'))).toEqual(JSON.parse(theirs[i]!))
   }
-}, 120_000)
+})
 
 test('entries lie where they say, and everything else between them is comment or blank', () => {
   const random = seeded(8)

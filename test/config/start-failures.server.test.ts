@@ -31,24 +31,20 @@ test.each([
 test.each([
   'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxFactory',
   'watchManagerName=WatchManagerOptimized',
-])(
-  'a server exits with %s',
-  async (setting) => {
-    const dataDir = mkdtempSync(join(tmpdir(), 'zkops-class-'))
-    onTestFinished(() => rmSync(dataDir, { recursive: true }))
-    const [port] = await reservePorts(1)
-    const file = join(dataDir, 'zoo.cfg')
-    writeFileSync(
-      file,
-      `dataDir=${dataDir}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n${setting}\n`,
-    )
-    const { signal } = new AbortController()
-    const { findings } = await lintConfigs({ places: [file], checkFiles: false, resolve: false, detect: false, signal })
-    expect(findings.filter(({ severity }) => severity === 'error')).toMatchObject([{ code: 'config.unknown-class' }])
-    const { classPath } = await locate({ version: '3.9.5', progress: noProgress })
-    const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
-    const { exitCode, stdout, stderr } = await run(findJava(), ['-cp', classPath.join(':'), main, file])
-    expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('ClassNotFoundException')])
-  },
-  90_000,
-)
+])('a server exits with %s', async (setting) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'zkops-class-'))
+  onTestFinished(() => rmSync(dataDir, { recursive: true }))
+  const [port] = await reservePorts(1)
+  const file = join(dataDir, 'zoo.cfg')
+  writeFileSync(
+    file,
+    `dataDir=${dataDir}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n${setting}\n`,
+  )
+  const { signal } = new AbortController()
+  const { findings } = await lintConfigs({ places: [file], checkFiles: false, resolve: false, detect: false, signal })
+  expect(findings.filter(({ severity }) => severity === 'error')).toMatchObject([{ code: 'config.unknown-class' }])
+  const { classPath } = await locate({ version: '3.9.5', progress: noProgress })
+  const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
+  const { exitCode, stdout, stderr } = await run(findJava(), ['-cp', classPath.join(':'), main, file])
+  expect([exitCode, stdout + stderr]).toEqual([1, expect.stringContaining('ClassNotFoundException')])
+})

@@ -70,4 +70,4 @@ test('several addresses are allowed by the JVM flag alone', async () => {
     const view = diskView({ flags: new Map([['zookeeper.multiAddress.enabled', value]]) })
     expect(judge(path, view, releaseOf('3.9.5')!)).toEqual(real)
   }
-}, 60_000)
+})

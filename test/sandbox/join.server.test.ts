@@ -65,4 +65,4 @@ test('nobody joins a server that runs alone, nor 3.4', async () => {
   const { exitCode, stderr } = await run('sandbox', 'join', 'lone')
   expect(exitCode).toBe(2)
   expect(stderr).toContain('zkops sandbox up --members 3')
-}, 60_000)
+})

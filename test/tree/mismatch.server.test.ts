@@ -89,7 +89,6 @@ test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
       explained: [{ cause: 'charset', zxid: from }],
     })
   },
-  120_000,
 )
 
 test('a server that lost its TTL nodes at a start without extended types', async () => {
@@ -113,7 +112,7 @@ test('a server that lost its TTL nodes at a start without extended types', async
   expect(later.proof.snapshotDigest).toBe('stale')
   expect(later.proof.firstMismatch).toBeNull()
   expect(later.proof.mismatches).toBe(0)
-}, 120_000)
+})
 
 test('a server that removed the ephemerals of dead sessions at its start', async () => {
   await using ensemble = await startEnsemble({ ...STANDALONE, zookeeper: '3.9.5' })
@@ -143,7 +142,7 @@ test('a server that removed the ephemerals of dead sessions at its start', async
   expect(proof.firstMismatch).toBeNull()
   expect(proof.explained.map(({ cause }) => cause)).toEqual(['dead-sessions'])
   expect(tree.children('/app/members')).toEqual([])
-}, 120_000)
+})
 
 /** The same snapshot with an empty session table and right seals. */
 function withoutSessions(snapshot: Buffer): Buffer {

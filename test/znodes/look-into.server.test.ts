@@ -152,7 +152,7 @@ test('find: every criterion', async () => {
 test('an expression that backtracks for ever ends the search', async () => {
   const look = await lookAt(made([...BASE, node('/a', { data: `${'a'.repeat(50)}b` })]))
   await expect(found(look, { data: '^(a+)+$' })).rejects.toMatchObject({ code: 'usage.slow-expression' })
-}, 20_000)
+})
 
 test('names that are no UTF-8, a deep tree and a wide one', async () => {
   const deep = Array.from({ length: 3000 }, (_, i) => node('/d'.repeat(i + 1), { data: 'x' }))

@@ -39,4 +39,4 @@ test('a start that deletes TTL znodes, and one behind it, without a write since'
   expect((await planned({ place: file, output: join(folder, 'new') })).plan.base.proof).toMatchObject({
     verdict: 'unproved',
   })
-}, 120_000)
+})

@@ -62,5 +62,4 @@ test.each(FULL ? ALL : SAMPLE)(
       for (const server of started) await server[Symbol.asyncDispose]()
     }
   },
-  120_000,
 )

@@ -46,7 +46,7 @@ test('of 3.9 one server is enough, observers and all', async () => {
   const { members } = JSON.parse(stdout) as { members: { id: number; state: string }[] }
   expect(members.map(({ id }) => id)).toEqual([1, 2, 3, 4])
   expect(members.map(({ state }) => state)).not.toContain('down')
-}, 60_000)
+})
 
 test('with the default whitelist the members are known, and what is not is said', async () => {
   await using ensemble = await startEnsemble({
@@ -80,7 +80,7 @@ test('with the default whitelist the members are known, and what is not is said'
     '3 participant',
     '4 observer',
   ])
-}, 60_000)
+})
 
 test.each(FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6'] : ['3.4.14'])(
   'of %s, all of them named',
@@ -88,7 +88,6 @@ test.each(FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6'] : ['3.4.14'])(
     await using ensemble = await startEnsemble({ zookeeper: version, members: 3 })
     expectAll(ensemble, await init(ensemble.connect, `line-${version}`))
   },
-  60_000,
 )
 
 test('a server alone; nobody at all', async () => {
@@ -102,4 +101,4 @@ test('a server alone; nobody at all', async () => {
   expect(exitCode).toBe(4)
   expect(stderr).toContain('no member of')
   expect(readFileSync(join(stage, 'zkops.yaml'))).toEqual(before)
-}, 60_000)
+})

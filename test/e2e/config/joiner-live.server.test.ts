@@ -43,7 +43,6 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.5'] : ['3.9.5'])(
       rmSync(folder, { recursive: true })
     }
   },
-  120_000,
 )
 
 test.each(FULL ? ['3.5.10', '3.9.5'] : [])(
@@ -67,7 +66,6 @@ test.each(FULL ? ['3.5.10', '3.9.5'] : [])(
       rmSync(folder, { recursive: true })
     }
   },
-  120_000,
 )
 
 test('running members have the last word about what is shared and who they are', async () => {
@@ -109,7 +107,7 @@ test('running members have the last word about what is shared and who they are',
   } finally {
     rmSync(folder, { recursive: true })
   }
-}, 60_000)
+})
 
 test.each(FULL ? ['3.6.4', '3.9.5'] : [])(
   'without the others a joiner without data elects nobody (%s)',
@@ -125,5 +123,4 @@ test.each(FULL ? ['3.6.4', '3.9.5'] : [])(
       rmSync(folder, { recursive: true })
     }
   },
-  120_000,
 )

@@ -32,7 +32,7 @@ test('members that run: epochs and logs agree, and nothing is repaired under the
     'following',
     'leading',
   ])
-}, 120_000)
+})
 
 /** Kills a follower and flips a byte in its newest log; the words that name its directories. */
 async function damagedFollower(ensemble: TestEnsemble) {

@@ -25,7 +25,7 @@ beforeAll(() => {
   short = authority.issue('short', { days: 11 })
   foreign = authority.issue('foreign', { names: 'dns:zk9.example.org' })
   expired = authority.issue('expired', { start: '-100d', days: 10 })
-}, 120_000)
+})
 afterAll(() => rmSync(folder, { recursive: true }))
 
 /** All members have the same stores; with a copy of the key store that can be replaced. */
@@ -150,7 +150,6 @@ test.each(FULL ? JOINS : [])(
     await ensemble.kill(2)
     await started
   },
-  120_000,
 )
 
 test('an ensemble that speaks plain is not asked on ports between servers', async () => {
@@ -165,4 +164,4 @@ test('an ensemble that speaks plain is not asked on ports between servers', asyn
   await expectValid('health-forecast', JSON.parse(forecast.stdout))
   const whats = forecasts.map(({ what }: { what: string }) => what)
   expect(new Set(whats)).toEqual(new Set(['zxid', 'heap', 'init-limit']))
-}, 120_000)
+})

@@ -57,7 +57,7 @@ describe.each(LINES)('%s', (zookeeper) => {
     await expectValid('health-forecast', result)
     expect(result.forecasts.map(({ what }) => what)).toEqual(['zxid', 'heap'])
     rmSync(folder, { recursive: true })
-  }, 120_000)
+  })
 })
 
 /** A connection without a session, as a client has it that hangs. */

@@ -39,7 +39,7 @@ for (let at = 0, n = 0; at < bytes.length; n++) {
 test.each([
   ['in order', ''],
   ['in any order', 'backwards'],
-])('a log that is written in pieces, %s', { timeout: 120_000 }, async (_name, order) => {
+])('a log that is written in pieces, %s', async (_name, order) => {
   const txns = Array.from({ length: 600 }, (_, i) => create(BigInt(i + 1), `/n/${i}`, 'd'.repeat((i * 37) % 3000)))
   const source = join(folder, 'source')
   const target = join(folder, 'log.1')

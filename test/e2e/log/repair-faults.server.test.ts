@@ -97,7 +97,7 @@ describe.each(commands)('%s', (_name, args) => {
     expect(originals()).toEqual(before)
   })
 
-  test('killed before any of them', { timeout: 120_000 }, async () => {
+  test('killed before any of them', async () => {
     for (let at = steps; at > 0; at -= stride) {
       expect((await faulty('KILL', at)).signal, `step ${at}`).toBe('SIGKILL')
       // only the sync of the parent comes behind the rename
@@ -105,22 +105,18 @@ describe.each(commands)('%s', (_name, args) => {
     }
   })
 
-  test.each(FULL ? ['ENOSPC', 'EIO', 'EACCES', 'EROFS'] : ['ENOSPC'])(
-    '%s at any of them',
-    { timeout: 120_000 },
-    async (code) => {
-      for (let at = steps; at > 0; at -= stride) {
-        const { exitCode, stderr } = await faulty(code, at)
-        expect(exitCode, `step ${at}: ${stderr}`).toBe(6)
-        expect(stderr, `step ${at}`).toMatch(/error: .*out put ü/)
-        // a directory that has its name already stays, and is said to be complete
-        expect(await check(`step ${at}`, false)).toBe(at === steps)
-        expect(stderr.includes('is complete')).toBe(at === steps)
-      }
-    },
-  )
+  test.each(FULL ? ['ENOSPC', 'EIO', 'EACCES', 'EROFS'] : ['ENOSPC'])('%s at any of them', async (code) => {
+    for (let at = steps; at > 0; at -= stride) {
+      const { exitCode, stderr } = await faulty(code, at)
+      expect(exitCode, `step ${at}: ${stderr}`).toBe(6)
+      expect(stderr, `step ${at}`).toMatch(/error: .*out put ü/)
+      // a directory that has its name already stays, and is said to be complete
+      expect(await check(`step ${at}`, false)).toBe(at === steps)
+      expect(stderr.includes('is complete')).toBe(at === steps)
+    }
+  })
 
-  test('interrupted at any of them', { timeout: 120_000 }, async () => {
+  test('interrupted at any of them', async () => {
     for (let at = steps; at > 0; at -= stride) {
       const { exitCode, stderr } = await faulty('SIGINT', at)
       const finished = await check(`step ${at}`, false)

@@ -53,7 +53,7 @@ describe.each(releases)('repaired logs of %s', (version) => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Line)
-  }, 120_000)
+  })
   afterAll(() => ensemble.down())
 
   /** The server's files with these logs in place of its own; snapshots that it has written since are gone. */
@@ -142,7 +142,7 @@ describe.each(releases)('repaired logs of %s', (version) => {
     expect(await serve()).toEqual({ zxid: lines.at(-1)!.zxid, tree: treeAfter(lines) })
   })
 
-  test('a zeroed record is filled from a peer, and the server has everything', { timeout: 120_000 }, async () => {
+  test('a zeroed record is filled from a peer, and the server has everything', async () => {
     const record = lines[50]!
     const place = join(folder, `${version}-zeros`)
     cpSync(saved, place, { recursive: true })

@@ -29,5 +29,5 @@ describe.each(FULL ? RELEASES : (['3.4.14', '3.8.6', '3.9.5'] as const))('%s', (
     expect(exitCode).toBe(130)
     const dump = await zkops(['log', 'dump', '--format', 'jsonl', dir])
     expect(stdout).toBe(dump.stdout)
-  }, 120_000)
+  })
 })

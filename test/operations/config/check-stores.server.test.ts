@@ -60,7 +60,7 @@ beforeAll(() => {
     'openssl',
     ...['pkcs12', '-in', 'key.p12', '-passin', 'pass:secret', '-passout', 'pass:secret', '-out', 'key.pem'],
   )
-}, 120_000)
+})
 afterAll(() => rmSync(stage, { recursive: true }))
 
 const open = (file: string, password = 'secret') => openStore(readFileSync(join(stage, file)), password)

@@ -219,41 +219,37 @@ describe('layout', () => {
 
 const ASKED = FULL ? RELEASES.filter((release) => release !== '3.4.14') : (['3.5.10', '3.9.5'] as const)
 
-test.each(ASKED)(
-  'the parser of %s takes what was made for it',
-  async (release) => {
-    const line = RELEASE_LINES.find((one) => release.startsWith(`${one}.`))!
-    const bodies = [
-      OLD,
-      OLD.replace('10.0.0.1', '127.0.0.1').replaceAll(/zk\d/g, '127.0.0.1'),
-      `${OLD}electionAlg=0\nquorumListenOnAllIPs=1\nipReachableTimeout=4\njute.maxbuffer=5\nzookeeper.preAllocSize=7\n`,
-      `${OLD}group.1=1:2\nweight.2=0\n`,
-      OLD.replace('clientPort=2181\nclientPortAddress=10.0.0.1\n', 'clientPort=2181\nclientPortAddress=[::1]\n'),
-      'dataDir=/d\nclientPort=2181\ncnxTimeout=4\nsyncEnabled=on\n',
-    ]
-    const files: string[] = []
-    for (const [i, body] of bodies.entries()) {
-      for (const layout of ['as-is', 'dynamic', 'static'] as const) {
-        const folder = join(root, `${i}-${layout}`)
-        const text = body
-          .replace('dataDir=/data', `dataDir=${folder}`)
-          .replace('zk1', '127.0.0.1')
-          .replace('10.0.0.1', '127.0.0.1')
-        write(`${i}-${layout}/zoo.cfg`, text)
-        write(`${i}-${layout}/myid`, '1\n')
-        const planned = plan({ place: join(folder, 'zoo.cfg'), zookeeper: line, layout })
-        if (planned.change.refused !== null) continue
-        await planned.change.apply()
-        files.push(join(folder, 'zoo.cfg'))
-      }
+test.each(ASKED)('the parser of %s takes what was made for it', async (release) => {
+  const line = RELEASE_LINES.find((one) => release.startsWith(`${one}.`))!
+  const bodies = [
+    OLD,
+    OLD.replace('10.0.0.1', '127.0.0.1').replaceAll(/zk\d/g, '127.0.0.1'),
+    `${OLD}electionAlg=0\nquorumListenOnAllIPs=1\nipReachableTimeout=4\njute.maxbuffer=5\nzookeeper.preAllocSize=7\n`,
+    `${OLD}group.1=1:2\nweight.2=0\n`,
+    OLD.replace('clientPort=2181\nclientPortAddress=10.0.0.1\n', 'clientPort=2181\nclientPortAddress=[::1]\n'),
+    'dataDir=/d\nclientPort=2181\ncnxTimeout=4\nsyncEnabled=on\n',
+  ]
+  const files: string[] = []
+  for (const [i, body] of bodies.entries()) {
+    for (const layout of ['as-is', 'dynamic', 'static'] as const) {
+      const folder = join(root, `${i}-${layout}`)
+      const text = body
+        .replace('dataDir=/data', `dataDir=${folder}`)
+        .replace('zk1', '127.0.0.1')
+        .replace('10.0.0.1', '127.0.0.1')
+      write(`${i}-${layout}/zoo.cfg`, text)
+      write(`${i}-${layout}/myid`, '1\n')
+      const planned = plan({ place: join(folder, 'zoo.cfg'), zookeeper: line, layout })
+      if (planned.change.refused !== null) continue
+      await planned.change.apply()
+      files.push(join(folder, 'zoo.cfg'))
     }
-    expect(files.length).toBe(17)
-    const output = await runJava(release, 'ConfigOracle', [], `${files.join('\n')}\n`)
-    const verdicts = output
-      .trim()
-      .split('\n')
-      .map((one) => JSON.parse(one) as { accepted: boolean })
-    expect(verdicts.flatMap((one, i) => (one.accepted ? [] : [{ file: files[i], ...one }]))).toEqual([])
-  },
-  60_000,
-)
+  }
+  expect(files.length).toBe(17)
+  const output = await runJava(release, 'ConfigOracle', [], `${files.join('\n')}\n`)
+  const verdicts = output
+    .trim()
+    .split('\n')
+    .map((one) => JSON.parse(one) as { accepted: boolean })
+  expect(verdicts.flatMap((one, i) => (one.accepted ? [] : [{ file: files[i], ...one }]))).toEqual([])
+})

@@ -84,7 +84,7 @@ describe('what real servers rarely write', () => {
   let expected: string[]
   beforeAll(async () => {
     expected = await toolkit(odd.map(([name, txns]) => written(name.replaceAll(' ', '-'), log(txns))))
-  }, 60_000)
+  })
   test.each(odd.map(([name], i) => [name, i] as const))('%s', async (name, i) => {
     const file = join(folder, name.replaceAll(' ', '-'))
     expect(expected[i]).toContain('EOF reached')
@@ -121,7 +121,7 @@ describe('damage', () => {
   let expected: string[]
   beforeAll(async () => {
     expected = await toolkit(cases.map(([name, bytes]) => written(name.replaceAll(' ', '-'), bytes)))
-  }, 60_000)
+  })
   test.each(cases.map(([name], i) => [name, i] as const))('%s', async (name, i) => {
     expect(await ours(join(folder, name.replaceAll(' ', '-')))).toBe(expected[i])
   })
@@ -142,5 +142,4 @@ test.each(['America/New_York', 'Europe/Berlin', 'Asia/Tokyo', 'Asia/Kolkata', 'A
     const file = written('times', log(times.map((timeMs, i) => create(BigInt(i + 1), '/a', 'x', { timeMs }))))
     expect(await ours(file, timeZone)).toBe((await toolkit([file], timeZone))[0])
   },
-  30_000,
 )
