@@ -7,7 +7,7 @@ import { observeEnsemble } from '../../src/net/observe/ensemble.ts'
 import { isMember } from '../../src/net/observe/from-admin.ts'
 import { type MemberPlace, stateOf } from '../../src/net/observe/model.ts'
 import { checkHealth } from '../../src/operations/health/check.ts'
-import { type FakeBehaviour, type FakeMember, fakeMember, fakeWords } from '../helpers/fake-member.ts'
+import { type FakeBehaviour, type FakeMember, fakeMember, fakeWords, LOOKING_WORDS } from '../helpers/fake-member.ts'
 import { FULL } from '../helpers/fixtures.ts'
 
 const place = (port: number, admin: number | null = null, id: number | null = null): MemberPlace => ({
@@ -198,8 +198,7 @@ test('a thousand checks leave no socket, no timer and no memory behind', async (
 }, 300_000)
 
 test('who was met before is believed only of a member that does not say who it is', async () => {
-  const text = 'This ZooKeeper instance is not currently serving requests\n'
-  await using looking = await fakeMember({ kind: 'words', words: { srvr: text, mntr: text, conf: text } })
+  await using looking = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
   await using moved = await fakeMember(GOOD)
   const met = {
     [`127.0.0.1:${looking.port}`]: { id: 3, role: 'observer' as const },

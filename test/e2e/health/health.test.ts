@@ -8,7 +8,7 @@ import type { HealthResult } from '../../../src/operations/health/check.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { processIdentity } from '../../../src/support/process-identity.ts'
 import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { type FakeMember, fakeMember, fakeWords } from '../../helpers/fake-member.ts'
+import { type FakeMember, fakeMember, fakeWords, LOOKING_WORDS } from '../../helpers/fake-member.ts'
 import { health, statesOf } from '../../helpers/health.ts'
 import { mayMount } from '../../helpers/installed.ts'
 import { testWith } from '../../helpers/tools.ts'
@@ -76,8 +76,7 @@ test('a member that has another configuration, and one that is still syncing', a
   })
   const differs = await health(['--connect', `${connect},127.0.0.1:${odd.port}`, '--only', 'config-differs'])
   expect(differs).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.config-differs'] })
-  const text = 'This ZooKeeper instance is not currently serving requests\n'
-  await using syncing = await fakeMember({ kind: 'words', words: { srvr: text, mntr: text, conf: text } })
+  await using syncing = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
   const args = ['--connect', `${connect},127.0.0.1:${syncing.port}`, '--state', file('syncing.json')]
   const first = await health(args)
   expect(first).toMatchObject({ exitCode: 1, status: 'warning' })
@@ -392,8 +391,7 @@ test.skipIf(!mayMount || !isRoot)('names that no name server answers for hold up
 })
 
 test('a forecast of members that answer and tell nothing is unknown, and they are not out of reach', async () => {
-  const text = 'This ZooKeeper instance is not currently serving requests\n'
-  await using looking = await fakeMember({ kind: 'words', words: { srvr: text, mntr: text, conf: text } })
+  await using looking = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
   const forecast = (port: number) =>
     zkops(['health', 'forecast', '--connect', `127.0.0.1:${port}`, '--interval', '10ms', '--json'])
   const { exitCode, stdout } = await forecast(looking.port)
