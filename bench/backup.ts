@@ -50,8 +50,14 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
   try {
     const data = await dataDirectory(folder, megabytes)
     runOnce(['sh', '-c', 'cat "$0"/version-2/*', data], [0])
-    const [creates, backups]: [Run[], Run[]] = [[], []]
+    const [creates, backups, earlier]: [Run[], Run[], Run[]] = [[], [], []]
+    const baseline = process.env.ZKOPS_BENCH_BASELINE
     for (let round = 0; round < SLOW_ROUNDS; round++) {
+      if (baseline !== undefined) {
+        earlier.push(
+          fresh(repo, [process.execPath, join(baseline, 'bin/run.js'), 'backup', 'create', data, '--repo', repo]),
+        )
+      }
       creates.push(fresh(repo, zkops('backup', 'create', data, '--repo', repo)))
       if (missing !== undefined) continue
       fresh(peerRepo, restic('init'))
@@ -62,6 +68,7 @@ export async function* backup(root: string, { megabytes }: BenchOptions): AsyncG
       '`backup create`, 1 M znodes and 1 GB of logs',
       '`restic backup`',
     )
+    if (baseline !== undefined) yield slower('create : the baseline', creates, earlier)
     yield peakAtMost('create: peak', creates, 350)
     yield told('size of the repository', size(repo) / 1e6, 'MB')
     if (missing !== undefined) return

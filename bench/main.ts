@@ -1,6 +1,7 @@
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { backup, backupArchive } from './backup.ts'
+import { backupArchivers } from './backup-archivers.ts'
 import { backupPlan } from './backup-plan.ts'
 import { changes } from './changes.ts'
 import { config } from './config.ts'
@@ -44,6 +45,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   backup,
   'backup-plan': backupPlan,
   'backup-archive': backupArchive,
+  'backup-archivers': backupArchivers,
   doctor,
   diagnose,
   config,
