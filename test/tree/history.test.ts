@@ -40,6 +40,35 @@ test.each([
   expect(compare(other)).toEqual([differs, lacking])
 })
 
+test.each([
+  ['value', { value: 1 }, { value: 2 }],
+  ['ACL', { acl: 'a' }, { acl: 'b' }],
+])('another %s under the same write is altered, whatever has happened to the children', (_, own, other) => {
+  const tally = historyTally({ ownZxid: E1 + 10n, otherZxid: E1 + 50n, exactPzxid: true })
+  tally.add('/app', znode(E1 + 1n, own), znode(E1 + 1n, { ...other, pzxid: E1 + 20n }))
+  expect(tally.result()).toMatchObject({ differs: true, altered: ['/app'] })
+})
+
+test('an ACL that may be uncommitted is lacking, but is no difference', () => {
+  const [own, x] = ['a', 'b'].map((acl) => znode(E1 + 9n, { aversion: 1, acl }))
+  expect(compare({ ...HAS_X, own, x })).toEqual([false, ['/app/x']])
+})
+
+test('an ephemeral znode in the place of a persistent one implies a deletion', () => {
+  const own = znode(E1 + 9n, { ephemeral: true })
+  expect(compare({ ...LATER, own, x: znode(E1 + 2n) })).toEqual([false, ['/app/x']])
+})
+
+test.each([
+  [E1 + 11n, false],
+  [E1 + 3n, true],
+])('a znode that a lagging member lacks after changing its siblings at %d', (pzxid, differs) => {
+  const tally = historyTally({ ownZxid: E2 + 5n, otherZxid: E1 + 11n, exactPzxid: true })
+  tally.add('/app', znode(E1 + 1n, { pzxid: E1 + 9n }), znode(E1 + 1n, { pzxid }))
+  tally.add('/app/x', znode(E1 + 9n), null)
+  expect(tally.result()).toMatchObject({ differs, lacking: [{ path: '/app/x' }] })
+})
+
 test('equal zxids from another ensemble prove nothing', () => {
   const app = { ...CONTINUED.app, created: { zxid: E1 + 1n, timeMs: 2n }, mtime: 2n }
   expect(compare({ ...CONTINUED, app })).toEqual([true, ['/app', '/app/x']])

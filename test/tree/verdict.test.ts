@@ -70,10 +70,10 @@ test('digests of different release lines are not compared', () => {
 test.each([
   ['an older value', copy({ mzxid: 2n }), copy(), ['3']],
   ['a missing znode', null, copy(), ['3']],
-  ['an altered value', copy({ content: 'other' }), copy(), ['3']],
+  ['an altered value', copy({ value: 'other', content: 'other' }), copy(), []],
+  ['an altered ACL', copy({ acl: 'other', content: 'other' }), copy(), []],
   ['a newer value', copy({ mzxid: 9n }), copy(), []],
   ['a newer ACL', copy({ aversion: 1 }), copy(), []],
-  ['another write with the same zxid', copy({ mtime: 2n, content: 'other' }), copy({ mtime: 1n }), []],
   ['a znode that the others lack', copy(), null, []],
   ['another znode at the same path', copy({ czxid: 2n }), copy(), []],
 ])('a member with %s is odd, and replaceable only if nothing is lost', (_, own, others, replaceable) => {

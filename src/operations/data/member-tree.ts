@@ -1,5 +1,6 @@
 /* What a member's files hold: the tree that they restore, and the writes in valid records after any damage. */
 
+import type { Acl } from '../../change/znodes/model.ts'
 import { listLogs } from '../../datadir/log-files.ts'
 import { restoreProved } from '../../datadir/read/proved-restore.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
@@ -7,17 +8,20 @@ import type { Restored } from '../../datadir/read/restore.ts'
 import type { DataPlace } from '../../datadir/resolve/input.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
 import { crc32 } from '../../formats/checksum/crc32.ts'
+import { juteReader } from '../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { textOf, writesOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
+import { readAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { follows } from '../../formats/zxid.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
 import { hasError } from '../../support/finding.ts'
 import { parentPath } from '../../support/znode-path.ts'
+import { statBytesOf } from '../../tree/kernel/plain-nodes.ts'
 import { rowOf } from '../../tree/tree.ts'
 import type { ZnodeState } from '../../tree/verdict/history.ts'
 import { readRun } from '../log/repair/run-paths.ts'
@@ -64,6 +68,34 @@ const OPEN_ACL_BYTES = Buffer.from('\0\0\0\x01\0\0\0\x1f\0\0\0\x05world\0\0\0\x0
 
 export const isShared = (path: string): boolean => !path.startsWith('/zookeeper/')
 
+const ZERO_STAT = new Uint8Array(60)
+
+/**
+ * A restored tree keeps no values, only the CRC of each znode's path, value and stat. A CRC is linear, so an XOR with the
+ * CRC of the stat leaves a number that depends on the path and the value alone.
+ */
+const withoutStat = (digest: number, stat: Uint8Array): number => digest ^ crc32(stat)
+
+/** The `value` of a `ZnodeState`. In a digest, the path of the root is empty. */
+export function valueFingerprint(path: string, data: Uint8Array | null): number {
+  const start = crc32(data ?? new Uint8Array(), crc32(Buffer.from(path === '/' ? '' : path)))
+  return withoutStat(crc32(ZERO_STAT, start), ZERO_STAT)
+}
+
+/** The `acl` of a `ZnodeState`. Order and duplicates do not count. */
+export function aclFingerprint(acl: readonly Acl[]): string {
+  return [...new Set(acl.map(({ perms, scheme, id }) => `${perms} ${scheme} ${id}`))].sort().join('\n')
+}
+
+function storedAcl(bytes: Uint8Array): readonly Acl[] {
+  const text = (field: Uint8Array | null): string => (field === null ? '' : textOf(field))
+  return (readAcls(juteReader(bytes)) ?? []).map(({ perms, scheme, id }) => ({
+    perms,
+    scheme: text(scheme),
+    id: text(id),
+  }))
+}
+
 /** Throws `input.*` if a log cannot be opened. */
 export async function readMemberTree(place: Place, options: ReadOptions): Promise<MemberTree> {
   const restored = await restoreTree(place, options)
@@ -89,9 +121,9 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
   const { firstMismatch, snapshotDigest, fromZxid, toZxid } = proof
   const digest = kernel.digest()
   kernel.digestIn('utf8', true)
-  const acls = new Map(
-    [...kernel.acls(), [OPEN_ACL_REF, OPEN_ACL_BYTES] as const].map(([id, bytes]) => [id, crc32(bytes)]),
-  )
+  const lists = [...kernel.acls(), [OPEN_ACL_REF, OPEN_ACL_BYTES] as const]
+  const acls = new Map(lists.map(([id, bytes]) => [id, crc32(bytes)]))
+  const aclPrints = new Map(lists.map(([id, bytes]) => [id, aclFingerprint(storedAcl(bytes))]))
   const aclOf = (row: number): number => acls.get(kernel.aclId(row)) ?? 0
   const aclSum = kernel.rows().reduce((sum, row) => (sum + Math.imul(kernel.digestOf(row), aclOf(row))) | 0, 0)
   const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
@@ -120,10 +152,14 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
     get(path) {
       const row = rowOf(kernel, path)
       if (row === 0) return null
-      const { czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner } = kernel.stat(row)
+      const stat = kernel.stat(row)
+      const { czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner } = stat
       const ephemeral = nodeKind(ephemeralOwner) === 'ephemeral'
       const checksum = `${kernel.digestWithPzxid(row, 0n)} ${aclOf(row)}`
-      return { created: { zxid: czxid, timeMs: ctime }, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum }
+      const value = withoutStat(kernel.digestOf(row), statBytesOf(stat, true))
+      const acl = aclPrints.get(kernel.aclId(row))
+      const created = { zxid: czxid, timeMs: ctime }
+      return { created, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum, value, acl }
     },
   }
 }
@@ -180,11 +216,13 @@ function applyWrites(
   for (const write of appliedWrites(body)) {
     if (!('path' in write) || write.path === null) continue
     const path = textOf(write.path) || '/'
-    if (write.kind === 'setData') change(path, { mzxid: zxid, mtime: timeMs, version: write.version }, written)
-    else if (write.kind === 'setACL') change(path, { aversion: write.version })
+    const value = 'data' in write ? valueFingerprint(path, write.data) : undefined
+    if (write.kind === 'setData') change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, written)
+    else if (write.kind === 'setACL') change(path, { aversion: write.version, acl: undefined })
     else {
       const ephemeral = write.kind === 'create' && write.ephemeral
-      into.set(path, write.kind === 'delete' ? null : { ...written, created: { zxid, timeMs }, pzxid: zxid, ephemeral })
+      const created = { ...written, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value }
+      into.set(path, write.kind === 'delete' ? null : created)
       if (write.kind === 'delete') deletions.set(path, zxid)
       change(parentPath(path), { pzxid: zxid })
     }

@@ -22,6 +22,9 @@ export interface ZnodeState {
   readonly ephemeral: boolean
   /** A checksum of the value, the ACL and the stat except pzxid, if they were read. */
   readonly checksum?: string | undefined
+  /** Fingerprints that do not depend on the stat, if the value and the ACL were read. */
+  readonly value?: number | undefined
+  readonly acl?: string | undefined
 }
 
 /** A write that the other member lacks, or is not proven to have had. */
@@ -34,7 +37,7 @@ export interface HistoryComparison {
   /** True if the other history has passed a write without having it, or has another value for it. */
   readonly differs: boolean
   readonly lacking: readonly LackingWrite[]
-  /** The znodes that have the same stat on both members, but another value or ACL. */
+  /** The znodes that have another value or ACL on each member, although both have applied the same write. */
   readonly altered: readonly string[]
   /** Whether the trees share at least one write. */
   readonly isLinked: boolean
@@ -60,9 +63,15 @@ export interface HistoryTally {
   result(deletions?: ReadonlyMap<string, bigint>, diverged?: boolean): HistoryComparison
 }
 
+const areUnequal = <T>(a: T | undefined, b: T | undefined): boolean => a !== undefined && b !== undefined && a !== b
+
 export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions): HistoryTally {
   /** The highest zxid of each epoch that the other member is known to have applied. */
   const reached = new Map([[epochOf(otherZxid), otherZxid]])
+  /** The highest zxid in the other member's last epoch that this member is known to have applied. */
+  let ownReached = 0n
+  /** The znodes whose children the other member has changed in its last epoch, with their pzxid. */
+  const lastParents = new Map<string, bigint>()
   const sharedEpochs = new Set<bigint>()
   const absent = new Map<string, ZnodeState>()
   /** The pzxid of znodes whose children have changed after `ownZxid`; null if it may not be read. */
@@ -71,6 +80,10 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   const newerChildren: LackingWrite[] = []
   const unread: LackingWrite[] = []
   const altered: string[] = []
+
+  /** Only the last epoch of a member that is behind can end with writes that this member has rightly passed over. */
+  const isInTailEpoch = (zxid: bigint): boolean =>
+    epochOf(zxid) === epochOf(otherZxid) && epochOf(zxid) > 0n && epochOf(zxid) < epochOf(ownZxid)
 
   function reach(zxid: bigint): void {
     reached.set(epochOf(zxid), maxOf(zxid, reached.get(epochOf(zxid)) ?? 0n))
@@ -84,28 +97,45 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     if (isSameZnode && own.created !== null && own.created.zxid > 0n) sharedEpochs.add(epochOf(own.created.zxid))
     if (isSameWrite && own.mzxid > 0n) sharedEpochs.add(epochOf(own.mzxid))
     if (other.pzxid > ownZxid) changedParents.set(path, other.pzxid)
-    if (own.ephemeral) return
-    if (!isSameZnode || !(isSameWrite || isOverwritten)) newer.push({ path, zxid: own.mzxid })
-    else if (own.aversion > other.aversion) newer.push({ path, zxid: ownZxid })
-    else if (own.pzxid > other.pzxid) newerChildren.push({ path, zxid: own.pzxid })
-    else if (isSameWrite && own.pzxid === other.pzxid && own.aversion === other.aversion) {
-      if (own.checksum !== undefined && other.checksum !== undefined && own.checksum !== other.checksum)
-        altered.push(path)
+    else if (other.pzxid !== own.pzxid && isInTailEpoch(other.pzxid)) lastParents.set(path, other.pzxid)
+    if (own.ephemeral) {
+      // To take the place of a persistent znode, the member has deleted that one.
+      const isReplacement = !other.ephemeral && own.created !== null && own.created.zxid > (other.created?.zxid ?? 0n)
+      if (isReplacement) newer.push({ path, zxid: own.created.zxid })
+      return
     }
+    const hasOtherAcl = own.aversion === other.aversion && areUnequal(own.acl, other.acl)
+    // A stat does not show when an ACL was set, so in two epochs one of the two writes may be uncommitted.
+    const isRivalAcl = hasOtherAcl && own.aversion > 0 && epochOf(ownZxid) !== epochOf(otherZxid)
+    const isSameStat = isSameWrite && own.pzxid === other.pzxid && own.aversion === other.aversion
+    if (!isSameZnode || !(isSameWrite || isOverwritten)) newer.push({ path, zxid: own.mzxid })
+    else if (own.aversion > other.aversion || isRivalAcl) newer.push({ path, zxid: ownZxid })
+    else if (hasOtherAcl || (isSameWrite && areUnequal(own.value, other.value))) altered.push(path)
+    else if (own.pzxid > other.pzxid) newerChildren.push({ path, zxid: own.pzxid })
+    else if (isSameStat && areUnequal(own.checksum, other.checksum)) altered.push(path)
   }
 
-  function isRecreated(own: ZnodeState, { created }: ZnodeState): boolean {
-    if (created === null) return false
+  /** A change alone does not show that a znode exists, because a server logs and ignores one of a missing znode. */
+  function isGone(own: ZnodeState, { created }: ZnodeState): boolean {
+    if (created === null) return own.created !== null
     return created.zxid > own.mzxid || (own.created !== null && created.zxid > maxOf(own.created.zxid, ownZxid))
   }
 
   /** A deletion changes the pzxid of the nearest ancestor that remains. */
-  function mayBeDeleted(path: string): boolean {
+  function remainingAncestor(path: string): string {
     let ancestor = parentPath(path)
     while (absent.has(ancestor) && ancestor !== '/') ancestor = parentPath(ancestor)
-    const pzxid = changedParents.get(ancestor)
+    return ancestor
+  }
+
+  function mayBeDeleted(path: string): boolean {
+    const pzxid = changedParents.get(remainingAncestor(path))
     return pzxid === null || (pzxid !== undefined && pzxid > (absent.get(path)!.created?.zxid ?? 0n))
   }
+
+  /** The other member may have deleted the znode in an uncommitted tail, which is no sign that it has skipped a write. */
+  const mayBeDeletedInTail = (path: string): boolean =>
+    absent.has(path) && (lastParents.get(remainingAncestor(path)) ?? 0n) > ownReached
 
   const isPassed = (zxid: bigint): boolean => zxid <= (reached.get(epochOf(zxid)) ?? -1n)
   /** The end of an epoch may never have been committed, except in epoch 0: a standalone server commits all it logs. */
@@ -116,10 +146,12 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
     add(path, own, other) {
       if (other != null) for (const zxid of [other.created?.zxid ?? 0n, other.mzxid, other.pzxid]) reach(zxid)
       if (own === null) return
+      for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid])
+        if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)
       if (other === undefined) {
         changedParents.set(path, null)
         if (!own.ephemeral) unread.push({ path, zxid: own.mzxid })
-      } else if (other === null || isRecreated(own, other)) absent.set(path, own)
+      } else if (other === null || isGone(own, other)) absent.set(path, own)
       else compare(path, own, other)
     },
     result(deletions = new Map(), diverged = false) {
@@ -130,12 +162,12 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
         const deletedAt = deletions.get(path) ?? -1n
         if (deletedAt > zxid) isStale ||= deletedAt <= ownZxid && epochOf(deletedAt) === epochOf(ownZxid)
         else if (!ephemeral) (mayBeDeleted(path) ? unproven : missing).push({ path, zxid })
-        else if (!mayBeDeleted(path)) isStale ||= isPassed(zxid)
+        else if (!mayBeDeleted(path)) isStale ||= isPassed(zxid) && !mayBeDeletedInTail(path)
       }
       // The creation of an absent child is reported for the child.
       const creations = new Set([...absent.values()].map(({ created }) => created?.zxid))
       missing.push(...newerChildren.filter(({ zxid }) => !creations.has(zxid) && (exactPzxid || !isPassed(zxid))))
-      const hasSkipped = missing.some(({ zxid }) => isSkipped(zxid))
+      const hasSkipped = missing.some(({ path, zxid }) => isSkipped(zxid) && !mayBeDeletedInTail(path))
       const sharedTo = [...sharedEpochs].map((epoch) => reached.get(epoch)!).reduce(maxOf, -1n)
       const lacking = [...missing, ...unproven.filter(({ zxid }) => diverged || hasSkipped || zxid > sharedTo)]
       return {

@@ -9,8 +9,10 @@ export interface ZnodeVersion {
   readonly ephemeral?: boolean
   /** Two ensembles can use the same zxid for different writes, which only their times tell apart. */
   readonly ctime?: bigint
-  readonly mtime?: bigint
-  /** A fingerprint of everything else that was compared: the value, the ACL and the other stat fields. */
+  /** Fingerprints of the value with its time, and of the ACL. */
+  readonly value?: string
+  readonly acl?: string
+  /** A fingerprint of everything that was compared: the value, the ACL and the other stat fields. */
   readonly content: string
 }
 
@@ -71,11 +73,13 @@ function isSameCopy(a: ZnodeVersion | null, b: ZnodeVersion | null): boolean {
 
 /**
  * Whether replacing `own` with `other` may lose a write. A znode that the other member lacks always counts, because a
- * tree does not show whether this member missed the deletion or the other one missed the creation.
+ * tree does not show whether this member missed the deletion or the other one missed the creation. So does another
+ * value or ACL under the same stat: either copy may be the altered one, and a snapshot sync can spread it to a majority.
  */
 export function hasExclusiveWrite(own: ZnodeVersion, other: ZnodeVersion | null): boolean {
   if (other === null || own.czxid !== other.czxid || own.ctime !== other.ctime) return true
-  if (own.mzxid === other.mzxid && own.mtime !== other.mtime) return true
+  if (own.mzxid === other.mzxid && own.value !== other.value) return true
+  if (own.aversion === other.aversion && own.acl !== other.acl) return true
   return own.mzxid > other.mzxid || own.pzxid > other.pzxid || own.aversion > other.aversion
 }
 

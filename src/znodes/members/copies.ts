@@ -78,16 +78,17 @@ export function settle(path: string, rounds: readonly [Round, Round, Round], com
   if (parts.length === 0) return null
   const copies = second.map((znode): ZnodeCopy => {
     if (znode === undefined || !isFound(znode)) return znode?.state === 'missing' ? null : undefined
-    const { czxid, mzxid, pzxid, ctime, mtime, aversion, cversion, ephemeralOwner } = znode.stat
+    const { czxid, mzxid, pzxid, ctime, aversion, cversion, ephemeralOwner } = znode.stat
     return {
       czxid,
       ctime,
       ephemeral: nodeKind(ephemeralOwner) === 'ephemeral',
       mzxid: parts.includes('data') ? mzxid : 0n,
-      mtime: parts.includes('data') ? mtime : 0n,
+      value: parts.includes('data') ? stateOf.data(znode) : '',
       // Without the pzxid, the number of changes shows which member has the later one.
       pzxid: parts.includes('children') ? (comparePzxid ? pzxid : BigInt(cversion)) : 0n,
       aversion: parts.includes('acl') ? aversion : 0,
+      acl: parts.includes('acl') ? stateOf.acl(znode) : '',
       content: parts.map((part) => stateOf[part](znode)).join('\n'),
     }
   })

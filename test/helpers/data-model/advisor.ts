@@ -13,14 +13,22 @@ import { childrenOf, statOf } from './sessions.ts'
 const options = { juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
 
 function serverOf(tree: Tree): ServerTree {
-  return { zxid: tree.zxid, children: async (path) => childrenOf(tree, path), stat: async (path) => statOf(tree, path) }
+  return {
+    zxid: tree.zxid,
+    children: async (path) => childrenOf(tree, path),
+    stat: async (path) => statOf(tree, path),
+    async read(path) {
+      const stat = statOf(tree, path)
+      return stat && { stat, data: Buffer.from(stat.data), acl: [{ perms: stat.perms, scheme: 'world', id: 'anyone' }] }
+    },
+  }
 }
 
 export const ZKOPS: Advisor = {
   compare: (directories) => compareData({ ...options, directories, trees: false }),
   agree: membersAgree,
   divergence: (connect, trees) => findDivergence({ connect }, options.signal, trees ? {} : undefined),
-  // The stats come from the model's leader instead of a session.
+  // The znodes come from the model's leader instead of a session.
   async mayResync(directory, leader) {
     const files = join(directory, 'version-2')
     const tree = await readMemberTree({ snapshots: files, logs: files }, options)

@@ -29,6 +29,12 @@ const REGRESSIONS = [
   410_187,
   // A deletion after a damaged record, and one that only a running member has.
   ...[600_001, 602_352],
+  // An altered value that a snapshot sync has spread to the majority.
+  ...[700_378, 700_543, 704_029],
+  // An uncommitted tail that closes a session.
+  ...[701_496, 701_668],
+  // A deletion followed by an ephemeral sibling, and one followed by a change after a damaged record.
+  ...[703_144, 703_734],
 ]
 const seeds = [...Array.from({ length: count }, (_, i) => first + i), ...REGRESSIONS]
 useTestClock()

@@ -69,7 +69,7 @@ export async function compareTrees(members: readonly ComparedMember[], options: 
     verdict: judgeData(named, ...evidence),
     trees: sides,
     history: async (own, other) =>
-      (histories[own]![other] ??= await compareHistory(sides[own]!, sides[other]!, false, options)),
+      (histories[own]![other] ??= (await compareBoth(sides[other]!, sides[own]!, false, options)).reverse),
   }
 }
 
@@ -77,15 +77,24 @@ async function comparePair(behind: Side, ahead: Side, options: ReadOptions): Pro
   const relation = await relate(behind, ahead, options)
   if (relation === 'equal') return { forward: CONTAINED, reverse: CONTAINED, verdict: 'same' }
   if (relation === 'ancestor') return { forward: CONTAINED, reverse: undefined, verdict: 'same' }
-  const reverse = await compareHistory(ahead, behind, false, options)
-  const forward = await compareHistory(behind, ahead, reverse.differs || relation.endsWith('different'), options)
+  const { forward, reverse } = await compareBoth(behind, ahead, relation.endsWith('different'), options)
   const hasTrees = behind.restored !== null && ahead.restored !== null
   const differs = hasTrees && (relation === 'different' || forward.differs || reverse.differs)
-  // A deletion is a write of the member that has applied it, but only the other member's tree shows that it is lacking.
+  return { forward, reverse, verdict: differs ? 'different' : relation === 'once-equal' ? 'same' : 'unknown' }
+}
+
+/** A deletion is a write of the member that has applied it, but only the other member's tree shows that it is lacking. */
+async function compareBoth(
+  behind: Side,
+  ahead: Side,
+  diverged: boolean,
+  options: ReadOptions,
+): Promise<Record<'forward' | 'reverse', HistoryComparison>> {
+  const reverse = await compareHistory(ahead, behind, false, options)
+  const forward = await compareHistory(behind, ahead, reverse.differs || diverged, options)
   return {
     forward: { ...forward, lacking: [...forward.lacking, ...reverse.undeleted] },
     reverse: { ...reverse, lacking: [...reverse.lacking, ...forward.undeleted] },
-    verdict: differs ? 'different' : relation === 'once-equal' ? 'same' : 'unknown',
   }
 }
 

@@ -1,12 +1,14 @@
 /* Compares the writes in a member's files with the trees of running servers. */
 
+import { isMasked } from '../../../change/znodes/acl.ts'
+import type { Acl } from '../../../change/znodes/model.ts'
 import { clientAddress } from '../../../ensemble/client-address.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
 import { type SessionAccess, sessionAccess } from '../../../ensemble/session.ts'
 import { nodeKind } from '../../../formats/snapshot/owner.ts'
 import { withSession } from '../../../net/client/session.ts'
-import type { ZnodeStat } from '../../../net/client/types.ts'
+import type { Session, ZnodeStat } from '../../../net/client/types.ts'
 import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { pipelined } from '../../../support/pipelined.ts'
@@ -15,16 +17,25 @@ import { type HistoryComparison, historyTally, type ZnodeState } from '../../../
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
-import { isShared, type MemberTree, type ReadOptions } from '../member-tree.ts'
+import { aclFingerprint, isShared, type MemberTree, type ReadOptions, valueFingerprint } from '../member-tree.ts'
 import type { Work } from './treated.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>
+
+interface ServerZnode {
+  readonly stat: Stat
+  /** The value and the ACL are undefined if they may not be read. */
+  readonly data?: Uint8Array | null | undefined
+  readonly acl?: readonly Acl[] | undefined
+}
 
 export interface ServerTree {
   /** A zxid that the server has applied. */
   readonly zxid: bigint
   /** Null if the znode does not exist, and undefined if it may not be read. */
   stat(path: string): Promise<Stat | null | undefined>
+  /** The same, with the value and the ACL. */
+  read(path: string): Promise<ServerZnode | null | undefined>
   /** Empty if the znode does not exist or may not be read. */
   children(path: string): Promise<readonly string[]>
 }
@@ -60,7 +71,7 @@ export async function objectionsTo(
       continue
     }
     const { lacking, isLinked } = await historyOnServer(tree, server, access, work)
-    const paths = lacking.map(({ path }) => path).sort()
+    const paths = [...new Set(lacking.map(({ path }) => path))].sort()
     if (paths.length > 0) {
       const commands = saveCommands(tree, paths, `saved-${myid}`).join('; ')
       const next =
@@ -91,8 +102,8 @@ function historyOnServer(
     await session.sync('/')
     const server: ServerTree = {
       zxid: answer?.zxid ?? 0n,
-      stat: (path) =>
-        session.exists(path).catch((error) => (isCode(error, 'server.no-auth') ? undefined : Promise.reject(error))),
+      stat: (path) => session.exists(path).catch(whyUnread),
+      read: (path) => readZnode(session, path),
       children: (path) =>
         session.children(path).then(
           ({ names }) => names,
@@ -103,6 +114,23 @@ function historyOnServer(
   })
 }
 
+function whyUnread(error: unknown): null | undefined {
+  if (isCode(error, 'server.no-node')) return null
+  if (isCode(error, 'server.no-auth')) return undefined
+  throw error
+}
+
+async function readZnode(session: Session, path: string): Promise<ServerZnode | null | undefined> {
+  const [value, access] = await Promise.all([session.read(path).catch(whyUnread), session.acl(path).catch(whyUnread)])
+  if (value === null) return null
+  // Older releases show the stat of a znode whose value is denied.
+  const stat = value?.stat ?? (await session.exists(path).catch(whyUnread))
+  if (stat == null) return stat
+  const isCurrent = access?.stat.czxid === stat.czxid && access.stat.aversion === stat.aversion
+  return { stat, data: value?.data, acl: isCurrent && !isMasked(access.acl) ? access.acl : undefined }
+}
+
+/** An altered value or ACL counts as lacking, because the member's copy may be the only right one. */
 export async function compareWithServer(
   tree: MemberTree,
   server: ServerTree,
@@ -118,17 +146,22 @@ export async function compareWithServer(
   const paths = [...new Set([...znodes.paths(), '/'])].sort((a, b) => b.length - a.length)
   const sharedChildren = new Map<string, number>()
   const largerParents: string[] = []
-  for await (const [path, stat] of pipelined(paths, server.stat)) {
-    tally.add(path, znodes.get(path), stat && stateOf(stat))
-    if (stat === null) continue
-    if (stat !== undefined && stat.numChildren > (sharedChildren.get(path) ?? 0)) largerParents.push(path)
-    if (path !== '/') sharedChildren.set(parentPath(path), (sharedChildren.get(parentPath(path)) ?? 0) + 1)
+  for await (const [path, znode] of pipelined(paths, server.read)) {
+    tally.add(path, znodes.get(path), znode && stateOf(path, znode))
+    if (znode === null) continue
+    if (znode !== undefined && znode.stat.numChildren > (sharedChildren.get(path) ?? 0)) largerParents.push(path)
+    if (path !== '/' && hasZnode(znodes, path))
+      sharedChildren.set(parentPath(path), (sharedChildren.get(parentPath(path)) ?? 0) + 1)
   }
   const { possible } = await deletionsOf(tree, await absentChildren(tree, largerParents, server), options)
   // Only an earlier gap explains a digest mismatch. Otherwise the member may have znodes that the servers never had.
   const result = tally.result(undefined, restored?.mismatchZxid != null && restored.mismatchZxid <= znodes.completeZxid)
-  return { ...result, lacking: [...result.lacking, ...possible] }
+  const altered = result.altered.map((path) => ({ path, zxid: znodes.get(path)!.mzxid }))
+  return { ...result, lacking: [...result.lacking, ...altered, ...possible] }
 }
+
+/** A change after damage does not show that the znode exists, because a server logs and ignores one of a missing znode. */
+const hasZnode = (znodes: MemberTree['znodes'], path: string): boolean => znodes.get(path)?.created != null
 
 /** The server's children of these znodes that the member lacks, although they are older than its last zxid. */
 async function absentChildren(
@@ -140,15 +173,20 @@ async function absentChildren(
   for await (const [parent, names] of pipelined(parents, server.children)) {
     for (const name of names) paths.push(childPath(parent, name))
   }
-  const unknown = paths.filter((path) => isShared(path) && znodes.get(path) === null)
+  const unknown = paths.filter((path) => isShared(path) && !hasZnode(znodes, path))
   const absent = new Map<string, ZnodeState>()
   for await (const [path, stat] of pipelined(unknown, server.stat)) {
-    if (stat != null && stat.czxid < znodes.zxid) absent.set(path, stateOf(stat))
+    if (stat != null && stat.czxid < znodes.zxid) absent.set(path, stateOf(path, { stat }))
   }
   return absent
 }
 
-function stateOf({ czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner }: Stat): ZnodeState {
+function stateOf(path: string, { stat, data, acl }: ServerZnode): ZnodeState {
+  const { czxid, ctime, mzxid, mtime, pzxid, version, aversion, ephemeralOwner } = stat
+  const content = {
+    value: data === undefined ? undefined : valueFingerprint(path, data),
+    acl: acl && aclFingerprint(acl),
+  }
   const ephemeral = nodeKind(ephemeralOwner) === 'ephemeral'
-  return { created: { zxid: czxid, timeMs: ctime }, mzxid, mtime, pzxid, version, aversion, ephemeral }
+  return { created: { zxid: czxid, timeMs: ctime }, mzxid, mtime, pzxid, version, aversion, ephemeral, ...content }
 }
