@@ -144,7 +144,7 @@ function noClientPort(base: TargetBase, secure: boolean): ZkopsError {
   return new ZkopsError('usage', `no server of ${nameOf(base)} has a ${port}`, { hint })
 }
 
-function targetFlags(live: LiveOptions): string {
+export function targetFlags(live: LiveOptions): string {
   const { inventory, ensemble, connect, config } = live
   return Object.entries({ inventory, ensemble, connect, config, ...credentialFlags(live) })
     .map(([name, value]) => (value === undefined ? '' : ` --${name} ${quoted(value)}`))

@@ -199,6 +199,11 @@ async function ensembleOf(
   return null
 }
 
+/** One member's transaction conflicts with each of the others, but is reported once. */
+const CONFLICTS: ReadonlySet<string> = new Set(['diff.different-txn', 'diff.digest-differs'])
+const CONFLICT_REMEDY =
+  'Do not wipe any member unless this result names a directory to continue with. First save the znodes that compare.exclusive lists.'
+
 async function comparePairs(
   members: readonly ComparedMember[],
   trees: DataVerdict,
@@ -220,7 +225,13 @@ async function comparePairs(
       const logs = await compareLogs([sides[0]!, sides[1]!], { ...options, progress: noProgress })
       pairs.push({ a, b, logs: withoutDeadBranches(logs) })
       // gaps and copies are told of each log once, by log verify
-      findings.push(...logs.findings.filter(({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-')))
+      for (const finding of logs.findings.filter(
+        ({ code }) => code.startsWith('diff.') && !code.startsWith('diff.form-'),
+      )) {
+        if (!CONFLICTS.has(finding.code)) findings.push(finding)
+        else if (!findings.some(({ code, zxid }) => code === finding.code && zxid === finding.zxid))
+          findings.push({ ...finding, remedy: CONFLICT_REMEDY })
+      }
     }
   }
   return pairs

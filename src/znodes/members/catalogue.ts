@@ -26,7 +26,7 @@ export const DIVERGENCE_FINDINGS = {
     source: 'getACL, getChildren and getData in one session per member',
   },
   'divergence.exclusive': {
-    summary: 'A member has writes that another member lacks.',
+    summary: 'A member has znodes that another member lacks or has in another version.',
     cause: 'The members have different histories. A tree does not show whether a creation or a deletion was missed.',
     evidence: 'The number of znodes, and the first 1000 paths.',
     remedy: 'Save the znodes from that member with "zkops znode export" before any member loses its data.',

@@ -54,7 +54,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
     const resync = `Resync ${memberName(member)}, which has no write that the others lack. Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
-    const readLogs = `Keep the data of ${memberName(member)}. It either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
+    const readLogs = `Do not wipe any member yet: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
     const otherwise = isWhole && !trees.exclusive.has(key) ? readLogs : advice
     const { code, text, ...details } = proofOf(comparison, key)
     const message = `the data of ${memberName(member)} differs from that of servers ${others}: ${text}`
@@ -144,7 +144,7 @@ function exclusiveFindings({ members, trees }: MemberComparison, target: Target)
     const member = members.find((one) => memberKey(one) === name)!
     const { count, first } = own.znodes
     const subject = group.length === 1 ? `${memberName(member)} has` : `servers ${group.join(', ')} have`
-    const message = `${subject} writes that another member lacks: ${znodesText(count, first)}`
+    const message = `${subject} znodes that another member lacks or has in another version: ${znodesText(count, first)}`
     const file = `server-${name.replace(/[^\w.-]+/g, '-')}.jsonl`
     const command = `zkops znode export ${quoted(own.root)} --show-secrets --output ${file}${memberFlags(target, member.place)}`
     const details = { member: name, evidence: { count, paths: first }, remedy: `Save them: ${command}` }

@@ -151,6 +151,9 @@ test('two histories with their own znodes: a majority names the odd one, but nob
   expect([three.data.verdict, three.data.odd.map(short), three.truth]).toEqual(['different', ['2'], null])
   expect(codes(three)).toContain('compare.exclusive')
   expect(codes(three)).not.toContain('compare.tail')
+  expect(three.findings.filter(({ code }) => code === 'diff.different-txn')).toMatchObject([
+    { remedy: expect.not.stringContaining('data compare') },
+  ])
   const two = await compare(members.slice(0, 2))
   expect(two.verdict).toBe('diverged')
   expect([two.data.odd, two.truth]).toEqual([[], null])

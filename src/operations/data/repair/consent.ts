@@ -19,6 +19,9 @@ export function needsConsent(loses: Loss, typed: string, command: string, provab
   const proof = provable
     ? 'to check the other members, add --connect HOST:PORT of one of them, or --ensemble NAME; '
     : ''
-  const why = `the change may lose ${typed}${count}, with no evidence that another server has a copy; ${proof}to accept the loss, run: ${command} --accept-loss --confirm ${quoted(typed)}`
+  const risk = provable
+    ? `the change discards this member's copy of ${typed}${count}, and the other members were not checked for these writes`
+    : `the change discards ${typed}${count}; the writes among them that no other server has would be lost`
+  const why = `${risk}; ${proof}to accept the loss, run: ${command} --accept-loss --confirm ${quoted(typed)}`
   return { code: 'refused.loss', why, counterexample: { txns, firstZxid, lastZxid, bytes } }
 }

@@ -11,6 +11,7 @@ import { type Alone, aloneIn } from '../../../change/files/change-lock.ts'
 import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
 import { movedWhy, notMeant, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { bundleState } from '../../../change/files/undo-state.ts'
+import { targetFlags } from '../../../config/inventory/target.ts'
 import { unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { findPlaces } from '../../../datadir/startup/places.ts'
 import type { LiveOptions } from '../../../ensemble/observe-target.ts'
@@ -145,7 +146,8 @@ async function consented(
   options: RepairOptions,
   { alone, ...work }: Work & { readonly alone: Alone },
 ): Promise<RepairChange> {
-  const { code, command } = chosen
+  const { code } = chosen
+  const command = chosen.command + (options.live === undefined ? '' : targetFlags(options.live))
   const { steps, loses, findings } = treated
   const typed = isLoss(loses) ? rangeOf(loses, examination.places.dir) : null
   const plan = makePlan({
