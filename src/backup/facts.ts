@@ -15,7 +15,7 @@ export function mergeFacts(manifests: Iterable<Partial<Facts>>): Facts {
     successions: best(
       all.flatMap(({ successions = [] }) => successions),
       ({ timeline, by, source }) => `${timeline} ${by} ${source}`,
-      (a, b) => a.zxid > b.zxid,
+      (a, b) => b.zxid !== 0n && (a.zxid === 0n || a.zxid > b.zxid),
     ),
     replays: best(
       all.flatMap(({ replays = [] }) => replays),

@@ -143,6 +143,7 @@ export interface Position {
 /** The ensemble has left `timeline` for the timeline `by`. This holds until `timeline` grows beyond `zxid`. */
 export interface Succession {
   readonly timeline: number
+  /** Zero withdraws the succession. */
   readonly zxid: bigint
   /** Zero if the operator retired the timeline. */
   readonly by: number

@@ -55,6 +55,19 @@ async function storeUnchecked(source: readonly string[], afterZxid: bigint): Pro
   )
 }
 
+test('an unproven timeline with a higher zxid keeps latest only until the original contradicts it', async () => {
+  const [shared, own, cloned] = [writes(0, 1, 5), writes(0, 6, 9), writes(0, 6, 20, LATER_MS)]
+  const snapshots = [[8n, [...shared, ...cloned.slice(0, 3)]]] as const
+  await create(repo, ...member({ logs: [shared] }))
+  await create(repo, ...member({ logs: [cloned], snapshots }, 'clone'))
+  expect(await restored(repo)).toEqual(namesOf(shared, cloned))
+
+  const { json, codes } = await create(repo, ...member({ logs: [[...shared, ...own]] }))
+  expect([json.timeline, codes]).toEqual([1, ['backup.several-timelines']])
+  expect(await restored(repo)).toBe('refused.timeline')
+  expect(await restored(repo, 'latest', '--timeline', '1')).toEqual(namesOf(shared, own))
+})
+
 test('an epoch that omits confirmed transactions starts a timeline', async () => {
   const [kept, lost, next] = [writes(1, 1, 5), writes(1, 6, 9), writes(2, 1, 2)]
   const snapshots = [

@@ -39,6 +39,10 @@ export function successionsOf(
     const isRepeated = catalog.facts.successions.some(
       (one) => one.source === source && [one.timeline, one.by].every((end) => end === id || end === other),
     )
-    return hasLeft && !isRepeated ? [{ ...left, source }] : []
+    if (hasLeft && !isRepeated) return [{ ...left, source }]
+    // The higher zxid decided only while the two could be one history.
+    const outlasts = (one: Succession): boolean => one.timeline === id && one.by === other && one.zxid >= head
+    const isRefuted = conflict !== undefined && head > endOf(catalog, id) && catalog.facts.successions.some(outlasts)
+    return isRefuted ? [{ timeline: id, zxid: 0n, by: other }] : []
   })
 }
