@@ -56,8 +56,10 @@ export class Evidence {
   /** The backups of data that the ensemble does not continue. */
   strays(): Sighting[] {
     const live = new Set(ancestry(this.#ensemble.head))
-    const epochs = new Set([...live].map(epochOf))
-    return this.sightings.filter(({ volume }) => !live.has(volume.head) || !epochs.has(volume.epoch))
+    // After a rollback, a later election can use the number of an abandoned epoch again.
+    const hasEpoch = ({ epoch, joinedMs = Infinity }: Volume): boolean =>
+      [...live].some((point) => epochOf(point) === epoch && point.timeMs <= joinedMs)
+    return this.sightings.filter(({ volume }) => !live.has(volume.head) || !hasEpoch(volume))
   }
 
   /**
@@ -70,9 +72,14 @@ export class Evidence {
     const lostOf = ({ history }: Sighting): Point[] => history.filter((point) => !live.has(point))
     return this.strays().some((stray) => {
       const lost = lostOf(stray)
-      if (lost.length > 0 && !lost.some((point) => world.confirmed.has(point))) return false
+      // The files do not show who else logged a proposal, so only a later epoch can show that it was discarded.
+      const isReused = lost.some(({ zxid }) => [...live].some((point) => isTxn(point) && point.zxid === zxid))
+      if (lost.length > 0 && !isReused && !lost.some((point) => world.confirmed.has(point))) return false
       const first = this.sightings.findIndex(({ history }) => history.includes(stray.volume.head))
-      const witnesses = this.sightings.filter((one) => one.isComplete && lostOf(one).includes(lost.find(isTxn)!))
+      // A directory that was seen only before a restore or an edit says nothing about the branch that began there.
+      const witnesses = this.sightings.filter(
+        (one) => one.isComplete && one.volume.marker === stray.volume.marker && lostOf(one).includes(lost.find(isTxn)!),
+      )
       const move = this.sightings.findIndex(
         (one, i) =>
           one.isComplete &&
