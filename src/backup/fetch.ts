@@ -3,7 +3,7 @@
  * contains only the committed history of one timeline, and only the objects that the request needs.
  */
 import { counterOf } from '../formats/zxid.ts'
-import { isCode, ZkopsError } from '../support/errors.ts'
+import { isCode, isKind, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import type { Moment } from '../support/moment.ts'
@@ -24,7 +24,7 @@ import type { TimelineContent } from './links.ts'
 import { type FetchContext, type Materialized, materialize } from './materialize.ts'
 import { branchFindings, endFindings, omittedFindings } from './point-findings.ts'
 import { rangesHint, requireRestorable, resolveReading, selectPoint } from './select-point.ts'
-import { selectBranch, selectTimeline } from './select-timeline.ts'
+import { selectBranch, selectTimeline, sharingTime } from './select-timeline.ts'
 
 export interface MomentRequest extends FetchContext {
   readonly at: Moment
@@ -51,9 +51,26 @@ export interface FetchedMoment extends Materialized {
  * possible. Throws `refused.*` for a point that is not restorable, `input.damaged-object` and `input.identity`.
  */
 export async function fetchMoment(catalog: Catalog, request: MomentRequest): Promise<FetchedMoment> {
-  const { repository } = catalog
   const at = resolveReading(catalog, request.at)
   const timeline = selectTimeline(catalog, at, request.timeline)
+  try {
+    return await fetchOn(catalog, timeline, at, request)
+  } catch (error) {
+    if (!isCode(error, 'refused.not-restorable') || at.timeMs === undefined || request.timeline !== undefined)
+      throw error
+    for (const other of sharingTime(catalog, timeline, at.timeMs)) {
+      try {
+        return await fetchOn(catalog, other, at, request)
+      } catch (refusal) {
+        if (!isKind(refusal, 'refused')) throw refusal
+      }
+    }
+    throw error
+  }
+}
+
+async function fetchOn(catalog: Catalog, timeline: number, at: Moment, request: MomentRequest): Promise<FetchedMoment> {
+  const { repository } = catalog
   const undecided = request.acceptLoss ?? false
   const branch = selectBranch(catalog, timeline, at, undecided)
   const history = historyOf(branch.content, { undecided })

@@ -55,7 +55,6 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
 export function confirmationsOf({ snapshots, logs, links, positions }: TimelineContent): bigint[] {
   const zxids = [
     ...snapshots.flatMap(({ endZxid, applied }) => [endZxid, ...applied.map(({ zxid }) => zxid)]),
-    ...snapshots.flatMap((snapshot) => lastTxnOf(snapshot, logs) ?? []),
     ...logs.filter(({ committed }) => committed).map(({ last }) => last.zxid),
     ...links.map(({ afterZxid }) => afterZxid),
     ...loggedByMajority(positions),

@@ -3,7 +3,7 @@ import { minOf } from '../support/bigint.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Moment } from '../support/moment.ts'
 import type { Catalog } from './catalog.ts'
-import type { TimelineDocument } from './format.ts'
+import type { Mark, TimelineDocument } from './format.ts'
 import { contains, historyOf } from './history.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import { isRollback } from './legacy/successions.ts'
@@ -37,6 +37,17 @@ export function selectTimeline(catalog: Catalog, moment: Moment, given: number |
   throw new ZkopsError('refused.timeline', `the point in time exists on timelines ${timelinesText(catalog, ids)}`, {
     hint: `Compare them with "zkops backup ls", then pass --timeline ${ids.join(' or --timeline ')}.`,
   })
+}
+
+/** The other timelines that had the same history at that time, because they forked later. */
+export function sharingTime(catalog: Catalog, timeline: number, timeMs: number): number[] {
+  const timeOf = (id: number, zxid: bigint): number =>
+    new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
+  const shares = (id: number): boolean =>
+    [id, timeline].some((one) => timeMs <= timeOf(one, sharedUpTo(catalog, id, timeline)))
+  return catalog.timelines
+    .map(({ id }) => id)
+    .filter((id) => id !== timeline && catalog.history(id).headZxid !== undefined && shares(id))
 }
 
 /** With `discarded`, a zxid may select proposals that a later leader did not keep. */
@@ -99,12 +110,12 @@ export function periodOf(catalog: Catalog, timeline: TimelineDocument): { startM
   const { id, parent, forkZxid, createdMs } = timeline
   const { logs, snapshots } = catalog.content(id)
   const inherited = parent === null ? undefined : new StoredMarks(catalog.content(parent))
+  const isInherited = (mark: Mark): boolean =>
+    ['same', 'fits'].includes(inherited!.compare(mark)) && !catalog.history(parent!).isDiscarded(mark.zxid)
   let [startMs, endMs] = [parent === null ? -Infinity : Infinity, 0]
   for (const entry of [...snapshots, ...logs]) {
     endMs = Math.max(endMs, 'last' in entry ? entry.maxMs : entry.timeMs)
-    const own = marksOf(entry).filter(
-      (mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !['same', 'fits'].includes(inherited!.compare(mark)),
-    )
+    const own = marksOf(entry).filter((mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !isInherited(mark))
     // If the fork is inside a log, the next transaction may follow it at once.
     const isForked = 'last' in entry && own.length === 1
     const forkMs = isForked ? Math.max(entry.minMs, inherited!.at(forkZxid ?? 0n)?.timeMs ?? 0) + 1 : Infinity

@@ -218,6 +218,72 @@ test.each([
     true,
     'edit 1 0, wait 3 6, write 1 8, leave 0 3, join 3 2, write 0 6, leave 1 8, killed 2 5, join 0 9, roll back 0 7, write 2 5, archive 3 0, wait 1 5, write 1 0, together 1 0',
   ],
+  [
+    'a fuzzy snapshot does not bring a later ACL into an earlier point',
+    true,
+    false,
+    'write 0 8, snapshot 2 5, create 1 7',
+  ],
+  [
+    'a time before an edit is restored from the timeline that has it',
+    true,
+    true,
+    'edit 2 0, archive 3 0, roll back 2 1, archive 2 8',
+  ],
+  [
+    'a time selects the writes that a clone seemed to discard',
+    false,
+    true,
+    'clone create 1 6, write 2 5, archive 2 1, discard 2 1, create 0 0, write 0 3',
+  ],
+  [
+    'one member from before an edit does not take latest',
+    false,
+    false,
+    'edit 0 1, write 1 3, create 3 0, roll back one 3 6, archive 3 4',
+  ],
+  [
+    'a snapshot from after an edit does not let the edit replace a point',
+    true,
+    true,
+    'write 2 8, archive 0 5, edit 0 6, write 3 4, snapshot only 0 5, create 2 6',
+  ],
+  [
+    'a purged member leaves the timeline that it has lost',
+    false,
+    true,
+    'write 2 3, together 1 3, roll back 2 5, purge 1 8, archive 3 2, create 1 1',
+  ],
+  [
+    'repeated purges do not revive an old timeline',
+    true,
+    false,
+    'elect 1 3, archive 1 8, purge 0 8, archive 2 6, purge 3 3, together 3 2',
+  ],
+  [
+    'logs are restorable after the expiry of a repository of snapshots',
+    false,
+    true,
+    'snapshot only 3 7, expire 0 7, archive 0 5, write 0 5, archive 0 9',
+  ],
+  [
+    'a discarded proposal that changes no znode is not a rollback',
+    false,
+    true,
+    'discard 2 6, join 1 1, write 1 9, together 3 7, create 2 6',
+  ],
+  [
+    'a snapshot from before a rollback is of the same ensemble',
+    true,
+    false,
+    'write 1 5, snapshot only 2 2, roll back 2 3, snapshot only 1 6',
+  ],
+  [
+    'the replay of a snapshot does not vouch for logs',
+    false,
+    true,
+    'drift 2 7, copy 1 3, roll back 3 5, create 3 6, drift 1 2, snapshot only 1 8, create 1 7',
+  ],
 ])('%s', async (_, standalone, digests, steps) => {
   await expect(runHistory({ standalone, digests, steps: stepsOf(steps) })).resolves.toBeUndefined()
 })

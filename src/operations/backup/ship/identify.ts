@@ -151,13 +151,14 @@ class Judge {
   #candidate(timeline: TimelineDocument, subject: Subject): Candidate {
     const { id, restore, minEpoch, startZxid = 0n } = timeline
     const marker = this.#marker
-    const proof = prove(subject, this.#catalog.content(id))
+    const content = this.#catalog.content(id)
+    const proof = prove(subject, content)
     const isAfterMarker =
       marker === undefined ||
       restore === marker.id ||
-      proof.agreed > marker.zxid ||
+      (proof.agreed > marker.zxid && content.logs.some(({ last }) => last.zxid > marker.zxid)) ||
       (restore === null && id > (marker.lastTimeline ?? id))
-    const isEmpty = isBlank(this.#catalog.content(id)) && marker === undefined
+    const isEmpty = isBlank(content) && marker === undefined
     // An edit keeps the stats, so only a later record or the absence of earlier ones shows that the source has it.
     const firstZxid = subject.chain.runs[0]?.fromZxid ?? subject.chain.toZxid + 1n
     const isAfterStart = restore === marker?.id || minEpoch !== null || maxOf(firstZxid, proof.agreed) > startZxid
@@ -166,7 +167,7 @@ class Judge {
     return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
   }
 
-  /** Prefers the timeline with the latest common record, and among equals the live one. */
+  /** Prefers the timeline with the latest common record, and then the live one. Only such a record revives another. */
   #continued(candidates: readonly Candidate[]): Candidate | undefined {
     const isRelated = ({ common, timeline }: Candidate): boolean =>
       common > 0n || isBlank(this.#catalog.content(timeline.id)) || timeline.restore === this.#marker?.id
@@ -174,6 +175,7 @@ class Judge {
     const isCopy = (one: Candidate): number => Number(one.timeline.reason === 'unproven' && !isLive(one))
     return candidates
       .filter((one) => one.verdict === 'continues' && one.isEligible && isRelated(one))
+      .filter((one) => one.agreed > 0n || !one.isNew || isLive(one) || one.timeline.restore === this.#marker?.id)
       .sort((a, b) => isCopy(b) - isCopy(a) || Number(a.agreed - b.agreed) || isLive(a) - isLive(b))
       .at(-1)
   }

@@ -45,7 +45,7 @@ export class Permit {
     catalog: Catalog,
     source: Source,
     listing: Listing,
-    { timeline, isNew, outline }: Identified,
+    { timeline, isNew, outline, successions }: Identified,
     context: ReadContext,
   ) {
     const content = catalog.content(timeline.id)
@@ -64,8 +64,12 @@ export class Permit {
       .map(({ id }) => id)
       .filter((id) => id !== timeline.id && catalog.history(id).headZxid !== undefined)
     this.#proof = outline && prove(subjects.at(-1)!, content)
-    const isCopy = timeline.reason === 'unproven' && !liveTimelines(catalog).includes(timeline.id)
-    this.#isFinal = isCopy || (this.#proof?.isBehind ?? false)
+    const live = liveTimelines(catalog)
+    const isCopy = timeline.reason === 'unproven' && !live.includes(timeline.id)
+    const mayLeave = catalog.facts.positions.some(
+      (one) => one.source === source.label && one.timeline !== timeline.id && live.includes(one.timeline),
+    )
+    this.#isFinal = isCopy || (mayLeave && successions.length === 0) || (this.#proof?.isBehind ?? false)
     this.#terms = new Set(this.#proof?.terms)
     this.#seen = new Set(catalog.manifests.keys())
     this.#snapshots = listing.snapshots.map(({ zxid }) => zxid)

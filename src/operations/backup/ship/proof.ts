@@ -90,7 +90,7 @@ export function prove(subject: Subject, content: TimelineContent): Proof {
     const own = content.positions.filter((other) => memberOf(other) === memberOf(position))
     const hasGoneBack = own.some((other) => progressOf(other) > reached) && (isStandalone || cut !== undefined)
     const hasGrown = own.some((other) => other.behind && other.zxid < head && epochOf(other.zxid) === epochOf(head))
-    if (hasGoneBack || hasGrown) conflicts.push(cut === undefined ? head : cut.after + 1n)
+    if (hasGoneBack || hasGrown) conflicts.push((cut?.after ?? head) + 1n)
   }
 
   const conflict = conflicts.length === 0 ? undefined : conflicts.reduce(minOf)
@@ -103,7 +103,7 @@ export function prove(subject: Subject, content: TimelineContent): Proof {
     hasUnprovenJoin(subject, content, stored, isProven, isCovered)
   // Expiry has removed what could prove an older chain, or the snapshot that it needs.
   const lacksBase =
-    isNew &&
+    (isNew || (holding.length === 0 && chain.runs.length > 0 && head >= content.floorZxid)) &&
     content.floorZxid > 0n &&
     subject.names.every((zxid) => zxid < content.floorZxid) &&
     !history.bases.some((base) => !base.snapshot?.detached && isIn(base, matched))

@@ -6,6 +6,7 @@ import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { decodeTxn } from '../../../formats/txnlog/decode.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
 import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
+import type { Txn } from '../../../formats/txnlog/types.ts'
 import { isCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import { LiveLog } from '../../log/tail/live-log.ts'
@@ -64,10 +65,15 @@ export function runsOf(batch: RecordBatch): Run[] {
   return runs
 }
 
+export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
+  const payload = table[2 * row]! + FIELD.session
+  return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
+}
+
 export function markAt(batch: RecordBatch, row: number): Mark {
   const { bytes, table } = batch
   const payload = table[2 * row]! + FIELD.session
-  const { header, digest } = decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
+  const { header, digest } = txnAt(batch, row)
   // Members may encode a body differently, but the session, cxid, zxid, time and type are the leader's.
   const hash = sha256(bytes.subarray(payload, payload + HASHED_BYTES)).slice(0, 8)
   return { zxid: header.zxid, timeMs: Number(header.timeMs), ...(digest ? { tree: treeTag(digest.value) } : {}), hash }

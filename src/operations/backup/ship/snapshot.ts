@@ -15,6 +15,7 @@ import { ascending, maxOf } from '../../../support/bigint.ts'
 import { fileError, isCode, systemErrorCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
+import { AclVersions } from './acl-changes.ts'
 import { ANY_JUTE_MAXBUFFER } from './records.ts'
 
 const OLDEST_ZNODES = 16
@@ -90,7 +91,8 @@ export async function examine(
     .map(([epoch, counter]) => (BigInt(epoch) << 32n) + BigInt(counter))
     .sort(ascending)
   const stored = end.trailer!.digest
-  const endZxid = [stored?.zxid ?? 0n, ...highest].reduce(maxOf, zxid)
+  const last = stored?.zxid ?? (await stats.acls.lastChange(source, zxid, context.signal))
+  const endZxid = [last, ...highest].reduce(maxOf, zxid)
   const tree = [end.summary.digest, end.summary.asciiDigest].find((digest) => digest === stored?.value)
   const facts: SnapshotFacts = {
     zxid,
@@ -114,6 +116,7 @@ export async function examine(
 class StatSummary {
   /** The highest counter in each epoch. */
   readonly counters = new Map<number, number>()
+  readonly acls = new AclVersions()
   timeMs = 0
   largest = 0
   readonly #oldest: Mark[] = []
@@ -132,6 +135,8 @@ class StatSummary {
       this.#note(view, stat + STAT.czxid)
       this.#note(view, stat + STAT.mzxid)
       this.#note(view, stat + STAT.pzxid)
+      const aversion = view.getInt32(stat + STAT.aversion)
+      if (aversion > 0) this.acls.add(pathAt(rows, row), aversion)
       this.timeMs = Math.max(this.timeMs, long(stat + STAT.ctime), long(stat + STAT.mtime))
       // Servers update quota statistics without a transaction.
       if (table[words + ROW.flags]! & NODE_FLAG.system) continue

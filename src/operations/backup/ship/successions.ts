@@ -13,13 +13,13 @@ export interface Candidate extends Proof {
 /** The source is stored on the given timeline. `candidates` are its proofs against all that have data. */
 export function successionsOf(
   catalog: Catalog,
-  { id, reason, parent }: TimelineDocument,
+  { id, reason, parent, forkZxid }: TimelineDocument,
   isNew: boolean,
   candidates: readonly Candidate[],
   { position, chain }: Subject,
 ): Succession[] {
   const { source, zxid: head } = position!
-  return candidates.flatMap(({ timeline: { id: other }, conflict, agreed, verdict, isEligible }): Succession[] => {
+  return candidates.flatMap(({ timeline: { id: other, createdMs }, conflict, agreed, isEligible }): Succession[] => {
     const left = { timeline: other, zxid: endOf(catalog, other), by: id }
     if (other === id) return []
     if (isNew && reason === 'restore') return [left]
@@ -30,12 +30,16 @@ export function successionsOf(
       if (head > left.zxid) return [{ ...left, zxid: head }]
       return hasGoneBack ? [] : [{ timeline: id, zxid: head, by: other }]
     }
-    if (verdict === 'continues' && agreed === left.zxid && head > agreed) return [left]
+    if (conflict === undefined && agreed === left.zxid && head > agreed) return [left]
     // A member that loses its own past has left that timeline. One that returns may be a clone with the same name.
+    const isPastFork = (zxid: bigint): boolean =>
+      reason === 'diverged' && other === parent && zxid > forkZxid! && catalog.history(id).isDiscarded(zxid)
     const isLost = ({ zxid, hash }: Position): boolean =>
-      zxid >= (conflict ?? Infinity) &&
+      (zxid >= (conflict ?? Infinity) || isPastFork(zxid)) &&
       !chain.marks.some((mark) => mark.zxid === zxid && mark.hash === (hash ?? mark.hash))
-    const hasLeft = (hasGoneBack && (conflict !== undefined || !isEligible)) || own.some(isLost)
+    // A single member can return from an old copy too, but it logs nothing until it has synced.
+    const hasWritten = (position!.timeMs ?? 0) > createdMs
+    const hasLeft = (hasGoneBack && (conflict !== undefined || (!isEligible && hasWritten))) || own.some(isLost)
     const isRepeated = catalog.facts.successions.some(
       (one) => one.source === source && [one.timeline, one.by].every((end) => end === id || end === other),
     )
