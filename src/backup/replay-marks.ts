@@ -41,14 +41,7 @@ export interface ReplayState {
 
 export function replayState(history: History, marks: readonly ReplayMark[]): ReplayState {
   const ranges = rangesWithout(history, marks)
-  // A replay from a detached snapshot says nothing about the logs that have since replaced it as the source of its point.
-  const isUsed = ({ fromZxid }: ReplayMark): boolean =>
-    history.bases.some(({ snapshot }) => snapshot?.zxid === fromZxid) ||
-    !history.snapshots.some(({ zxid, detached }) => zxid === fromZxid && detached)
-  const reached = marks
-    .filter(isUsed)
-    .map(({ toZxid, failed }) => (failed ? toZxid - 1n : toZxid))
-    .reduce(maxOf, -1n)
+  const reached = marks.map(({ toZxid, failed }) => (failed ? toZxid - 1n : toZxid)).reduce(maxOf, -1n)
   const range = ranges.findLast(({ fromZxid }) => fromZxid <= reached)
   const zxid = range && minOf(reached, range.toZxid)
   const isCut = ranges.at(-1)?.toZxid !== history.ranges.at(-1)?.toZxid

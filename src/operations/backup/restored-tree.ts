@@ -17,12 +17,15 @@ export interface RestoredTree {
   readonly draft: TreeDraft
 }
 
-/** Falls back to the previous snapshot if the newest one fails its digests. Throws as `fetchMoment` does. */
+/** If the digests differ, falls back to a snapshot of the point itself, or to the previous one. Throws as `fetchMoment` does. */
 export async function restoredTree(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
   const first = await attempt(catalog, options)
-  const { base, timeline, zxid } = first.fetched
-  if (first.draft.refused?.code !== 'refused.digest' || base.snapshot === null) return first
-  const second = await attempt(catalog, { ...options, timeline, at: { zxid }, without: [base.snapshot.key] }).catch(
+  const { base, timeline, zxid, history } = first.fetched
+  if (first.draft.refused?.code !== 'refused.digest') return first
+  const hasOwn = history.snapshots.some((one) => one.exact && one.endZxid === zxid && one !== base.snapshot)
+  const suspect = (hasOwn ? history.between(zxid - 1n, zxid)[0]?.log : undefined) ?? base.snapshot
+  if (suspect === null) return first
+  const second = await attempt(catalog, { ...options, timeline, at: { zxid }, without: [suspect.key] }).catch(
     (error) => (error instanceof ZkopsError && !options.signal.aborted ? undefined : Promise.reject(error)),
   )
   if (second?.draft.refused !== null) {

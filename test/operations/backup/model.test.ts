@@ -279,7 +279,7 @@ test.each([
     'write 1 5, snapshot only 2 2, roll back 2 3, snapshot only 1 6',
   ],
   [
-    'the replay of a snapshot does not vouch for logs',
+    'a snapshot still restores its point after logs that fail their digests',
     false,
     true,
     'drift 2 7, copy 1 3, roll back 3 5, create 3 6, drift 1 2, snapshot only 1 8, create 1 7',
