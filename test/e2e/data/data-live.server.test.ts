@@ -1,5 +1,5 @@
 /* Running servers: nothing is changed under them. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli.ts'
@@ -83,7 +83,12 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
     const foreign = another.status.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
     await refused(named, foreign, 'a different ensemble')
     await refused(named, [connect[0]!, foreign[others[1]!.id - 1]!], 'a different ensemble')
-    if (line === '3.4') await refused(place, connect, '--config')
+    if (line === '3.4') {
+      // zkops finds a zoo.cfg that is next to the data directory.
+      renameSync(config, `${config}.away`)
+      await refused(place, connect, '--config')
+      renameSync(`${config}.away`, config)
+    }
     await ensemble.stop(others.find(({ state }) => state !== 'leading')!.id)
     await refused(named, connect, 'no quorum')
     await ensemble.start(others.find(({ state }) => state !== 'leading')!.id)
