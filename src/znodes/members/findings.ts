@@ -54,7 +54,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
     const resync = `Resync ${memberName(member)}, which has no write that the others lack. Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
-    const readLogs = `Do not wipe any member yet: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
+    const readLogs = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
     const otherwise = isWhole && !trees.exclusive.has(key) ? readLogs : advice
     const { code, text, ...details } = proofOf(comparison, key)
     const message = `the data of ${memberName(member)} differs from that of servers ${others}: ${text}`
