@@ -288,7 +288,11 @@ test.each([
   await expect(runHistory({ standalone, digests, steps: stepsOf(steps) })).resolves.toBeUndefined()
 })
 
-test('the backup of an observer does not raise the majority', async () => {
-  const steps = stepsOf('archive 2 2, write 0 7, together 0 7, roll back 3 0, killed 3 8')
-  await expect(runHistory({ standalone: false, digests: false, observer: true, steps })).resolves.toBeUndefined()
+test.each([
+  ['does not raise the majority', false, 'archive 2 2, write 0 7, together 0 7, roll back 3 0, killed 3 8'],
+  ['shows what the leader of its epoch kept', true, 'clone create 3 3, write 2 0, discard 0 5, archive 3 1'],
+])('the backup of an observer %s', async (_, digests, steps) => {
+  await expect(
+    runHistory({ standalone: false, digests, observer: true, steps: stepsOf(steps) }),
+  ).resolves.toBeUndefined()
 })

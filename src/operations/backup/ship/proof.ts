@@ -10,6 +10,7 @@ import { contains, type History, historyOf } from '../../../backup/history.ts'
 import {
   confirmationsOf,
   isInside,
+  type Link,
   linkName,
   linkOf,
   loggedByMajority,
@@ -173,8 +174,10 @@ function lostCommits(subject: Subject, content: TimelineContent, history: Histor
   const known = new Set(content.links.map(linkName))
   const links = chain.links.filter((claim) => !known.has(linkName(claim))).map(linkOf)
   const confirmed = links.length === 0 ? [] : confirmationsOf(content)
+  // A member that has joined an epoch has only what that leader kept.
+  const kept = (link: Link): bigint[] => (link.start <= BigInt(position?.epoch ?? 0) << 32n ? [chain.toZxid] : [])
   return [
     ...links.filter((link) => confirmed.some((zxid) => isInside(link, zxid))),
-    ...history.links.filter((link) => link.firm && own.some((zxid) => isInside(link, zxid))),
+    ...history.links.filter((link) => link.firm && [...own, ...kept(link)].some((zxid) => isInside(link, zxid))),
   ].map(({ after }) => after + 1n)
 }
