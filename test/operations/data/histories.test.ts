@@ -35,6 +35,8 @@ const REGRESSIONS = [
   ...[701_496, 701_668],
   // A deletion followed by an ephemeral sibling, and one followed by a change after a damaged record.
   ...[703_144, 703_734],
+  // A snapshot at the start of an epoch that has replaced an uncommitted tail.
+  731_063,
 ]
 const seeds = [...Array.from({ length: count }, (_, i) => first + i), ...REGRESSIONS]
 useTestClock()

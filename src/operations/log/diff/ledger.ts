@@ -146,9 +146,11 @@ function kindOf({ side, other, after, toZxid }: Opened): readonly [OnlyKind, boo
   // a step to a later epoch looks right without them; whoever got a snapshot then may have missed them
   const next = side.nextZxid
   const own = side.syncSnapshot(toZxid, next)
-  if (synced && next !== null && own === undefined) return ['snapshot-sync', false]
+  // If the trees are equal at a later zxid, the snapshot has replaced the branch.
+  const isReplaced = own !== undefined && side.sameAt >= own
+  if (synced && next !== null && (own === undefined || isReplaced)) return ['snapshot-sync', false]
   // before the first transaction of an epoch servers take snapshots of what they have
-  return ['branch', !synced && own !== undefined && (next === null || counterOf(own) > 0n)]
+  return ['branch', !synced && own !== undefined && (next === null || counterOf(own) > 0n || isReplaced)]
 }
 
 function widened(range: Range | null, fromZxid: bigint, toZxid: bigint, records: number): Range {

@@ -42,7 +42,7 @@ export class Side {
   private readonly open: OpenLogs
   /** zxids of its snapshots. */
   private readonly snapshots: readonly bigint[]
-  private readonly sameAt: bigint
+  readonly sameAt: bigint
   private readonly parts: AsyncGenerator<LogBatch | LogDone>
   private readonly order: ReturnType<typeof orderCheck>
   /** The records at hand; rows from `row` on are still to come. */
