@@ -8,7 +8,7 @@ import { deletionPaths, type Moment } from '../support/moment.ts'
 import { isoTime } from '../support/time.ts'
 import type { Catalog } from './catalog.ts'
 import { beforeDeletion } from './find-deletion.ts'
-import type { History, Span } from './history.ts'
+import { type History, historyOf, type Span } from './history.ts'
 import type { TimelineContent } from './links.ts'
 import type { FetchContext } from './materialize.ts'
 import type { Repository } from './repository.ts'
@@ -92,7 +92,12 @@ export async function selectPoint(
   if (position.zxid === undefined || (counterOf(position.zxid) === 0n && history.timeOf(position.zxid) === null)) {
     throw notRestorable(history, `${text} is before the first restorable point`)
   }
-  if (!position.certain || (position.zxid === readable.headZxid && position.zxid !== history.headZxid)) {
+  // The next proposal shows that nothing is missing before it, even if its own fate is unknown.
+  const isFollowed = async (): Promise<boolean> =>
+    (await positionAt(historyOf(content, { undecided: true }), timeMs, repository, context.signal)).next?.zxid ===
+    position.zxid! + 1n
+  const isCertain = position.certain || (history.undecided.length > 0 && (await isFollowed()))
+  if (!isCertain || (position.zxid === readable.headZxid && position.zxid !== history.headZxid)) {
     throw notRestorable(history, `${text} may be in the gap after ${hex64(position.zxid)}`)
   }
   return { zxid: position.zxid, text: `at ${text}` }

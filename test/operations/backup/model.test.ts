@@ -284,6 +284,12 @@ test.each([
     true,
     'drift 2 7, copy 1 3, roll back 3 5, create 3 6, drift 1 2, snapshot only 1 8, create 1 7',
   ],
+  [
+    'a time before an undecided proposal is not in a gap',
+    false,
+    false,
+    'archive 1 4, write 1 7, archive 0 5, archive 3 9, roll back 1 9, wipe 0 7, archive 3 3, write 3 9, elect 2 5',
+  ],
 ])('%s', async (_, standalone, digests, steps) => {
   await expect(runHistory({ standalone, digests, steps: stepsOf(steps) })).resolves.toBeUndefined()
 })
