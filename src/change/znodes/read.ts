@@ -9,6 +9,8 @@ import { isFound, type LiveZnode } from './model.ts'
 
 /** The number of requests in flight. */
 export const WINDOW = 500
+/** Limits the child names that one window reads ahead. A single child list may be longer. */
+const WINDOW_NAMES = 20_000
 /** Limits the reply to one request for values. */
 export const REPLY_BYTES = 2 << 20
 /** Limits one request for values, well below the default jute.maxbuffer. */
@@ -143,6 +145,8 @@ interface Listed {
 /** The znodes of one depth: those whose names are known, and those that are being read or have been read. */
 interface Level {
   readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
+  /** The paths that the last window left out, because it had enough children. They precede those in `lists`. */
+  readonly deferred: string[]
   reading: Promise<readonly Listed[]> | undefined
   ready: readonly Listed[]
   next: number
@@ -155,6 +159,8 @@ export interface WalkOptions {
 }
 
 const NO_NAMES: readonly string[] = []
+
+const newLevel = (): Level => ({ lists: [], deferred: [], reading: undefined, ready: [], next: 0 })
 
 /**
  * Visits a subtree in tree order, without values. Each depth is read ahead separately, so that narrow and deep trees
@@ -179,27 +185,34 @@ export async function* walk(
       return { znode: failed.state === 'missing' ? failed : { ...znode, unreadable: true }, names: NO_NAMES }
     }
   }
-  const read = async (paths: readonly string[]): Promise<readonly Listed[]> => {
+  const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly Listed[]> => {
     await rate?.take(paths.length)
-    const znodes = await readStats(connection, paths)
+    const znodes: LiveZnode[] = []
+    let names = 0
+    for (const znode of await readStats(connection, paths)) {
+      if (names < WINDOW_NAMES) znodes.push(znode)
+      else deferred.push(znode.path)
+      names += znode.stat?.numChildren ?? 0
+    }
     return connection.read((session) =>
       Promise.all(znodes.map((znode) => (znode.stat?.numChildren ? list(session, znode) : { znode, names: NO_NAMES }))),
     )
   }
-  const readAhead = ({ lists }: Level): Promise<readonly Listed[]> | undefined => {
-    const paths: string[] = []
+  const readAhead = (level: Level): Promise<readonly Listed[]> | undefined => {
+    const { lists } = level
+    const paths = level.deferred.splice(0)
     while (paths.length < window && lists.length > 0) {
       const first = lists[0]!
       paths.push(first.prefix + first.names[first.next++])
       if (first.next === first.names.length) lists.shift()
     }
     if (paths.length === 0) return undefined
-    const reading = read(paths)
+    const reading = read(paths, level)
     // A failure is thrown in its turn, or dropped if the consumer has stopped.
     reading.catch(() => {})
     return reading
   }
-  const levels: Level[] = [{ lists: [], reading: read([root]), ready: [], next: 0 }]
+  const levels: Level[] = [{ ...newLevel(), deferred: [root] }]
   // For each depth on the current branch, the number of siblings that are still to come.
   const remaining = [1]
   while (remaining.length > 0) {
@@ -213,7 +226,7 @@ export async function* walk(
       level.ready = await (level.reading ?? readAhead(level)!)
       level.next = 0
       level.reading = readAhead(level)
-      const below = (levels[depth + 1] ??= { lists: [], reading: undefined, ready: [], next: 0 })
+      const below = (levels[depth + 1] ??= newLevel())
       for (const { znode, names } of level.ready) {
         if (names.length > 0) below.lists.push({ prefix: znode.path === '/' ? '/' : `${znode.path}/`, names, next: 0 })
       }
