@@ -15,6 +15,7 @@ import type { Check } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
+import { createCanary, parentOn } from '../health/canary/parent.ts'
 import { configOf, isSynced, type MemberConfig } from './member-configs.ts'
 import type { Agreed } from './observe.ts'
 import { storedCheck } from './preflight.ts'
@@ -135,7 +136,8 @@ async function quorumWrite({ overview }: Settled, { sessions }: VerifyContext): 
   if (leader === undefined || reader === undefined) return { check, ok: false, detail: 'no member answers' }
   try {
     return await sessions.at(leader, async (session) => {
-      await session.create(path, data, 'ephemeral')
+      // Nothing keeps the parent if the lock is not held.
+      await createCanary(session, parentOn(overview.members, LOCK_FOLDER), path, data)
       const read = await sessions.at(reader, async (other) => {
         await other.sync('/')
         return other.get(path)

@@ -12,7 +12,7 @@ import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type Divergence, findDivergence } from '../ensemble/divergence.ts'
-import { makeParent, removeParent } from '../health/canary/parent.ts'
+import { parentOn, removeParent } from '../health/canary/parent.ts'
 import { type Agreed, observeReconfig } from '../reconfig/observe.ts'
 import { sessionsFor } from '../reconfig/sessions.ts'
 import { verifyReconfig } from '../reconfig/verify.ts'
@@ -30,13 +30,10 @@ export async function checkEnsemble(
   const seen = await observeReconfig(found, await sessionsFor(found.target, ask, signal), signal)
   const agreed = seen.access.agreed ?? madeMembers(made)
   const { target, sessions, overview } = seen
-  const container = !overview.members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
-  const folder = { path: LOCK_FOLDER, container }
-  await sessions.with((session) => makeParent(session, folder))
   const places = overview.members.map(({ place }) => place)
   const context = { target, sessions, places, removed: [], down: new Set<number>(), signal }
   const verified = await verifyReconfig(agreed, context)
-  await sessions.with((session) => removeParent(session, folder))
+  await sessions.with((session) => removeParent(session, parentOn(overview.members, LOCK_FOLDER)))
   const divergence = await findDivergence(live, signal)
   return {
     verified: [onlyNew(agreed, made), raised(divergence, made), ...verified, same(divergence)],

@@ -3,7 +3,10 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { withSession } from '../../../src/net/client/session.ts'
+import { zkops } from '../../helpers/cli.ts'
 import { type Deployment, startDeployment } from '../../helpers/deployment.ts'
+import { startEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { growthOf } from '../../helpers/growth.ts'
 import { makeCertificates, tlsProperties } from '../../helpers/tls.ts'
@@ -82,3 +85,17 @@ test.runIf(FULL).each(['no', 'a loopback'])(
     await undo(await run(`zkops reconfig remove 2 ${target} --execute`))
   },
 )
+
+test.runIf(FULL)('the write of the verification is not checked if an ACL forbids the lock and its parent', async () => {
+  await using ensemble = await startEnsemble({ members: 3, observers: 1 })
+  const { connect } = ensemble
+  const auth = { scheme: 'digest', credentials: `super:${(await ensemble.password()).trim()}` }
+  await withSession({ connect, auth, timeoutMs: 30_000 }, async (session) => {
+    await session.setAcl('/zookeeper/config', [{ perms: 3, scheme: 'world', id: 'anyone' }])
+    await session.setAcl('/', [{ perms: 1, scheme: 'world', id: 'anyone' }])
+  })
+  const { exitCode, stdout } = await zkops(['reconfig', 'remove', '4', '--connect', connect, '--execute', '--json'])
+  expect(exitCode, stdout).toBe(0)
+  const unchecked = JSON.parse(stdout).verified.filter(({ ok }) => ok === null)
+  expect(unchecked.map(({ check }) => check.split(' ')[0])).toEqual(expect.arrayContaining(['PRE9', 'POST2']))
+})

@@ -5,7 +5,10 @@
  * it away when a killed run could not; the last run that leaves an empty one deletes it. Without the mark it belongs to
  * somebody else and stays. Of what lies below it only what a canary wrote whose process is proved to be dead is deleted.
  */
+import { nearestRelease } from '../../../config/release.ts'
 import type { Session } from '../../../net/client/session.ts'
+import { isKeeper } from '../../../net/observe/keeper.ts'
+import type { ObservedMember } from '../../../net/observe/model.ts'
 import { isCode } from '../../../support/errors.ts'
 import { isOfDeadCanary, PARENT_MARK } from './note.ts'
 
@@ -15,11 +18,21 @@ export interface CanaryParent {
   readonly container: boolean
 }
 
+export function parentOn(members: readonly ObservedMember[], path: string): CanaryParent {
+  return { path, container: members.every(knowsContainers) }
+}
+
+/** An unknown release counts as an old one, because a request that it does not know might hang. */
+function knowsContainers({ answer }: ObservedMember): boolean {
+  if (isKeeper({ answer })) return false
+  return answer === null || (nearestRelease(answer.version ?? '')?.minor ?? 4) >= 5
+}
+
 /** Another run may delete an empty parent, or make it, at the same time. */
 const TRIES = 5
 
 /** Throws `server.*`. */
-export async function makeParent(session: Session, { path, container }: CanaryParent): Promise<void> {
+async function makeParent(session: Session, { path, container }: CanaryParent): Promise<void> {
   try {
     await session.create(path, PARENT_MARK, container ? 'container' : 'persistent')
   } catch (error) {

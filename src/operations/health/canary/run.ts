@@ -11,14 +11,12 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { nearestRelease } from '../../../config/release.ts'
 import { assessEnsemble } from '../../../ensemble/assess.ts'
 import { findTarget, type LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { behind, type LiveContext, sessionAccess } from '../../../ensemble/session.ts'
 import { type ClientName, chooseClient } from '../../../net/client/session.ts'
-import { isKeeper } from '../../../net/observe/keeper.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { interrupted, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -32,7 +30,7 @@ import type { Limits } from '../rule.ts'
 import { coverageFindings, testedMembers } from './coverage.ts'
 import { failureFinding, leftFindings, slowFindings, statusOf, timesOf } from './judge.ts'
 import { canaryLimits } from './limits.ts'
-import { type CanaryParent, canaryName, type ParentEnd, removeLeftOvers, removeParent } from './parent.ts'
+import { type CanaryParent, canaryName, type ParentEnd, parentOn, removeLeftOvers, removeParent } from './parent.ts'
 import {
   type CanaryMember,
   canaryMember,
@@ -84,7 +82,7 @@ export async function runCanary(options: CanaryOptions, { ask, signal }: LiveCon
   const started = performance.now()
   const observed = await assessEnsemble(found, { login: async () => access.auth, keeper: true, signal })
   const { name, overview } = observed
-  const parent = { path: behind(target.chroot, options.parent), container: overview.members.every(knowsContainers) }
+  const parent = parentOn(overview.members, behind(target.chroot, options.parent))
   const count = options.performance ?? 1
   const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
   const { tried, removed, end } = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
@@ -114,12 +112,6 @@ export async function runCanary(options: CanaryOptions, { ask, signal }: LiveCon
     findings: withTargetFlags(findings, target),
     metrics: members.flatMap((member) => metricsOf(member, limits)),
   }
-}
-
-/** Whose release is not known is taken for an old one: what it does not know might hang. */
-function knowsContainers({ answer }: ObservedMember): boolean {
-  if (isKeeper({ answer })) return false
-  return answer === null || (nearestRelease(answer.version ?? '')?.minor ?? 4) >= 5
 }
 
 /** Every session is closed, also when one of them could not even be tried. */
