@@ -20,7 +20,6 @@ import { type Change, emptyPlan, makePlan, outputChange, refusedChange, withNote
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Moment } from '../../support/moment.ts'
-import { isoTime } from '../../support/time.ts'
 import { warn } from '../../support/warn.ts'
 import { releaseFor } from '../config/lint.ts'
 import { type MembersOptions, makeMembers, type WantedMembers, wantedMembers } from '../recover/members.ts'
@@ -151,7 +150,7 @@ function planRestore(
   const refused = draft.refused ?? epoch?.refused ?? rejected
   if (refused !== null) return refusedChange(plan, refused, findings)
   const notes = [
-    `restore point: ${fetched.text} on timeline ${fetched.timeline}; last transaction included: ${hex64(zxid)}${timeMs === null ? '' : ` at ${isoTime(timeMs)}`}`,
+    `restore point: ${fetched.text} on timeline ${fetched.timeline}; last transaction included: ${draft.source.last}`,
     ...requirementNotes(draft.required),
     SESSION_NOTES[sessions],
     wanted === undefined

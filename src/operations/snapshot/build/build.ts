@@ -28,7 +28,6 @@ import {
   refusedChange,
   withNotes,
 } from '../../../support/change.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { type DraftOptions, draftTree } from './draft.ts'
 import { checkEdits } from './edits.ts'
 import { type EpochChoice, restoredMember } from './restore-epoch.ts'
@@ -88,8 +87,7 @@ export async function planBuild(given: BuildOptions): Promise<Change> {
   const unknown = isSettled ? undefined : unknownLogs(input.layout)
   const refused = input.refusal ?? moment.refusal ?? built.refused ?? unknown ?? member.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
-  const time = source.timeMs === null ? '' : ` at ${new Date(source.timeMs).toISOString()}`
-  const point = `restore point: ${moment.text}; last transaction included: ${hex64(zxid)}${time}`
+  const point = `restore point: ${moment.text}; last transaction included: ${source.last}`
   return outputChange(
     withNotes(plan, [
       point,

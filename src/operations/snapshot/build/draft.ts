@@ -56,6 +56,8 @@ export interface TreeDraft {
     readonly logs: readonly string[]
     /** When the last transaction was, by the leader's clock. */
     readonly timeMs: number | null
+    /** The zxid and the time of that transaction, in words. */
+    readonly last: string
   }
   readonly proof: BuildProof
   /** The proof as what was verified. */
@@ -112,6 +114,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
       snapshot: snapshot?.file ?? null,
       logs: restored.logs.map(({ file }) => file),
       timeMs: timeOf(restored),
+      last: lastTxnText(restored, zxid),
     },
     proof,
     check: { check: 'digests', ok: PROVED[proof.verdict], detail: proved },
@@ -157,6 +160,13 @@ function momentOf({ tree, snapshot, proof, stopped }: Restored): bigint {
 function timeOf({ proof, snapshot }: Restored): number | null {
   const timeMs = proof.lastTimeMs ?? snapshot?.highestTimeMs ?? 0n
   return timeMs > 0n ? Number(timeMs) : null
+}
+
+/** Without a log, the newest stat is only a lower bound, because sessions, deletions and ACLs leave no time in it. */
+function lastTxnText(restored: Restored, zxid: bigint): string {
+  const timeMs = timeOf(restored)
+  if (timeMs === null) return hex64(zxid)
+  return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${new Date(timeMs).toISOString()}`
 }
 
 async function refusalOf(
