@@ -66,8 +66,14 @@ export default class BackupCreate extends ZkopsCommand {
       ...liveContext(this.signal),
       progress: this.progress,
     })
-    this.print(createText(result, this.stdoutTerminal.style))
-    if (hasError(result.findings)) process.exitCode = ExitCode.Findings
+    const { findings } = result
+    // A job discards stdout, and has to report a failure or a fork. Other warnings would repeat at every run.
+    const isNews = hasError(findings) || findings.some(({ code }) => code === 'backup.new-timeline')
+    const urgent = isNews && !this.jsonEnabled() ? findings.filter(({ severity }) => severity !== 'info') : []
+    const rest = findings.filter((finding) => !urgent.includes(finding))
+    this.print(createText({ ...result, findings: rest }, this.stdoutTerminal.style))
+    this.reportBehind(urgent)
+    if (hasError(findings)) process.exitCode = ExitCode.Findings
     return result
   }
 }
