@@ -122,7 +122,11 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
       ? `${plural(objects.length, 'object')} and all manifests match their SHA-256`
       : `${damage.size} damaged or missing`
   const verified = [{ check: 'objects', ok: damage.size === 0, detail }, chain.check]
-  if (options.drill !== undefined) verified.push(await runDrill(catalog, options))
+  if (options.drill !== undefined) {
+    const { at, timeline } = options.drill
+    for (const id of (at ?? timeline) === undefined && current.length > 1 ? current : [timeline])
+      verified.push(await runDrill(catalog, { ...options, drill: { ...options.drill, timeline: id } }))
+  }
   return {
     repository: repository.store.location,
     verdict: hasError(findings) || verified.some(({ ok }) => ok === false) ? 'damaged' : 'valid',

@@ -195,6 +195,9 @@ test.runIf(FULL)(
     expect((await create(repo, original)).codes).toContain('backup.several-timelines')
     expect(await restored(repo)).toBe('refused.timeline')
     expect((await backupHealth(connect, repo, '26h')).findings[0].message).toContain('--retire-timeline')
+    const drill = await zkops(['backup', 'verify', '--repo', repo, '--drill', '--zookeeper', '3.9', '--json'])
+    const passed = { check: 'drill', ok: true }
+    expect(JSON.parse(drill.stdout)).toMatchObject({ verdict: 'valid', verified: [{}, {}, passed, passed] })
     await backup('expire', repo, '--keep-for', '1ms', '--execute')
     expect(await restored(repo, 'latest', '--timeline', '3')).toEqual(['base', 'new', 'original'])
   },
