@@ -22,7 +22,7 @@ import { MIXED_TEXT } from './legacy/branch-findings.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
 import { type FetchContext, type Materialized, materialize } from './materialize.ts'
-import { branchFindings, endFindings, omittedFindings } from './point-findings.ts'
+import { branchFindings, endFindings, interludeFindings, omittedFindings } from './point-findings.ts'
 import { rangesHint, requireRestorable, resolveReading, selectPoint } from './select-point.ts'
 import { selectBranch, selectTimeline, sharingTime } from './select-timeline.ts'
 
@@ -94,6 +94,9 @@ async function fetchOn(catalog: Catalog, timeline: number, at: Moment, request: 
       ...(counterOf(last) > 0n ? unconfirmedFinding(history, last) : []),
       ...(isEnd ? unrestorableFinding(history, 'warning') : []),
       ...(isEnd ? await endFindings(catalog, timeline, history, at.timeMs) : []),
+      ...(isEnd || at.timeMs === undefined || request.timeline !== undefined
+        ? []
+        : await interludeFindings(catalog, timeline, last, at.timeMs, request.signal)),
     ]
     return { ...files, timeline, history, base, zxid: last, text, findings }
   })

@@ -11,6 +11,7 @@ import { isRollback } from './legacy/successions.ts'
 import { spanText } from './select-point.ts'
 import { periodOf } from './select-timeline.ts'
 import { readStatuses } from './status.ts'
+import { earliestTimeOf } from './time-position.ts'
 
 /** Says if a restore point is not in the history that the ensemble follows. */
 export function branchFindings(current: History, branch: Branch, zxid: bigint): Finding[] {
@@ -69,4 +70,26 @@ export async function endFindings(
     return [backupFinding('backup.behind', 'warning', `the backups are ${current}: the result is the latest backup`)]
   const message = `timeline ${timeline} is ${current}: the result is its last backup, and timeline ${next.id} has later transactions`
   return [backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${next.id} to select those.` })]
+}
+
+/** Names the timelines that were written entirely between the selected transaction and the requested time. */
+export async function interludeFindings(
+  catalog: Catalog,
+  timeline: number,
+  zxid: bigint,
+  timeMs: number,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const ended = catalog.timelines
+    .filter(({ id, parent }) => id !== timeline && parent !== null && catalog.history(id).headZxid !== undefined)
+    .map((one) => ({ id: one.id, ...periodOf(catalog, one) }))
+    .filter(({ startMs, endMs }) => startMs <= endMs && endMs <= timeMs)
+  if (ended.length === 0) return []
+  const lastMs = (await earliestTimeOf(catalog.history(timeline), zxid, catalog.repository, signal)) ?? 0
+  return ended
+    .filter(({ startMs }) => startMs > lastMs)
+    .map(({ id, endMs }) => {
+      const message = `timeline ${id} has later transactions, up to ${isoTime(endMs)}, and may have been in use at ${isoTime(timeMs)}`
+      return backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${id} to select those.` })
+    })
 }
