@@ -30,9 +30,9 @@ export const BACKUP_FINDINGS = {
   'backup.several-timelines': {
     summary: 'Several timelines could each be that of the ensemble.',
     cause: 'A clone of the data and its original, or a member that missed a rollback, use the same repository.',
-    evidence: 'The timelines, and the members that were backed up to each.',
+    evidence: 'The timelines, and the members that have reached the end of each.',
     remedy:
-      'Stop the backups of the unwanted copy, then pass its timeline to "zkops backup expire --retire-timeline". Until then, restores need --timeline, and these timelines do not expire.',
+      'Stop the backups of the unwanted copy if they still run, then pass its timeline to "zkops backup expire --retire-timeline". Until then, restores need --timeline, and these timelines do not expire.',
     source,
   },
   'backup.mixed-branches': {
@@ -104,7 +104,7 @@ export const BACKUP_FINDINGS = {
     cause:
       'The data was restored, edited, rolled back or cloned, or nothing proves that it continues the stored history.',
     evidence: 'The timeline that it branches from.',
-    remedy: 'None needed. Earlier timelines stay restorable with --timeline.',
+    remedy: 'Earlier timelines stay restorable with --timeline.',
     source,
   },
   'backup.unreferenced': {
@@ -115,8 +115,8 @@ export const BACKUP_FINDINGS = {
     source,
   },
   'backup.behind': {
-    summary: 'The requested time is after the last backup.',
-    cause: 'The repository was last confirmed current before that time, so later transactions may be missing.',
+    summary: 'Transactions before the requested time may be missing.',
+    cause: 'The repository was last confirmed current before that time, or another timeline has later transactions.',
     evidence: 'The time of the last confirmation.',
     remedy: 'If a member still has its data, run "zkops backup create" on it first.',
     source,

@@ -28,10 +28,12 @@ export function liveTimelines(catalog: Catalog): number[] {
   return live.length > 0 ? live : stored
 }
 
-/** For example `1 (zk1:/data) and 2 (test:/data)`. */
+/** Names the members that have reached the end of each timeline, for example `1 (zk1:/data) and 2 (test:/data)`. */
 export function timelinesText(catalog: Catalog, ids: readonly number[]): string {
   const named = (id: number): string => {
-    const sources = [...new Set(catalog.content(id).positions.map(({ source }) => source))].sort()
+    const { positions } = catalog.content(id)
+    const last = positions.filter(({ zxid }) => positions.every((other) => other.zxid <= zxid))
+    const sources = last.map(({ source }) => source).sort()
     return sources.length === 0 ? String(id) : `${id} (${sources.slice(0, 3).join(', ')})`
   }
   return ids.map(named).join(' and ')

@@ -10,7 +10,7 @@ export default class BackupExpire extends ChangeCommand {
   static override summary = 'Delete old backups and keep a window of time restorable.'
   static override description = [
     'Delete the snapshots and logs that no point in the --keep-for window needs. The oldest kept snapshot is checked first, and the latest backup is always kept. Objects of interrupted backups are deleted after a day.',
-    'While several timelines could each be that of the ensemble, none of them expires. Pass the unwanted one to --retire-timeline.',
+    'While several timelines could each be that of the ensemble, none of them expires. Pass the unwanted one to --retire-timeline; without --keep-for, nothing is deleted.',
     'Safe while archivers run, and safe to interrupt. Refused (exit 5) if a manifest is damaged.',
     'WARNING: deleted backups cannot be recovered.',
   ].join('\n\n')
@@ -28,7 +28,10 @@ export default class BackupExpire extends ChangeCommand {
   static override flags = {
     ...REPOSITORY,
     ...IDENTITY,
-    'keep-for': duration({ summary: 'Period in which every point in time stays restorable.', required: true }),
+    'keep-for': duration({
+      summary: 'Period in which every point in time stays restorable.',
+      atLeastOne: ['keep-for', 'retire-timeline'],
+    }),
     'retire-timeline': Flags.integer({
       summary: 'Timeline that is not that of the ensemble, such as that of a clone.',
       min: 1,

@@ -5,7 +5,7 @@
 import { Catalog } from '../../backup/catalog.ts'
 import { DATA_KEY, type LogEntry, lastZxidOf, type SnapshotEntry, type TimelineState } from '../../backup/format.ts'
 import { countOf, spanOf, union } from '../../backup/history.ts'
-import { liveTimelines } from '../../backup/live-timelines.ts'
+import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
 import { timedName, withRepository } from '../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
@@ -41,7 +41,8 @@ const VERSIONS_NOTE = 'a versioned bucket frees the space only when a lifecycle 
 
 export interface ExpireOptions extends FetchContext {
   readonly repository: RepositoryOptions
-  readonly keepForMs: number
+  /** Without it, nothing is deleted. */
+  readonly keepForMs: number | undefined
   /** A timeline that is not that of the ensemble. */
   readonly retireTimeline?: number | undefined
 }
@@ -52,7 +53,7 @@ type Entry = LogEntry | SnapshotEntry
 export async function withExpiry<T>(options: ExpireOptions, use: (change: Change) => Promise<T>): Promise<T> {
   return withRepository(await backupSettings(options.repository), options, async (repository) => {
     // The listing comes first, so that every listed object with a manifest is seen with it.
-    const listed = await listAll(repository.store, '')
+    const listed = options.keepForMs === undefined ? [] : await listAll(repository.store, '')
     return use(await planExpiry(await new Catalog(repository).refresh(), listed, options))
   })
 }
@@ -60,8 +61,8 @@ export async function withExpiry<T>(options: ExpireOptions, use: (change: Change
 async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], options: ExpireOptions): Promise<Change> {
   const { store } = catalog.repository
   const nowMs = Date.now()
-  const cutoffMs = nowMs - options.keepForMs
-  const base = { repository: store.location, keepForMs: options.keepForMs }
+  const cutoffMs = nowMs - (options.keepForMs ?? Number.POSITIVE_INFINITY)
+  const base = { repository: store.location, keepForMs: options.keepForMs ?? null }
   const damaged = [...catalog.damaged].find(([key]) => key.startsWith('manifests/'))?.[1]
   if (damaged !== undefined) {
     const why = `${damaged.message}, so the objects that it lists are unknown. Run "zkops backup verify"`
@@ -113,7 +114,7 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
       step(
         'retire',
         `timeline ${timeline}`,
-        'it no longer counts as "latest", and expires once it has been inactive for the window',
+        `${timelinesText(catalog, [timeline])} no longer counts as "latest", and expires once it has been inactive for the window`,
       ),
     )
   }
@@ -143,9 +144,15 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
     },
     steps,
     loses: { ...LOSES_NOTHING, ...range, bytes: data.reduce((sum, { size }) => sum + size, 0) },
-    undo: 'Deleted objects cannot be recovered.',
+    undo: [
+      ...(retiring.length > 0 ? ['A retired timeline is live again once a backup extends it.'] : []),
+      options.keepForMs === undefined ? 'Nothing is deleted.' : 'Deleted objects cannot be recovered.',
+    ].join(' '),
   })
-  const note = `every restorable point from ${isoTime(Math.max(0, cutoffMs))} on stays restorable, and so does the latest backup`
+  const note =
+    options.keepForMs === undefined
+      ? 'every point stays restorable'
+      : `every restorable point from ${isoTime(Math.max(0, cutoffMs))} on stays restorable, and so does the latest backup`
   return outputChange(
     withNotes(plan, isS3Url(store.location) && data.length > 0 ? [note, VERSIONS_NOTE] : [note]),
     findings,

@@ -76,7 +76,7 @@ export class SourceReplay {
     const base = history.bases.findLast(
       ({ snapshot }) => snapshot === null || listing.snapshots.some(({ zxid }) => zxid === snapshot.zxid),
     )
-    if (base === undefined) return skipped('the member has no snapshot to replay from')
+    if (base === undefined) return skipped('no stored range starts at a snapshot of this member')
     const start = base.snapshot?.zxid ?? 0n
     const snapshots = base.snapshot === null ? [] : listing.snapshots.filter(({ zxid }) => zxid <= start)
     const early = await this.#finishEarly(snapshots.at(-1), base.toZxid).finally(() => this.close())

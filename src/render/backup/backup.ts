@@ -21,9 +21,9 @@ function rangesText(
   style: Style,
 ): string {
   const time = (date: Date | null): string => date?.toISOString() ?? '-'
-  const rows = timelines.flatMap(({ timeline, ranges, abandoned = [] }) =>
+  const rows = timelines.flatMap(({ timeline, ranges, abandoned = [], live = true }) =>
     [...abandoned, ...ranges].map(({ fromZxid, toZxid, fromTime, toTime, confirmedZxid }, i) => [
-      i < abandoned.length ? `${timeline} (abandoned)` : String(timeline),
+      i < abandoned.length || !live ? `${timeline} (abandoned)` : String(timeline),
       hex64(fromZxid),
       hex64(toZxid),
       time(fromTime),

@@ -41,6 +41,7 @@ export const backupAge = rule(
       yield {
         severity: severityOf(confirmedHours, limits) ?? 'warning',
         message: `timelines ${latest.live.join(' and ')} in ${repo} could each be that of the ensemble: pass the unwanted one to "zkops backup expire --retire-timeline"`,
+        remedy: 'Run "zkops backup ls" on this repository to see which members wrote each timeline.',
         evidence: { ...evidence, timelines: latest.live },
       }
       return
