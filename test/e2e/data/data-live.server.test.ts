@@ -78,6 +78,7 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
       const { exitCode, result, text } = await repair(where, asked)
       expect([exitCode, result.refused?.code], text).toEqual([5, 'refused.loss'])
       expect(result.findings.map(({ message }: { message: string }) => message).join()).toContain(why)
+      expect(result.refused.why).toMatch(new RegExp(`--connect '?${asked.join()}'? --accept-loss`))
       expect(files()).toEqual(before)
     }
     const foreign = another.status.servers.map(({ clientPort }) => `127.0.0.1:${clientPort}`)
