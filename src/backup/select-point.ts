@@ -74,7 +74,7 @@ export async function selectPoint(
   const text = isoTime(timeMs)
   const rival = await rivalPosition(readable, position, timeMs, repository, context.signal)
   if (rival !== undefined) {
-    const message = `the times of the transactions are out of order around ${text}, because a leader's clock was wrong`
+    const message = `the times of the transactions are out of order around ${text}, because a clock was wrong or the ensemble went back to older data`
     const earlier =
       position.zxid === undefined ? '' : `--at ${hex64(position.zxid)}, the last point before a later time, or `
     throw new ZkopsError('refused.ambiguous-time', message, { hint: `Pass ${earlier}--at ${hex64(rival)}.` })

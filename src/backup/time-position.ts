@@ -60,14 +60,17 @@ export async function positionAt(
   return { zxid, certain: next === undefined ? isLast : history.follows(zxid, next), logged, next: later }
 }
 
-/** If the clock was set back after the position, returns the last point that may be at or before the time too. */
+/** If the times are out of order around the position, returns another point that may be the last one before the time. */
 export async function rivalPosition(
   history: History,
-  { next }: TimePosition,
+  { zxid, logged, next }: TimePosition,
   timeMs: number,
   repository: Repository,
   signal: AbortSignal,
 ): Promise<bigint | undefined> {
+  // A snapshot beyond the logs that is older than their end may be from another branch.
+  const isOlder = (one: SnapshotEntry): boolean => one.endZxid === zxid && latestTimeOf(one) < logged!.timeMs
+  if (logged !== undefined && logged.zxid < zxid! && history.snapshots.some(isOlder)) return logged.zxid
   if (next === undefined) return undefined
   const rest = history.between(next.zxid - 1n, history.headZxid!)
   let [atOrBefore, beforeStep, previous]: (bigint | undefined)[] = []
