@@ -75,19 +75,6 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
   })
 }
 
-/** For a snapshot that is named after the start of an epoch, the last end of a log that has the same tree. */
-function lastTxnOf(
-  { zxid: start, endZxid, tree, applied }: SnapshotEntry,
-  logs: readonly LogEntry[],
-): bigint | undefined {
-  if (counterOf(start) !== 0n || epochOf(start) === 0n || endZxid !== start) return undefined
-  const lastChange = applied.at(-1)?.zxid ?? 0n
-  const ends = logs.filter(
-    ({ last }) => last.zxid < start && (last.tree === undefined ? last.zxid === lastChange : last.tree === tree),
-  )
-  return ends.length === 0 ? undefined : ends.map(({ last }) => last.zxid).reduce(maxOf)
-}
-
 /** Equal for links of one timeline that make the same claim. */
 export function linkName({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>): string {
   return `${epoch} ${afterZxid} ${firm}`
@@ -112,12 +99,13 @@ function contradicts(snapshot: SnapshotEntry, link: Link): boolean {
  * last logged transaction, nothing is missing in between.
  */
 function unchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link | undefined {
-  const { zxid: start, endZxid, applied } = snapshot
+  const { zxid: start, endZxid, tree, applied } = snapshot
   if (counterOf(start) !== 0n || epochOf(start) === 0n || endZxid !== start) return undefined
   let last: LogEntry['last'] | undefined
   for (const log of logs) if (log.last.zxid < start && log.last.zxid > (last?.zxid ?? 0n)) last = log.last
   if (last === undefined) return applied.length === 0 ? { after: 0n, start, firm: true } : undefined
-  return lastTxnOf(snapshot, logs) === last.zxid ? { after: last.zxid, start, firm: true } : undefined
+  const isSame = last.tree === undefined ? last.zxid === applied.at(-1)?.zxid : last.tree === tree
+  return isSame ? { after: last.zxid, start, firm: true } : undefined
 }
 
 /** The history as it was before a link cut it. */

@@ -195,6 +195,18 @@ test.each([
     'roll back 0 1, write 2 3, roll back 2 4, copy 2 2, write 0 1, join 1 4, archive 2 1, roll back 0 0',
   ],
   [
+    'a time does not select an older snapshot of another branch',
+    true,
+    false,
+    'drift 3 2, purge 1 0, roll back 2 6, elect 1 6, create 2 6, write 3 7, write 2 9, clone 0 5, edit 2 3, write 3 0, clone create 3 2, snapshot only 2 2, write 0 5',
+  ],
+  [
+    'a majority counts although its first member was stored on the parent timeline',
+    false,
+    false,
+    'clone create 1 5, write 1 8, create 2 6, archive 0 9, roll back 2 3, discard 2 0, killed 1 4, together 0 1',
+  ],
+  [
     'an empty snapshot of another member does not hide the first transactions',
     false,
     true,

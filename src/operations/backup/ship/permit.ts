@@ -32,6 +32,8 @@ export class Permit {
   readonly #others: readonly number[]
   /** Any further record may be proof, or show another history. */
   readonly #isFinal: boolean
+  /** The members on the parent of a new timeline that have a record of its branch. They count towards its majority. */
+  readonly #peers: Position[]
   readonly #terms: Set<bigint>
   readonly #seen: Set<string>
   readonly #snapshots: readonly bigint[]
@@ -70,6 +72,10 @@ export class Permit {
       (one) => one.source === source.label && one.timeline !== timeline.id && live.includes(one.timeline),
     )
     this.#isFinal = isCopy || (mayLeave && successions.length === 0) || (this.#proof?.isBehind ?? false)
+    const marks = subjects.at(-1)?.chain.marks.filter(({ zxid }) => zxid > timeline.forkZxid!) ?? []
+    this.#peers = (isNew && timeline.reason === 'diverged' ? catalog.content(timeline.parent!).positions : [])
+      .filter((one) => marks.some(({ zxid, hash }) => zxid === one.zxid && hash === one.hash))
+      .map((one) => ({ ...one, timeline: timeline.id, behind: undefined }))
     this.#terms = new Set(this.#proof?.terms)
     this.#seen = new Set(catalog.manifests.keys())
     this.#snapshots = listing.snapshots.map(({ zxid }) => zxid)
@@ -132,7 +138,8 @@ export class Permit {
           one.zxid >= position.zxid &&
           progressOf(one) >= progressOf(position),
       )
-    return isKnown ? [] : [{ ...position, behind: (this.#proof?.isBehind && this.#proof.isNew) || undefined }]
+    const own = { ...position, behind: (this.#proof?.isBehind && this.#proof.isNew) || undefined }
+    return isKnown ? [] : [...this.#peers.splice(0), own]
   }
 
   /** Reads the new manifests of other writers. Sets `isStale` unless they only add to a shared term or a known timeline. */
