@@ -7,8 +7,7 @@ const HOST_TESTS = 'test/**/*.hosts.test.ts'
 const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/sandbox-ports.cjs', import.meta.url))
 
 /** Vitest starts with the largest files. These are small but run for minutes, and would otherwise end the tier alone. */
-const LONG_FILES =
-  /\/(examples|sandbox-examples|documents|smoke|install|release|faults(-\d)?|roll-live|campaign)\.[\w.]+$/
+const LONG_FILES = /\/(examples|sandbox-examples|documents|smoke|install|release|faults|roll-live|campaign)\.[\w.]+$/
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

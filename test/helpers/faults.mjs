@@ -1,7 +1,8 @@
 // Loaded with --import: counts the changes that a program makes to the file system (and the reads of what it reads in
 // pieces), and at the one whose number is ZKOPS_FAULT_AT does what ZKOPS_FAULT says: KILL, SIGINT, or fails with that
 // system error. Without a number the count goes to the file ZKOPS_FAULT_COUNT. With ZKOPS_FAULT_CLIENT what sessions ask of
-// servers counts as well: once before it is sent, and once when it is answered.
+// servers counts as well: once before it is sent, and once when it is answered. A session counts from its first write on,
+// because a kill during the thousands of reads of a tree comparison always leaves the same state.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import net from 'node:net'
@@ -48,14 +49,16 @@ fs.promises.open = async (file, flags, ...rest) => {
 }
 syncBuiltinESMExports()
 if (ZKOPS_FAULT_CLIENT) {
+  /** create, delete, setData, setACL, multi, create2, reconfig, createContainer and createTTL. */
+  const WRITES = [1, 2, 5, 7, 14, 15, 16, 19, 21]
   /** Returns a function that takes the chunks of one direction and makes a step for each request or reply in them. */
-  const frameCounter = () => {
+  const frameCounter = (counts) => {
     let input = Buffer.alloc(0)
     return (chunk) => {
       input = Buffer.concat([input, chunk])
       while (input.length >= 4 && input.length >= 4 + input.readInt32BE(0)) {
         // The handshake begins with 0, and pings and notifications have negative xids.
-        if (input.readInt32BE(4) > 0) step()
+        if (input.readInt32BE(4) > 0 && counts(input)) step()
         input = input.subarray(4 + input.readInt32BE(0))
       }
     }
@@ -65,8 +68,11 @@ if (ZKOPS_FAULT_CLIENT) {
   const { write } = net.Socket.prototype
   net.Socket.prototype.write = function (chunk, ...rest) {
     if (!sessions.has(this) && isConnectRequest(chunk)) {
-      sessions.set(this, frameCounter())
-      this.prependListener('data', frameCounter())
+      let hasWritten = false
+      const onRequest = frameCounter((frame) => (hasWritten ||= WRITES.includes(frame.readInt32BE(8))))
+      const onReply = frameCounter(() => hasWritten)
+      sessions.set(this, onRequest)
+      this.prependListener('data', onReply)
     }
     sessions.get(this)?.(chunk)
     return write.call(this, chunk, ...rest)
