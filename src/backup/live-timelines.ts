@@ -32,8 +32,8 @@ export function liveTimelines(catalog: Catalog): number[] {
 export function timelinesText(catalog: Catalog, ids: readonly number[]): string {
   const named = (id: number): string => {
     const { positions } = catalog.content(id)
-    const last = positions.filter(({ zxid }) => positions.every((other) => other.zxid <= zxid))
-    const sources = last.map(({ source }) => source).sort()
+    const end = positions.map(({ zxid }) => zxid).reduce(maxOf, 0n)
+    const sources = positions.flatMap(({ zxid, source }) => (zxid === end ? [source] : [])).sort()
     return sources.length === 0 ? String(id) : `${id} (${sources.slice(0, 3).join(', ')})`
   }
   return ids.map(named).join(' and ')

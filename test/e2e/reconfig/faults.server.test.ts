@@ -50,7 +50,7 @@ async function finish(out: boolean, title: string): Promise<void> {
   expect((await user.reconfig(['status'])).exitCode, title).toBe(0)
 }
 
-test('killed at any change to a file, before any request to a server, and behind its answer', async () => {
+test('killed at any change to a file, and around each request of a session that writes', async () => {
   const faulty = (out: boolean, env: Record<string, string>) =>
     zkops(args(out), { env: { ...user.env, ZKOPS_FAULT_CLIENT: '1', ...env }, nodeArgs: ['--import', FAULTS] })
   const stepsOf = async (out: boolean) => {

@@ -72,9 +72,9 @@ export class Permit {
       (one) => one.source === source.label && one.timeline !== timeline.id && live.includes(one.timeline),
     )
     this.#isFinal = isCopy || (mayLeave && successions.length === 0) || (this.#proof?.isBehind ?? false)
-    const marks = subjects.at(-1)?.chain.marks.filter(({ zxid }) => zxid > timeline.forkZxid!) ?? []
     this.#peers = (isNew && timeline.reason === 'diverged' ? catalog.content(timeline.parent!).positions : [])
-      .filter((one) => marks.some(({ zxid, hash }) => zxid === one.zxid && hash === one.hash))
+      .filter(({ zxid }) => zxid > timeline.forkZxid!)
+      .filter((one) => subjects.at(-1)?.chain.marks.some(({ zxid, hash }) => zxid === one.zxid && hash === one.hash))
       .map((one) => ({ ...one, timeline: timeline.id, behind: undefined }))
     this.#terms = new Set(this.#proof?.terms)
     this.#seen = new Set(catalog.manifests.keys())

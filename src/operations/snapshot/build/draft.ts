@@ -20,6 +20,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import type { Progress } from '../../../support/progress.ts'
+import { isoTime } from '../../../support/time.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
 import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
@@ -166,7 +167,7 @@ function timeOf({ proof, snapshot }: Restored): number | null {
 function lastTxnText(restored: Restored, zxid: bigint): string {
   const timeMs = timeOf(restored)
   if (timeMs === null) return hex64(zxid)
-  return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${new Date(timeMs).toISOString()}`
+  return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${isoTime(timeMs)}`
 }
 
 async function refusalOf(
