@@ -105,10 +105,11 @@ export class FrameReader {
     const output = raw.slice(0, end?.index)
     const stdout = Buffer.from(restored(output), 'latin1')
     this.#onOutput?.(stdout)
-    const headers = [...output.matchAll(new RegExp(`${line}${this.#mark} (\\w+) ?([^\\n]{0,8192}?)${line}`, 'g'))]
+    // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
+    const headers = [...output.matchAll(new RegExp(`${line}${this.#mark} (\\w+) ?([^\\n]{0,8192}?)(?=${line})`, 'g'))]
     const sections: Section[] = []
     for (const [i, { 0: header, 1: kind, 2: detail, index }] of headers.entries()) {
-      const start = index + header.length
+      const start = index + header.length + line.length
       const body = restored(output.slice(start, headers[i + 1]?.index))
       const arrivedMs = this.#arrivals.find((arrival) => arrival.end >= start)?.timeMs ?? Date.now()
       const current = kind === 'error' ? sections.pop() : undefined

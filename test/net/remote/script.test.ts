@@ -114,3 +114,10 @@ test('a stream is unframed in whatever pieces it arrives', () => {
     expect(Buffer.concat(received).equals(payload)).toBe(true)
   }
 })
+
+test('concurrent jobs keep their sections when their lines are interleaved', () => {
+  const reader = new FrameReader('m')
+  reader.add(Buffer.from(`m 'a  b' "$0" \\c\n\n\n\nm port 0\nm port 1\nm name 0\n\nm exit 0\n\nm end\n`))
+  const sections = reader.finish().sections.map(({ kind, detail, body }) => `${kind} ${detail}${body}`)
+  expect(sections).toEqual(['port 0', 'port 1', 'name 0'])
+})
