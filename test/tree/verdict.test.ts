@@ -39,6 +39,14 @@ test.each([
   expect(judgeData(members, trees([], false)).verdict).toBe('unknown')
 })
 
+test('a counter of 0 does not cover an epoch without a common digest', () => {
+  const reused = { zxid: 0x2_0000_0090n }
+  const judged = judgeData(three({ [0x1_0000_0080]: 1 }, reused))
+  expect(judged.verdict).toBe('unknown')
+  expect(judged.doubts.map(({ reason }) => reason)).toEqual(Array(3).fill('unchecked-tail'))
+  expect(judgeData(three({ [0x2_0000_0080]: 1 }, reused)).verdict).toBe('same')
+})
+
 test('a growing mismatch counter and differing counts prove a difference, but blame nobody', () => {
   const [one, two] = three({ 128: 1 }, { counts: { znodes: 87, ephemerals: 0 } })
   for (const more of [{ mismatches: 2, mismatchesLeader: '2' }, { counts: { znodes: 36, ephemerals: 0 } }]) {

@@ -6,6 +6,7 @@
  * Equal digests prove agreement up to their zxid. Counts and mismatch counters can only disprove it.
  */
 
+import { epochOf } from '../../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../../support/bigint.ts'
 import type { TreeEvidence } from './znodes.ts'
 
@@ -43,7 +44,7 @@ export interface Doubt {
   readonly member: string
   /**
    * not-compared: no evidence links it to the others. mismatches: its counter is not 0. unchecked-tail: it has applied
-   * transactions after the compared digest, and its counter is unknown.
+   * transactions after the compared digest, and its counter is unknown or does not cover them.
    */
   readonly reason: 'not-compared' | 'mismatches' | 'unchecked-tail'
 }
@@ -167,7 +168,10 @@ function doubtAbout(
   const own = pairs.filter((pair) => involves(pair, name))
   if (own.some(({ verdict }) => verdict === 'different')) return []
   if (!groups[0]?.includes(name)) return [{ member: name, reason: 'not-compared' }]
-  const isCovered = own.some(({ by }) => by === 'trees') || own.map(zxidOf).reduce(maxOf) === zxid
-  if (isCovered || mismatches === 0) return []
-  return [{ member: name, reason: mismatches === undefined ? 'unchecked-tail' : 'mismatches' }]
+  const agreed = own.map(zxidOf).reduce(maxOf)
+  if (own.some(({ by }) => by === 'trees') || agreed === zxid) return []
+  // A counter shows agreement with the leader that wrote the tail. Two histories can reuse an epoch number, so only a
+  // common digest in that epoch shows that the members had the same leader.
+  if (mismatches === 0 && zxid !== null && epochOf(agreed) === epochOf(zxid)) return []
+  return [{ member: name, reason: (mismatches ?? 0) === 0 ? 'unchecked-tail' : 'mismatches' }]
 }

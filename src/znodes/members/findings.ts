@@ -177,16 +177,19 @@ function doubtFindings(
     const details = { member: name, evidence: { mismatches: own.mismatches }, remedy }
     return [finding('divergence.mismatches', 'warning', message, details)]
   }
-  const why =
-    reason === 'unchecked-tail'
-      ? 'it has applied transactions since the last common digest, and does not report digest mismatches (mntr)'
-      : whyNotCompared(member, own, comparison)
+  const why = reason === 'unchecked-tail' ? whyUnchecked(own) : whyNotCompared(member, own, comparison)
   return [
     finding('divergence.not-compared', 'warning', `cannot compare ${memberName(member)}: ${why}`, {
       member: name,
       remedy,
     }),
   ]
+}
+
+function whyUnchecked({ mismatches }: MemberEvidence): string {
+  return mismatches === undefined
+    ? 'it has applied transactions since the last common digest, and does not report digest mismatches (mntr)'
+    : 'the last common digest is from before an election, and the next one follows within 128 transactions'
 }
 
 function whyNotCompared(member: ObservedMember, { digests }: MemberEvidence, { trees }: MemberComparison): string {

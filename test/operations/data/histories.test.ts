@@ -37,6 +37,8 @@ const REGRESSIONS = [
   ...[703_144, 703_734],
   // A snapshot at the start of an epoch that has replaced an uncommitted tail.
   731_063,
+  // Two histories that reuse an epoch number and end at the same zxid.
+  754_373,
 ]
 const seeds = [...Array.from({ length: count }, (_, i) => first + i), ...REGRESSIONS]
 useTestClock()
