@@ -74,9 +74,9 @@ function byZxid(catalog: Catalog, all: readonly number[], zxid: bigint): number[
 
 /** Leaves out a timeline that exists only for lack of proof, or its parent, whichever the other succeeds. */
 function withoutCopies(catalog: Catalog, ids: readonly number[]): number[] {
-  const copies = validSuccessions(catalog).filter(
-    ({ timeline, by }) => ids.includes(by) && catalog.timelines[Math.max(timeline, by) - 1]!.reason === 'unproven',
-  )
+  const copies = validSuccessions(catalog)
+    .filter(({ by, source }) => ids.includes(by) && source === undefined)
+    .filter(({ timeline, by }) => catalog.timelines[Math.max(timeline, by) - 1]!.reason === 'unproven')
   const rest = ids.filter((id) => !copies.some(({ timeline }) => timeline === id))
   return rest.length > 0 ? rest : [...ids]
 }
@@ -100,7 +100,10 @@ function byTime(catalog: Catalog, all: readonly number[], timeMs: number): numbe
   const left = validSuccessions(catalog).filter(
     ({ timeline, by }) => hasBegun(by) && (periods.get(timeline)?.endMs ?? 0) < timeMs,
   )
-  const begun = withoutCopies(catalog, all.filter(hasBegun))
+  const kept = withoutCopies(catalog, all.filter(hasBegun))
+  // A copy counts if it has transactions of that time, and the timelines that replace it ended before it began.
+  const isApart = (id: number): boolean => kept.every((other) => periods.get(other)!.endMs < periods.get(id)!.startMs)
+  const begun = all.filter((id) => hasBegun(id) && (kept.includes(id) || isApart(id)))
   const current = begun.filter((id) => !left.some(({ timeline }) => timeline === id))
   return [current, begun, all.slice(0, 1)].find(({ length }) => length > 0)!
 }

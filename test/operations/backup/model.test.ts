@@ -207,6 +207,30 @@ test.each([
     'clone create 1 5, write 1 8, create 2 6, archive 0 9, roll back 2 3, discard 2 0, killed 1 4, together 0 1',
   ],
   [
+    'a deposed leader is not replayed across its snapshot sync',
+    false,
+    true,
+    'elect 0 3, wipe 0 7, discard 3 6, write 3 0, create 1 8, create 0 4',
+  ],
+  [
+    'a time does not pass over an unproven timeline with later writes',
+    true,
+    true,
+    'write 0 2, write 0 4, snapshot only 2 2, expire 0 3, roll back 0 1, clone create 0 6',
+  ],
+  [
+    'a timeline that a member has left is not a copy',
+    true,
+    true,
+    'create 3 6, discard 2 1, write 3 5, write 0 1, roll back 0 8, roll back one 3 0, purge 2 8, archive 2 4, create 1 7, roll back 2 3, write 2 2, together 1 8, elect 0 7, archive 2 3, write 2 3, create 3 9, roll back 0 9, join 2 4',
+  ],
+  [
+    'a new timeline gets the earlier logs that its parent lacks',
+    false,
+    true,
+    'clone 1 7, purge 2 9, discard 0 6, join 0 5, clone create 3 2, archive 0 7',
+  ],
+  [
     'an empty snapshot of another member does not hide the first transactions',
     false,
     true,

@@ -59,7 +59,9 @@ export class Permit {
     const belongs = (subject: Subject): boolean => {
       if (timeline.reason === 'restore' && subject.chain.toZxid < timeline.forkZxid!) return false
       if (!isNew) return prove(subject, content).verdict === 'continues'
-      return timeline.reason === 'restore' || prove(subject, catalog.content(timeline.parent!)).verdict !== 'continues'
+      if (timeline.reason === 'restore') return true
+      const proof = prove(subject, catalog.content(timeline.parent!))
+      return proof.verdict !== 'continues' || proof.isNew
     }
     this.#excluded = subjects.slice(0, -1).flatMap((subject) => (belongs(subject) ? [] : [subject.chain]))
     this.#others = catalog.timelines
