@@ -34,7 +34,8 @@ async function member() {
       writeFileSync(join(directory, 'version-2/log.100000004'), log(writes(1, 4, counter), 4096), { flag: 'r+' }),
     async verify(start: bigint, counter: number) {
       const bases = [{ snapshot: { zxid: start }, toZxid: zxid(1, counter) }]
-      const { check } = await replay.verify(listing, { bases, snapshots: [], pieces: [] } as unknown as History)
+      const history = { bases, snapshots: [], pieces: [], isDiscarded: () => false }
+      const { check } = await replay.verify(listing, history as unknown as History)
       const replays = open.mock.calls.filter(([{ kind }]) => kind === 'snapshot').length
       return { range: /from (\S+) to (\w+)/.exec(check.detail)?.slice(1), replays }
     },
