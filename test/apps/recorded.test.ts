@@ -1,4 +1,5 @@
 /* zkops inspect, compared with what real applications answered at the same zxids. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest'
 import { isRecord } from '../../src/support/is-record.ts'
 import { type RecordedMoment, recordings } from '../helpers/applications.ts'
@@ -64,7 +65,7 @@ describe.each(Object.entries(RECORDINGS))('%s', (_application, { directory, mome
       .map((line) => [line, moment.name, moment] as const),
   )
 
-  test.each(cases)('inspect %s: %s', { tags: ['slow'] }, async (line, _name, moment) => {
+  test.each(cases)('inspect %s: %s', async (line, _name, moment) => {
     const { exitCode, result } = await inspect(line, directory, '--at', moment.at)
     const expected = { zxid: moment.at, ...moment.results[line] }
     expect(aligned(result, expected)).toMatchObject(expected)

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -87,7 +88,7 @@ test('config diff and config explain read configurations in an archive', async (
   expect((await zkops(['config', 'explain', second], { cwd: scratch })).stdout).toMatch(/clientPort +2182/)
 })
 
-test('--ensemble adds the health check and writes no state', { tags: ['slow'] }, async () => {
+test('--ensemble adds the health check and writes no state', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const state = join(scratch, 'state')
   const options = { cwd: dirname(ensemble.inventory), env: { XDG_STATE_HOME: state } }

@@ -1,4 +1,5 @@
 /* Pages of the built program in a real browser: nothing is refused, nothing of others runs, and a phone has room. */
+// @module-tag slow
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'

@@ -1,4 +1,5 @@
 /* Parquet exports of the built program, read by DuckDB. */
+// @module-tag slow
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -225,7 +226,7 @@ describe('rows', () => {
     ])
   })
 
-  test('unusual and malformed operations have the fields of JSON lines', { tags: ['slow'] }, async () => {
+  test('unusual and malformed operations have the fields of JSON lines', async () => {
     writeOldFile(join(cwd, 'unusual'), log(oddTxns(1, 1500)))
     const lines = (await run('log dump unusual --format jsonl')).stdout.trim().split('\n')
     const expected = lines.flatMap((line) => {
@@ -254,7 +255,7 @@ describe('rows', () => {
     }
   })
 
-  test('a list may have more items than a row group has rows', { tags: ['slow'] }, async () => {
+  test('a list may have more items than a row group has rows', async () => {
     const paths = Array.from({ length: 70_000 }, (_, i) => `/${i % 40_000}`)
     writeOldFile(join(cwd, 'closed'), log([closeSession(1n, paths), closeSession(2n), closeSession(3n, ['/a'])]))
     expect(await column(`SELECT paths FROM ${await exported('log dump closed')}`)).toEqual([paths, null, ['/a']])
@@ -265,7 +266,7 @@ describe('rows', () => {
     expect(await column(`SELECT DISTINCT file FROM ${await exported('log dump logs.tar')}`)).toEqual(['logs.tar/log.1'])
   })
 
-  test('no value or null carries over from one row group to the next', { tags: ['slow'] }, async () => {
+  test('no value or null carries over from one row group to the next', async () => {
     writeOldFile(join(cwd, 'long'), log([...creates(33_000), txn(33_001n, OP.error, { kind: 'error', code: -101 })]))
     const file = await exported('log dump long')
     expect(await column(`SELECT num_row_groups FROM parquet_file_metadata(${file})`)).toEqual([2n])
@@ -276,7 +277,6 @@ describe('rows', () => {
   })
 
   test('incompressible values of 1 MB are streamed in under 200 MiB', {
-    tags: ['slow'],
     timeout: 120_000,
   }, async () => {
     const count = FULL ? 1000 : 220
@@ -294,7 +294,7 @@ describe('rows', () => {
 
 const hidden = () => readdirSync(cwd).filter((name) => name.startsWith('.'))
 
-describe('an export of many row groups', { tags: ['slow'], timeout: 120_000 }, () => {
+describe('an export of many row groups', { timeout: 120_000 }, () => {
   const COUNT = 70
   const valueAt = (zxid: number): Buffer => createHash('shake256', { outputLength: 900_000 }).update(`${zxid}`).digest()
   const dump = (prefix: string, file: string) =>
@@ -345,7 +345,7 @@ describe('the output file', () => {
     expect(await column("SELECT zxid FROM 'damaged.parquet'")).toEqual([1n])
   })
 
-  test('replaces an earlier export only when the new one is complete', { tags: ['slow'] }, async () => {
+  test('replaces an earlier export only when the new one is complete', async () => {
     const file = (await exported('log dump log.1')).slice(1, -1)
     const before = readFileSync(join(cwd, file))
     expect((await run(`log dump missing --format parquet --output ${file}`)).exitCode).toBe(3)

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -42,7 +43,7 @@ describe('ids without 0x', () => {
     expect(existsSync(output)).toBe(false)
   })
 
-  test('decimal is used, with a warning only if both readings exist', { tags: ['slow'] }, async () => {
+  test('decimal is used, with a warning only if both readings exist', async () => {
     const both = await dump('--from-zxid', '35', '--limit', '1')
     expect([zxids(both), both.stderr]).toEqual([['0x23'], expect.stringMatching(/decimal \(0x23\).*0x35/)])
     const decimal = await dump('--from-zxid', '115')
@@ -87,7 +88,7 @@ describe('the time of a restore', () => {
     [['2026-11-24 08:22:58,843', '--time-zone=-05:00'], /^$/],
     [['2026-11-24 13:22:58,843'], /read as UTC/],
     [['1795526578843'], /read as a Unix time/],
-  ])('%j is shown as understood', { tags: ['slow'] }, async (at, warning) => {
+  ])('%j is shown as understood', async (at, warning) => {
     const { exitCode, stdout, stderr } = await build(...at)
     expect(exitCode).toBe(0)
     expect(stdout).toContain('2026-11-24T13:22:58.843Z')

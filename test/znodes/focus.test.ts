@@ -1,5 +1,6 @@
 /* A tree that is streamed for one znode gives the same answers as the whole tree. */
 
+// @module-tag slow
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -74,7 +75,7 @@ const PATHS = ['/', '/a', '/a/b', '/a/b/c', '/a/ö', '/ab', '/a/b/none/below']
 const INTACT = snapshot(NODES)
 
 describe('is streamed', () => {
-  test.each(FORMS)('from snapshot.1%s, alone and in a directory', { tags: ['slow'] }, async (ending, pack) => {
+  test.each(FORMS)('from snapshot.1%s, alone and in a directory', async (ending, pack) => {
     const directory = directoryOf({ [`snapshot.1${ending}`]: pack(INTACT) })
     expect(await compare(directory, PATHS)).toBe(true)
     expect(await compare(join(directory, `snapshot.1${ending}`), ['/a'])).toBe(true)
@@ -94,7 +95,7 @@ describe('is streamed', () => {
     )
   })
 
-  test('across batches, with many ACLs', { tags: ['slow'] }, async () => {
+  test('across batches, with many ACLs', async () => {
     const random = seeded(3)
     const acls = Array.from({ length: 50 }, (_, i) => [BigInt(i + 1), [{ ...OPEN_ACL![0]!, perms: i % 32 }]] as const)
     const below = (parent: string, depth: number): ReturnType<typeof node>[] =>
@@ -109,7 +110,7 @@ describe('is streamed', () => {
     expect(await compare(directoryOf({ 'snapshot.1': bytes }), ['/', '/4', '/4/4', '/4/4/4'])).toBe(true)
   })
 
-  test('from the snapshots of real servers', { tags: ['slow'], timeout: 120_000 }, async () => {
+  test('from the snapshots of real servers', { timeout: 120_000 }, async () => {
     const fixtures = fixtureSnapshots().filter((_, i) => FULL || i % 6 === 0)
     const streamed: boolean[] = []
     for (const { file } of fixtures) {
@@ -120,7 +121,6 @@ describe('is streamed', () => {
   })
 
   test('by ls, stat and cat, where the whole tree does not fit in memory', {
-    tags: ['slow'],
     timeout: 120_000,
   }, async () => {
     const wide = Array.from({ length: 300_000 }, (_, i) => node(`/big/${i}`))
@@ -151,7 +151,7 @@ describe('is loaded completely', () => {
     expect(await compare(directoryOf({ 'snapshot.1': bytes }), ['/', '/a', '/ab'])).toBe(false)
   })
 
-  test('after any damage', { tags: ['slow'], timeout: 120_000 }, async () => {
+  test('after any damage', { timeout: 120_000 }, async () => {
     const random = seeded(1)
     const file = join(directoryOf({}), 'snapshot.1')
     for (let round = 0; round < (FULL ? 1000 : 30); round++) {
@@ -165,9 +165,7 @@ describe('is loaded completely', () => {
 })
 
 describe('the size limit', () => {
-  test('refuses a tree before it is loaded, by an estimate that the loaded tree confirms', {
-    tags: ['slow'],
-  }, async () => {
+  test('refuses a tree before it is loaded, by an estimate that the loaded tree confirms', async () => {
     const nodes = Array.from({ length: 40_000 }, (_, i) => node(`/${'n'.repeat(i % 30)}${i}`))
     const place = join(directoryOf({ 'snapshot.1': snapshot([...BASE, ...nodes]) }), 'snapshot.1')
     const bytes = (await openOfflineTree({ ...OPTIONS, place })).tree.kernel.memoryBytes()

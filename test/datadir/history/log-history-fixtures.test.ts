@@ -1,3 +1,4 @@
+// @module-tag slow
 import { dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { fixtureLogs, golden } from '../../helpers/fixtures.ts'
@@ -67,7 +68,7 @@ describe.each([...folders].map(([folder, logs]) => [dirname(logs[0]!.name), fold
       expect(events.map(seen)).toEqual(told)
     })
 
-    test('one path, found by its bytes, has the same history', { tags: ['slow'] }, async () => {
+    test('one path, found by its bytes, has the same history', async () => {
       const paths = [...new Set(told.map(({ path }) => path as string))]
       for (const path of paths.filter((_, i) => i % 3 === 0)) {
         const { events } = await history(path, [folder])

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -38,7 +39,7 @@ function write(name: string, bytes: Uint8Array): string {
   return file
 }
 
-test('every line of every fixture keeps to the published schema', { tags: ['slow'] }, async () => {
+test('every line of every fixture keeps to the published schema', async () => {
   const validate = new Ajv2020({ allowUnionTypes: true }).compile(await SCHEMAS['log-dump']!())
   for (const line of await lines(...fixtureLogs().map(({ file }) => file))) {
     expect(validate(line), JSON.stringify([line, validate.errors])).toBe(true)
@@ -271,7 +272,7 @@ describe('damage', () => {
     ])
   })
 
-  test('a length of two gigabytes in a small file costs nothing', { tags: ['slow'] }, async () => {
+  test('a length of two gigabytes in a small file costs nothing', async () => {
     const bytes = log(three)
     bytes.writeInt32BE(0x7fffffff, ends[0]! + 8)
     const file = write('log.1', bytes)
@@ -360,9 +361,7 @@ describe('verify', async () => {
     })
   })
 
-  test('empty logs, a foreign one, a compressed one and a directory in a server directory', {
-    tags: ['slow'],
-  }, async () => {
+  test('empty logs, a foreign one, a compressed one and a directory in a server directory', async () => {
     const dir = join(folder, 'server/version-2')
     const put = (name: string, bytes: Uint8Array) => writeFileSync(join(dir, name), bytes)
     mkdirSync(dir, { recursive: true })

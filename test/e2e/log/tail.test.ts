@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +33,7 @@ test.each([
   expect({ exitCode: tail.exitCode, stderr: tail.stderr }).toEqual({ exitCode: 0, stderr: dump.stderr })
 })
 
-test('the last ten, of files, version-2, compressed files and standard input', { tags: ['slow'] }, async () => {
+test('the last ten, of files, version-2, compressed files and standard input', async () => {
   const dump = await zkops(['log', 'dump', '--format', 'jsonl', DIR])
   const lastTen = dump.stdout.trim().split('\n').slice(-10)
   for (const place of [DIR, join(DIR, 'version-2')]) {
@@ -58,9 +59,7 @@ test('the last ten, of files, version-2, compressed files and standard input', {
   }
 })
 
-test('what is damaged is exit 3, what is missing too, an empty directory as well unless it is followed', {
-  tags: ['slow'],
-}, async () => {
+test('what is damaged is exit 3, what is missing too, an empty directory as well unless it is followed', async () => {
   const bytes = log(creates(30))
   bytes[1000]! ^= 1
   const damaged = join(folder, 'log.2')

@@ -2,6 +2,7 @@
  * A data directory, its version-2 and the zoo.cfg that names it are one place to every snapshot command, and each of them
  * can be asked about a moment.
  */
+// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { execFileSync } from 'node:child_process'
 import {
   chmodSync,
@@ -316,7 +317,7 @@ describe('schedules', () => {
     )
   })
 
-  testWith('systemd-analyze')('systemd takes the units', { tags: ['slow'] }, async () => {
+  testWith('systemd-analyze')('systemd takes the units', async () => {
     const units = ending(await jobs(['timer'], ['1=zk', '2=zk']), '.service', '.timer').filter((unit) =>
       /\/zkops-[^/]*$/.test(unit),
     )

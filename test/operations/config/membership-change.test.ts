@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,22 +37,18 @@ test.each<[string, string, Partial<GenerateOptions>, number]>([
   ['1', '123', { extras: ['compose'] }, 2],
   ['123', '124', {}, 2],
   ['123', '1234567', {}, 4],
-])(
-  '%s to %s with %j is refused, and each printed step is accepted',
-  { tags: ['slow'] },
-  async (from, to, over, count) => {
-    await generate(from, over)
-    const { refused, next, plan } = await generate(to, over)
-    expect([refused?.code, plan.steps, next.length]).toEqual(['refused.unsafe', [], count])
-    for (const step of next) {
-      const servers = shellWords(/--server (.*), and/.exec(step)![1]!).words
-      expect(await generate(servers, over)).toMatchObject({ refused: null, finding: { code: 'generate.membership' } })
-    }
-    expect((await generate(to, over)).plan.steps).toEqual([])
-  },
-)
+])('%s to %s with %j is refused, and each printed step is accepted', async (from, to, over, count) => {
+  await generate(from, over)
+  const { refused, next, plan } = await generate(to, over)
+  expect([refused?.code, plan.steps, next.length]).toEqual(['refused.unsafe', [], count])
+  for (const step of next) {
+    const servers = shellWords(/--server (.*), and/.exec(step)![1]!).words
+    expect(await generate(servers, over)).toMatchObject({ refused: null, finding: { code: 'generate.membership' } })
+  }
+  expect((await generate(to, over)).plan.steps).toEqual([])
+})
 
-test('the command prints the safe steps, exits with 5, and can be overridden', { tags: ['slow'] }, async () => {
+test('the command prints the safe steps, exits with 5, and can be overridden', async () => {
   const run = (servers: string, ...more: string[]) =>
     zkops([
       ...`config generate --profile small --with kubernetes --server ${servers} --execute --output`.split(' '),
@@ -78,14 +75,14 @@ test('the manifests alone show the old membership', async () => {
   expect((await generate('12345', PODS)).refused?.code).toBe('refused.unsafe')
 })
 
-test('directories of removed members and damaged files do not count', { tags: ['slow'] }, async () => {
+test('directories of removed members and damaged files do not count', async () => {
   await generate('1234567')
   await generate('123', { acceptUnsafe: true })
   writeFileSync(join(output, '1/zoo.cfg.dynamic'), 'server.1=\\u12\n\0')
   expect(await generate('1234')).toMatchObject({ refused: null, finding: { evidence: { from: '1,2,3' } } })
 })
 
-test('other settings, other hosts and new observers are no change of voters', { tags: ['slow'] }, async () => {
+test('other settings, other hosts and new observers are no change of voters', async () => {
   await generate('123')
   expect(await generate(['1=a', '2=b', '3=c'], { set: ['syncLimit=6'] })).toMatchObject({ finding: undefined })
   const observers = [4, 5, 6].map((id) => `${id}=zk${id}:2888:3888:observer`)

@@ -1,4 +1,5 @@
 /* Directories of real members of one ensemble, whole and with what nights do to them. */
+// @module-tag slow
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -160,7 +161,7 @@ test('two histories with their own znodes: a majority names the odd one, but nob
   expect(two.why).toMatch(/the trees of .* differ, and no majority shows which is right/)
 })
 
-test('a damaged log is no truth; one directory is wrong usage', { tags: ['slow'] }, async () => {
+test('a damaged log is no truth; one directory is wrong usage', async () => {
   const members = stage('3.8.6')
   const file = join(members[2]!.logs, 'version-2/log.200000001')
   const bytes = readFileSync(file)

@@ -1,4 +1,5 @@
 /* Incidents that were provoked on real servers, from their logs alone and in every layout. */
+// @module-tag slow
 import { describe, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { zoneNotes } from '../../../src/render/diagnose/timeline.ts'
@@ -59,7 +60,7 @@ describe.each(CASES.map((one, index) => ({ ...one, index })))(
       expect((await diagnoseFiles(Object.fromEntries(files))).cause).toBe(code ?? null)
     })
 
-    test('other layouts give the same findings and roles', { tags: ['slow'] }, async () => {
+    test('other layouts give the same findings and roles', async () => {
       const stock = await diagnoseFiles(LAYOUTS.stock!(logs))
       for (const [layout, convert] of Object.entries(LAYOUTS).filter((_, i) => FULL || i % 4 === index % 4)) {
         if (needsOverlap && layout === 'merged by time') continue

@@ -1,3 +1,4 @@
+// @module-tag slow
 import {
   appendFileSync,
   closeSync,
@@ -133,14 +134,14 @@ describe('the last records', () => {
     expect(await last(dir, { lines: 2 })).toEqual({ zxids: [4, 5], codes: ['log.torn-tail'] })
   })
 
-  test('many records in many pieces', { tags: ['slow'] }, async () => {
+  test('many records in many pieces', async () => {
     write('log.1', log(creates(40_000, 1n, 10)))
     expect((await last(dir, { lines: 15_000 })).zxids).toEqual(numbers(25_001, 40_000))
   })
 })
 
 describe('following', () => {
-  test('an empty directory, a header that grows, records in pieces of one byte', { tags: ['slow'] }, async () => {
+  test('an empty directory, a header that grows, records in pieces of one byte', async () => {
     const tail = follow()
     await tail.until(() => tail.findings.length === 1)
     const bytes = log(creates(3))
@@ -153,7 +154,7 @@ describe('following', () => {
     expect({ zxids: await tail.settled(), codes: codes(tail) }).toEqual({ zxids: [1, 2, 3], codes: ['tail.waiting'] })
   })
 
-  test('padding that is written over in pieces', { tags: ['slow'] }, async () => {
+  test('padding that is written over in pieces', async () => {
     const file = Buffer.concat([log(creates(2)), new Uint8Array(200_000)])
     write('log.1', file)
     const tail = follow()
@@ -286,7 +287,6 @@ describe('following', () => {
   })
 
   test('an end that does not become a record is said once, and the next log is read', {
-    tags: ['slow'],
     timeout: 15_000,
   }, async () => {
     const bytes = log(creates(5))

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -48,7 +49,7 @@ test.each([
     "docker exec zk1 sh -c 'kill 1' ; docker start zk1",
   ],
   ['kubectl', 'restart: {here: "kubectl delete pod zk-{id} --context {zone}"}', 'kubectl delete pod zk-1 --context z1'],
-])('the very commands are in the plan: %s', { tags: ['slow'] }, async (_, fields, command) => {
+])('the very commands are in the plan: %s', async (_, fields, command) => {
   await using members = await FakeEnsemble.start(fields)
   const { plan, refused } = await planOf(members, restartKind)
   expect(refused).toBeNull()
@@ -80,7 +81,7 @@ test.each([
   ['3.11', ['3.10.0', '3.11.0-SNAPSHOT', '3.10.0'], undefined, 2],
   ['3.10', ['3.9.5', '3.10.0', '3.9.5'], 'refused.java-version', 0],
   ['3.9.5', ['3.3.6', '3.3.6', '3.3.6'], 'refused.unknown-release', 0],
-])('to %s from %j: %s', { tags: ['slow'] }, async (to, versions, code, steps) => {
+])('to %s from %j: %s', async (to, versions, code, steps) => {
   await using members = await FakeEnsemble.start('exec: ssh {host}\nrestart: sudo upgrade-zookeeper {to}', versions)
   const { plan, refused, findings } = await planOf(members, upgradeKind(to, noProgress), { to })
   expect(refused?.code).toBe(code)
@@ -90,7 +91,7 @@ test.each([
   if (steps === 3) expect(findings.map((finding) => finding.code)).toContain('roll.data-not-seen')
 })
 
-test('a plan fetches no release for the servers of a sandbox', { tags: ['slow'] }, async () => {
+test('a plan fetches no release for the servers of a sandbox', async () => {
   await using members = await FakeEnsemble.start('timeout: 2s')
   const dir = join(folder, 'sandbox')
   vi.stubEnv('XDG_STATE_HOME', join(folder, 'state'))
@@ -133,7 +134,7 @@ test.each([
   expect(refused?.code).toBe(code)
 })
 
-test('a file of settings leaves the members as they are', { tags: ['slow'] }, async () => {
+test('a file of settings leaves the members as they are', async () => {
   const place = mkdtempSync(join(folder, 'config-'))
   const [config, file] = [join(place, 'zoo.cfg'), join(place, 'new.cfg')]
   writeFileSync(join(place, 'members'), [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888;2181\n`).join(''))
