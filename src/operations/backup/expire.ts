@@ -146,7 +146,9 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
     loses: { ...LOSES_NOTHING, ...range, bytes: data.reduce((sum, { size }) => sum + size, 0) },
     undo: [
       ...(retiring.length > 0 ? ['A retired timeline is live again once a backup extends it.'] : []),
-      options.keepForMs === undefined ? 'Nothing is deleted.' : 'Deleted objects cannot be recovered.',
+      steps.some(({ action }) => action === 'delete')
+        ? 'Deleted objects cannot be recovered.'
+        : 'No backup is deleted.',
     ].join(' '),
   })
   const note =

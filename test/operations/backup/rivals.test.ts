@@ -44,6 +44,7 @@ test('the clone is named if it wrote first, and can be retired without an expiry
   expect((await backup('expire', repo, '--execute')).exitCode).toBe(2)
   const { json } = await backup('expire', repo, '--retire-timeline', '1', '--execute')
   expect(json.plan.steps).toMatchObject([{ action: 'retire', detail: expect.stringContaining('/test)') }])
+  expect(json.plan.undo).toContain('No backup is deleted.')
   expect(await ranges(repo)).toEqual(before)
   expect(await restored(repo)).toEqual(namesOf(SHARED, own))
   expect((await text('ls')).stdout).toMatch(/^1 \(abandoned\) .*\n2 /m)
