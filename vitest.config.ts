@@ -29,7 +29,6 @@ const shared = {
     OCLIF_COLUMNS: '80',
     TZ: 'UTC',
     MAVEN_OPTS: `${process.env.MAVEN_OPTS ?? ''} -XX:TieredStopAtLevel=1`,
-    ZKOPS_TEST_IN_PROCESS: process.env.ZKOPS_TEST_FULL === '1' ? '0' : '1',
   },
 }
 

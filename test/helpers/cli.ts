@@ -27,12 +27,11 @@ const NEEDS_PROCESS =
 
 /**
  * Runs the built zkops, and never throws for an exit code. An offline command that needs nothing of a process runs in
- * the test's own, which is several times as fast. The full tier always starts a process.
+ * the test's own, which is several times as fast.
  */
 export async function zkops(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
   const { cwd, ...needs } = options
   const fitsInProcess =
-    process.env.ZKOPS_TEST_IN_PROCESS === '1' &&
     Object.values(needs).every((value) => value === undefined) &&
     OFFLINE_COMMAND.test(args.join(' ')) &&
     !args.some((word) => NEEDS_PROCESS.test(word))

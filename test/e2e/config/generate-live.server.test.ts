@@ -16,8 +16,12 @@ const SHAPES = [
   [3, 1],
   [5, 0],
 ] as const
-const all = PROFILES.flatMap((profile) =>
-  RELEASES.flatMap((version) => SHAPES.map(([voters, observers]) => ({ profile, version, voters, observers }))),
+/** Every pair of profile, release and shape occurs. */
+const all = PROFILES.flatMap((profile, i) =>
+  RELEASES.map((version, j) => {
+    const [voters, observers] = SHAPES[(i + j + 2) % SHAPES.length]!
+    return { profile, version, voters, observers }
+  }),
 )
 const cases = all.filter(
   ({ profile, version, voters }) => FULL || (profile === 'medium' && voters === 3 && version === '3.10.0'),

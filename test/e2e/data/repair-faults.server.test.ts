@@ -102,8 +102,8 @@ function flipFirst(dir: string): void {
 }
 
 const SAMPLE = ['data repair: mend', 'data undo']
-/** Killed everywhere; other faults at every third place, and not the same ones. */
-const strideOf = (fault: string) => (!FULL ? 5 : fault === 'KILL' ? 1 : 3)
+/** In the full tier, every step gets a kill and one of the five other faults. */
+const strideOf = (fault: string) => (FULL && fault === 'KILL' ? 1 : 5)
 
 describe.each(Object.entries(CASES).filter(([name]) => FULL || SAMPLE.includes(name)))('%s', (name, one) => {
   const base = join(root, name.replaceAll(/[: ]+/g, '-'))

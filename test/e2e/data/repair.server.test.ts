@@ -49,6 +49,9 @@ const WITH_PEER: readonly Kind[] = [...ENTRIES, ...MEMBER_ENTRIES]
 
 const all: readonly Kind[] = [...ENTRIES, ...MEMBER_ENTRIES, ...WITH_PEER]
 
+/** The full tier repairs every entry on the default release. Elsewhere, each remedy runs once. */
+const isSampled = (version: string) => !FULL || version !== '3.9.7'
+
 interface Repaired {
   readonly code: string
   readonly lossless: boolean
@@ -87,7 +90,7 @@ async function repair(version: string, kind: Kind, n: number, seen: Set<string>)
   const first = await firstRemedy(one, version, peer ? [whole] : [])
   if (first === undefined || first.code === null) return undefined
   const { code } = first
-  if (!FULL && seen.has(code)) return undefined
+  if (isSampled(version) && seen.has(code)) return undefined
   seen.add(code)
   const before = fileStates(dir)
   let done = await paste(`${first.command} --execute --json`)
@@ -129,7 +132,7 @@ describe.each(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'])('%s', 
     const writing = WRITING.filter((code) => code !== 'log.heal' || version !== '3.5.10')
     const kinds = [...writing, 'data.resync', 'epoch.repair', 'log.empty']
     for (const [n, kind] of all.entries()) {
-      if (!FULL && kinds.every((code) => seen.has(code))) break
+      if (isSampled(version) && kinds.every((code) => seen.has(code))) break
       const one = await repair(version, kind, n, seen)
       if (one !== undefined) repaired.push(one)
     }

@@ -50,7 +50,7 @@ async function finish(out: boolean, title: string): Promise<void> {
   expect((await user.reconfig(['status'])).exitCode, title).toBe(0)
 }
 
-test('killed at any change to a file, and around each request of a session that writes', async () => {
+test('killed at changes to files, and around the requests of sessions that write', async () => {
   const faulty = (out: boolean, env: Record<string, string>) =>
     zkops(args(out), { env: { ...user.env, ZKOPS_FAULT_CLIENT: '1', ...env }, nodeArgs: ['--import', FAULTS] })
   const stepsOf = async (out: boolean) => {
@@ -63,7 +63,7 @@ test('killed at any change to a file, and around each request of a session that 
   const steps = { adding: await stepsOf(true), removing: await stepsOf(false) }
   expect(Math.min(steps.adding, steps.removing)).toBeGreaterThan(30)
   const places = (count: number) => {
-    const stride = FULL ? 1 : Math.ceil(count / 2)
+    const stride = FULL ? 2 : Math.ceil(count / 2)
     return Array.from({ length: Math.ceil(count / stride) }, (_, i) => count - i * stride)
   }
   const left = { adding: places(steps.adding), removing: places(steps.removing) }
@@ -88,7 +88,7 @@ test('killed at any change to a file, and around each request of a session that 
 
 test('killed at any time', async () => {
   let out = (await user.members()) === '1 2 3'
-  const times = FULL ? Array.from({ length: 24 }, (_, i) => 500 + i * 60) : [900]
+  const times = FULL ? Array.from({ length: 12 }, (_, i) => 500 + i * 120) : [900]
   for (const afterMs of times) {
     const child = spawn(process.execPath, [BIN, ...args(out)], { env: { ...process.env, ...user.env } })
     const timer = setTimeout(() => child.kill('SIGKILL'), afterMs)

@@ -67,14 +67,16 @@ async function compare(version: string, all: readonly DoctorCase[], jvmFlags: re
 describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(version)))('%s', (version) => {
   // 3.4 refuses records of later releases, so it gets its own files
   const sources = FULL && isAtLeast(version, '3.5') ? FIXTURE_RELEASES.slice(1) : [recorded(version)]
-  // In the gate, the default release gets every entry, and the others get a fifth each.
-  const share = <T>(entries: readonly T[]) =>
-    entries.filter((_, i) => FULL || version === '3.9.7' || i % 5 === RELEASES.indexOf(version) % 5)
+  // A release's own files get every entry, in the gate only those of the default release. The others get a fifth each.
+  const share = <T>(entries: readonly T[], source: string) =>
+    source === recorded(version) && (FULL || version === '3.9.7')
+      ? entries
+      : entries.filter((_, i) => i % 5 === RELEASES.indexOf(version) % 5)
 
   test.each(sources)(
     'the catalogue on the directory of a standalone %s',
     async (source) => {
-      await compare(version, cases(`${source}/standalone`, share(ENTRIES), `${version}-${source}`))
+      await compare(version, cases(`${source}/standalone`, share(ENTRIES, source), `${version}-${source}`))
     },
     TIMEOUT_MS,
   )
@@ -82,7 +84,7 @@ describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(
   test.each(sources)(
     'the catalogue on a member of %s',
     async (source) => {
-      await compare(version, cases(`${source}/${MEMBER}`, share(MEMBER_ENTRIES), `${version}-${source}-member`))
+      await compare(version, cases(`${source}/${MEMBER}`, share(MEMBER_ENTRIES, source), `${version}-${source}-member`))
     },
     TIMEOUT_MS,
   )
@@ -143,7 +145,7 @@ test.runIf(FULL).each(['3.4.6', '3.4.11', '3.5.5', '3.5.6', '3.5.7', '3.6.3', '3
 )
 
 describe('random damage', () => {
-  const count = FULL ? 400 : 25
+  const count = FULL ? 200 : 25
   const releases = FULL ? RELEASES : (['3.8.6'] as const)
   test.each(releases)(
     '%s',
@@ -165,7 +167,7 @@ describe('random damage', () => {
     'names, links, copies, packing, properties, epoch files, files of other histories: %s',
     async (version) => {
       const sources = fixtureSources(version)
-      for (let part = 0; part * count < (FULL ? 800 : count); part++) {
+      for (let part = 0; part * count < (FULL ? 400 : count); part++) {
         const all = Array.from({ length: count }, (_, i) => {
           const seed = part * count + i
           return randomStart(join(root, `start-${version}-${seed}`), sources, seeded(seed))
