@@ -1,7 +1,7 @@
 /* Decides how much of each timeline expires. */
 import type { Catalog } from '../../backup/catalog.ts'
 import { backupFinding } from '../../backup/findings.ts'
-import type { Succession, TimelineState } from '../../backup/format.ts'
+import { lastZxidOf, type Succession, type TimelineState } from '../../backup/format.ts'
 import { endOf, liveTimelines, rivalFindings } from '../../backup/live-timelines.ts'
 import { replaysOf } from '../../backup/replay-marks.ts'
 import { oldestNeeded } from '../../backup/retention.ts'
@@ -65,7 +65,10 @@ export async function newStates(
           backupFinding('backup.damaged-object', 'warning', `${message}; an older snapshot is kept`),
         ),
       )
-      states.push({ ...state, floorZxid: maxOf(state.floorZxid, snapshot?.zxid ?? 0n) })
+      // Later backups store nothing below a floor, so it rises only to free an object.
+      const floorZxid = snapshot?.zxid ?? 0n
+      const { snapshots, logs } = catalog.content(id)
+      states.push([...snapshots, ...logs].some((one) => lastZxidOf(one) < floorZxid) ? { ...state, floorZxid } : state)
     }
   }
   return { states, findings }

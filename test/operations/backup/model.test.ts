@@ -326,6 +326,19 @@ test.each([
     false,
     'archive 1 4, write 1 7, archive 0 5, archive 3 9, roll back 1 9, wipe 0 7, archive 3 3, write 3 9, elect 2 5',
   ],
+  [
+    'an expiry that frees nothing does not keep later backups from storing their snapshot',
+    false,
+    true,
+    'snapshot only 0 6, expire 0 7, write 3 5, snapshot 0 9, create 3 8',
+  ],
+  [
+    'logs continue the oldest kept snapshot although an AdminServer snapshot is newer',
+    false,
+    true,
+    'elect 1 4, wait 2 7, create 3 5, write 0 5, snapshot only 3 7, expire 2 7, create 1 3, write 2 7, ' +
+      'snapshot only 1 3, together 1 4',
+  ],
 ])('%s', async (_, standalone, digests, steps) => {
   await expect(runHistory({ standalone, digests, steps: stepsOf(steps) })).resolves.toBeUndefined()
 })

@@ -107,7 +107,7 @@ export function prove(subject: Subject, content: TimelineContent): Proof {
     (isNew || (holding.length === 0 && chain.runs.length > 0 && head >= content.floorZxid)) &&
     content.floorZxid > 0n &&
     subject.names.every((zxid) => zxid < content.floorZxid) &&
-    !history.bases.some((base) => !base.snapshot?.detached && isIn(base, matched))
+    !history.bases.some((base) => !base.snapshot?.detached && same.some((zxid) => isIn(base, zxid)))
   const verdict = conflict !== undefined ? 'diverges' : isUnproven || lacksBase ? 'unproven' : 'continues'
   return { verdict, conflict, agreed: before(same), common, terms, isBehind, isNew }
 }
