@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { fourLetterWord } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { canary, PATIENT, until } from '../../helpers/canary.ts'
+import { canary, PATIENT } from '../../helpers/canary.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { connectedSessions } from '../../helpers/cluster-clients.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
@@ -25,8 +26,10 @@ test('a member down, then no quorum and one that only reads, then nobody', async
   expect(one.result.members.filter(({ ok }) => ok)).toHaveLength(2)
   const [second, last] = [1, 2, 3].filter((id) => id !== follower) as [number, number]
   await ensemble.kill(second)
-  const reads = async () => (await canary(ensemble.connect)).result.members.some(({ state }) => state === 'read-only')
-  expect(await until(reads, 30_000)).toBe(true)
+  // A canary that starts while the member still leads would wait for its whole timeout, so srvr is polled instead.
+  const { clientPort } = ensemble.status.servers[last - 1]!
+  const srvr = () => fourLetterWord('127.0.0.1', clientPort, 'srvr', { timeoutMs: 5000 })
+  await expect.poll(srvr, { timeout: 120_000, interval: 250 }).toContain('Mode: read-only')
   const none = await canary(ensemble.connect)
   expect(none).toMatchObject({ exitCode: 1, result: { status: 'critical' } })
   expect(none.result.members.find(({ id }) => id === last)).toMatchObject({
