@@ -125,7 +125,8 @@ describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zoo
 
 /* What the findings are worth: whether a member with such a certificate gets back in. */
 const JOINS = [
-  ['3.9', 'foreign', 'following', 'certs.host 2'],
+  ['3.9.5', 'foreign', 'following', 'certs.host 2'],
+  ['3.9', 'foreign', 'looking', 'certs.host 2'],
   ['3.9', 'expired', 'looking', 'certs.expired 2'],
   ['3.8', 'foreign', 'looking', 'certs.host 2'],
   ['3.8', 'expired', 'looking', 'certs.expired 2'],
@@ -143,7 +144,7 @@ test.each(FULL ? JOINS : [])(
     const line = /(ssl\.quorum\.keyStore\.location=).*/
     writeFileSync(config, readFileSync(config, 'utf8').replace(line, `$1${bad}`))
     const started = ensemble.start(2).catch(() => {})
-    await new Promise((resolve) => setTimeout(resolve, 14_000))
+    await (state === 'following' ? started : new Promise((resolve) => setTimeout(resolve, 14_000)))
     const { members } = await health(['--config', ensemble.status.servers[0]!.config])
     expect(members.find(({ id }) => id === 2)?.state).toBe(state)
     expect((await certs('--config', config)).codes).toContain(code)

@@ -31,7 +31,7 @@ export const CERTS_FINDINGS = {
     cause: 'The certificate was issued for another name, or the member was renamed.',
     evidence: 'The host name and the names in the certificate.',
     remedy:
-      "Issue a certificate that lists all of the member's names as subject alternative names. Up to 3.8, the other members reject it at its next start unless ssl.quorum.hostnameVerification is off. 3.9 does not verify names between members while fips-mode is on (the default).",
+      "Issue a certificate that lists all of the member's names as subject alternative names. The other members reject it at its next start unless ssl.quorum.hostnameVerification is off. Only 3.9.0 to 3.9.5 skip this check while fips-mode is on (the default).",
     source: 'ZKTrustManager; subject alternative names first, then the common name',
   },
   'certs.untrusted': {
