@@ -51,17 +51,19 @@ describe.each(LINES)('%s', (zookeeper) => {
       expect(halted).toMatchObject({ exitCode: 1, status: 'critical' })
       expect(halted.codes).toContain('health.no-quorum')
       await ensemble.resume(other)
-      const resumed = await healthUntil(['--connect', all], ({ result }) => result.quorum!.serving === 2)
-      // In 3.7, a follower that wakes up without its leader can lose its SyncThread to a NullPointerException in
-      // SendAckRequestProcessor. It rejoins, but reports the error until it is restarted, as the remedy says.
-      if (zookeeper === '3.7' && resumed.codes.includes(`health.unrecoverable-errors ${other}`)) {
-        await ensemble.stop(other)
-        await ensemble.start(other)
-      }
+      await healthUntil(['--connect', all], ({ result }) => result.quorum!.serving === 2)
     }
     await ensemble.start(follower)
+    // A follower that wakes up without its leader can lose its SyncThread to a NullPointerException in
+    // SendAckRequestProcessor. It rejoins, but reports the error until it is restarted, as the remedy says.
+    const damaged = `health.unrecoverable-errors ${other}`
+    const rejoined = await healthUntil(['--connect', all], ({ codes }) => codes.every((code) => code === damaged))
+    if (FULL && rejoined.codes.includes(damaged)) {
+      await ensemble.stop(other)
+      await ensemble.start(other)
+    }
     const back = await healthUntil(['--connect', all], ({ codes }) => codes.length === 0)
-    expect(back).toMatchObject({ exitCode: 0, status: 'ok' })
+    expect([back.exitCode, back.status, back.codes]).toEqual([0, 'ok', []])
   }, 240_000)
 
   test('one address of 3.4 says that the others are not known', async () => {

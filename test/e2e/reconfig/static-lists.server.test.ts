@@ -14,8 +14,12 @@ test('the outdated /zookeeper/config of a leader is not taken for its server lis
   const stored = await session(`127.0.0.1:${leader.clientPort}`, (client) => client.get('/zookeeper/config'))
   expect(`${stored}`).not.toContain('server.4')
 
-  const { stdout } = await zkops(['reconfig', 'show', '--ensemble', ensemble.status.name, '--json'])
+  // The leader's list comes from its AdminServer, whose first response is slow on a busy machine.
+  const { stdout } = await zkops(['reconfig', 'show', '--ensemble', ensemble.status.name, '--timeout', '60s', '--json'])
   const shown = JSON.parse(stdout)
   expect(shown.servers.map(({ id }) => id)).toEqual([1, 2, 3, 4])
-  expect(shown.findings.map(({ code }) => code)).not.toContain('reconfig.members-differ')
+  expect(
+    shown.findings.map(({ code }) => code),
+    stdout,
+  ).not.toContain('reconfig.members-differ')
 })
