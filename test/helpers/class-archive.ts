@@ -14,6 +14,8 @@ import { ROOT } from './cli.ts'
 const CACHE = join(ROOT, 'node_modules/.cache/zkops/class-archives')
 /** Java 11 and older have no dynamic archives. */
 const IF_SUPPORTED = '-XX:+IgnoreUnrecognizedVMOptions'
+/** Most of the code that starts a server never runs again, so compiling it is wasted. */
+const COMPILE_LATE = '-XX:CompileThresholdScaling=5'
 
 /**
  * Returns the JVM flags that use the archive of a release, which is recorded on first use. The class path must start with
@@ -26,7 +28,7 @@ export async function classArchiveFlags(installation: Installation): Promise<rea
   const key = createHash('sha256').update(inputs.join('\n')).digest('hex').slice(0, 16)
   const archive = join(CACHE, `${installation.version}-${key}.jsa`)
   if (!existsSync(archive)) await record(installation, archive)
-  return existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:cds*=off'] : []
+  return existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:cds*=off', COMPILE_LATE] : []
 }
 
 /** Runs a one-member ensemble, whose JVM writes the classes that it has loaded when it exits. */

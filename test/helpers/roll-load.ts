@@ -14,7 +14,7 @@ export interface Load {
 }
 
 const FOLDER = '/rolled'
-const PAUSE_MS = 5
+const PAUSE_MS = 25
 const MAY_BE = ['server.connection-loss', 'server.operation-timeout']
 const EMPTY = Buffer.alloc(0)
 

@@ -1,40 +1,44 @@
-import { type ChildProcess, spawn } from 'node:child_process'
-import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect } from 'vitest'
-import { ROOT, zkops } from './cli.ts'
+import { type Session, withSession } from '../../src/net/client/session.ts'
+import { zkops } from './cli.ts'
 import { FULL } from './fixtures.ts'
 
 /** A client that writes all the time, and what of it was acknowledged. */
 export interface Writer {
   readonly acknowledged: readonly string[]
-  /** The longest time without an acknowledgement; a client that lost its server takes a second to start again. */
+  /** The longest time without an acknowledgement. */
   readonly longestGapMs: number
   stop(): Promise<void>
 }
 
 const FOLDER = '/written'
-const PROGRAM = join(ROOT, 'test/helpers/write-child.ts')
+const EMPTY = Buffer.alloc(0)
+const PAUSE_MS = 25
+const RETRY_MS = 200
 
 export async function startWriter(connect: string): Promise<Writer> {
   const addresses = connect.split(',')
   const acknowledged: string[] = []
   let [last, longestGapMs, stopped] = [performance.now(), 0, false]
-  let child: ChildProcess
   const gap = () => {
     longestGapMs = Math.max(longestGapMs, performance.now() - last)
     last = performance.now()
   }
+  const write = async (session: Session, prefix: string) => {
+    await session.create(FOLDER, EMPTY).catch(() => {})
+    for (let n = 0; !stopped; n++) {
+      await session.create(`${FOLDER}/${prefix}-${n}`, EMPTY)
+      gap()
+      acknowledged.push(`${prefix}-${n}`)
+      await sleep(PAUSE_MS)
+    }
+  }
   const run = async () => {
     for (let at = 0; !stopped; at++) {
-      const args = ['--import=tsx', PROGRAM, addresses[at % addresses.length]!, FOLDER, `w${at}`]
-      child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'ignore'] })
-      createInterface({ input: child.stdout! }).on('line', (name) => {
-        gap()
-        acknowledged.push(name)
-      })
-      await new Promise((resolve) => child.once('close', resolve))
+      // The native client does not reconnect in a process whose earlier server is gone.
+      const access = { connect: addresses[at % addresses.length]!, timeoutMs: 3000, client: 'builtin' } as const
+      await withSession(access, (session) => write(session, `w${at}`)).catch(() => sleep(RETRY_MS))
     }
   }
   const running = run()
@@ -49,7 +53,6 @@ export async function startWriter(connect: string): Promise<Writer> {
       if (stopped) return
       gap()
       stopped = true
-      child.kill()
       await running
     },
   }
@@ -57,7 +60,7 @@ export async function startWriter(connect: string): Promise<Writer> {
 
 /** What of it is not there. */
 export async function lostWrites(connect: string, { acknowledged }: Writer): Promise<readonly string[]> {
-  expect(acknowledged.length).toBeGreaterThan(100)
+  expect(acknowledged.length).toBeGreaterThan(20)
   const { exitCode, stdout, stderr } = await zkops(['znode', 'ls', FOLDER, '--sync', '--connect', connect])
   expect(exitCode, stderr).toBe(0)
   const there = new Set(stdout.split('\n'))
