@@ -1,7 +1,7 @@
-/* The part of a matrix that the gate runs. The full tier runs all of it. */
-import { FULL } from './fixtures.ts'
+/* Samples of matrices and sweeps that are too large for a tier. */
+import { FULL, seeded } from './fixtures.ts'
 
-/** Selects a few cases that together have every value of every dimension. */
+/** Selects a few cases that together have every value of every dimension. The full tier runs all cases. */
 export function covering<T>(cases: readonly T[], dimensionsOf: (one: T) => readonly unknown[]): readonly T[] {
   if (FULL) return cases
   const seen = new Set<string>()
@@ -16,4 +16,11 @@ export function covering<T>(cases: readonly T[], dimensionsOf: (one: T) => reado
     for (const key of unseen(best)) seen.add(key)
     selected.push(best)
   }
+}
+
+/** Selects `count` evenly spaced cases of a sweep. A new ZKOPS_MODEL_SEED shifts the selection. */
+export function evenlySpaced<T>(cases: readonly T[], count: number): readonly T[] {
+  const stride = Math.ceil(cases.length / count)
+  const offset = Math.floor(seeded(Number(process.env.ZKOPS_MODEL_SEED ?? 1))() * stride)
+  return cases.filter((_, i) => i % stride === offset)
 }

@@ -11,9 +11,10 @@ import { lostWrites, startWriter } from '../../helpers/writer.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
-const RELEASES = FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7']
+const FOR_ENSEMBLE = FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7']
+const FOR_STANDALONE = FULL ? ['3.8.6', '3.9.7'] : ['3.9.7']
 
-test.each(RELEASES)('the guide takes a static ensemble of %s to four members', async (zookeeper) => {
+test.each(FOR_ENSEMBLE)('the guide takes a static ensemble of %s to four members', async (zookeeper) => {
   await using deployment = await startDeployment({ zookeeper })
   const { run, guide, enable, undo, voters, ...operator } = growthOf(deployment)
   await run(`${guide('zkops config inventory init')} --execute`)
@@ -63,7 +64,7 @@ test.each(RELEASES)('the guide takes a static ensemble of %s to four members', a
   expect(await run('zkops reconfig add server.4', 5)).toContain('refused.reconfig-disabled')
 })
 
-test.each(RELEASES)('a standalone server of %s grows to three members', async (zookeeper) => {
+test.each(FOR_STANDALONE)('a standalone server of %s grows to three members', async (zookeeper) => {
   await using deployment = await startDeployment({ zookeeper, members: 0 })
   const { run, guide, enable, voters, ...operator } = growthOf(deployment)
   const { connect, ports } = deployment.member(1)

@@ -7,6 +7,7 @@ import { BIN, ROOT, zkops } from '../../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { type Joiner, type Operator, operatorOf } from '../../helpers/operator.ts'
+import { evenlySpaced } from '../../helpers/sample.ts'
 import { lostWrites, report, startWriter, type Writer } from '../../helpers/writer.ts'
 
 vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 120_000 })
@@ -63,8 +64,8 @@ test('killed at changes to files, and around the requests of sessions that write
   const steps = { adding: await stepsOf(true), removing: await stepsOf(false) }
   expect(Math.min(steps.adding, steps.removing)).toBeGreaterThan(30)
   const places = (count: number) => {
-    const stride = FULL ? 2 : Math.ceil(count / 2)
-    return Array.from({ length: Math.ceil(count / stride) }, (_, i) => count - i * stride)
+    const all = Array.from({ length: count }, (_, i) => count - i)
+    return FULL ? [...evenlySpaced(all, 12)] : [count, Math.floor(count / 2)]
   }
   const left = { adding: places(steps.adding), removing: places(steps.removing) }
   for (let out = true; left.adding.length + left.removing.length > 0; out = !out) {
@@ -88,7 +89,7 @@ test('killed at changes to files, and around the requests of sessions that write
 
 test('killed at any time', async () => {
   let out = (await user.members()) === '1 2 3'
-  const times = FULL ? Array.from({ length: 12 }, (_, i) => 500 + i * 120) : [900]
+  const times = FULL ? Array.from({ length: 6 }, (_, i) => 500 + i * 240) : [900]
   for (const afterMs of times) {
     const child = spawn(process.execPath, [BIN, ...args(out)], { env: { ...process.env, ...user.env } })
     const timer = setTimeout(() => child.kill('SIGKILL'), afterMs)

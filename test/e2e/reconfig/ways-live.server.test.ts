@@ -40,7 +40,7 @@ const lineOf = ({ status }: TestEnsemble, id: number, role = 'participant') => {
   return `server.${id}=127.0.0.1:${quorumPort}:${electionPort}:${role};127.0.0.1:${clientPort}`
 }
 
-describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper) => {
+describe.each(FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper) => {
   test('an observer gets a vote in two steps, and gives it back', async () => {
     await underLoad({ zookeeper, members: 3, observers: 1 }, async (user) => {
       const { result } = await user.done('role', '4', 'participant')

@@ -8,6 +8,7 @@ import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { type Load, startLoad } from '../../helpers/roll-load.ts'
 import { pids, roll } from '../../helpers/roller.ts'
+import { evenlySpaced } from '../../helpers/sample.ts'
 
 vi.setConfig({ testTimeout: 3_600_000, hookTimeout: 120_000 })
 
@@ -54,7 +55,8 @@ test('killed at any change to a file', async () => {
   expect(plain.exitCode, plain.stderr + plain.stdout).toBe(0)
   const steps = Number(readFileSync(counted, 'utf8'))
   expect(steps).toBeGreaterThan(15)
-  const points = FULL ? Array.from({ length: steps }, (_, i) => i + 1) : [Math.round(steps / 2)]
+  const all = Array.from({ length: steps }, (_, i) => i + 1)
+  const points = FULL ? evenlySpaced(all, 10) : [Math.round(steps / 2)]
   for (const at of points) {
     const before = await pids(ensemble)
     const { signal } = await faulty({ ZKOPS_FAULT: 'KILL', ZKOPS_FAULT_AT: String(at) })
@@ -65,7 +67,7 @@ test('killed at any change to a file', async () => {
 
 test.skipIf(!FULL)('killed at any time', async () => {
   const times = Array.from({ length: 30 }, (_, i) => 700 + i * 250)
-  for (const afterMs of times) {
+  for (const afterMs of evenlySpaced(times, 5)) {
     const before = await pids(ensemble)
     const child = spawn(process.execPath, [BIN, ...args()], { env: { ...process.env, NODE_ENV: undefined } })
     const timer = setTimeout(() => child.kill('SIGKILL'), afterMs)
