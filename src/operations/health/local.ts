@@ -139,18 +139,20 @@ function factsOf(
   server: TargetServer | undefined,
   survey: Survey,
 ): { facts: LocalFacts; metrics: ReadonlyMap<string, number> } {
-  const paths = directoriesOf(member, server)
+  const { configSource, process, clock } = survey
+  const isOwnConfig = configSource === 'inventory' || process !== undefined
+  const configured = isOwnConfig ? [survey.dataDir?.path, survey.dataLogDir?.path] : []
+  const paths = directoriesOf(member, server).map((path, i) => path ?? configured[i] ?? null)
   const directories = [...new Set(paths)].flatMap((name) => {
     const directory = survey.directories.find(({ path }) => path === withoutVersion(name))
     return directory === undefined ? [] : [{ ...directory, path: name! }]
   })
-  const { configSource, process, clock } = survey
   const facts: LocalFacts = {
     disks: directories.flatMap(diskOf),
     pid: process?.pid ?? null,
     startedAtMs: process?.startedAtMs ?? null,
     swappedBytes: process?.swappedBytes ?? null,
-    config: configSource === 'inventory' || process !== undefined ? configFacts(survey, member) : null,
+    config: isOwnConfig ? configFacts(survey, member) : null,
     snapshotsAtMs: directories
       .flatMap(({ dataFiles = [] }) => dataFiles)
       .flatMap(({ name, modifiedMs }) => (zxidFromName(name, 'snapshot') === undefined ? [] : [modifiedMs]))

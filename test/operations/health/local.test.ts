@@ -40,3 +40,18 @@ test('a mount that hangs costs one timeout, and is told', async () => {
   expect([...look.unseen]).toMatchObject(['1', '2', '3'].map((key) => [key, failure]))
   expect(look.facts.size).toBe(0)
 })
+
+test('the disks of a server that does not name its directories are found in its zoo.cfg', async () => {
+  const [dataDir, logDir, config, inventory] = ['data', 'logs', 'zoo.cfg', 'zkops.yaml'].map((name) =>
+    join(folder, name),
+  )
+  for (const directory of [dataDir, logDir]) mkdirSync(directory)
+  writeFileSync(config, `dataDir=${dataDir}\ndataLogDir=${logDir}\nclientPort=2181\n`)
+  const servers = [{ id: 1, host: 'localhost', config }]
+  writeFileSync(inventory, JSON.stringify({ ensembles: { prod: { servers } } }))
+  const { target } = await findTarget({ inventory, timeoutMs: 30_000 })
+  const place = { id: 1, host: 'localhost', clientPort: 2181, securePort: null, admin: null, role: null }
+  const member = { place, answer: { settings: new Map(), version: null, id: 1 }, failures: [] }
+  const { facts } = await lookLocally([member], target, { here: true, signal: new AbortController().signal })
+  expect(facts.get('1').disks.map(({ directory }) => directory)).toEqual([dataDir, logDir])
+})

@@ -12,7 +12,7 @@ export const diskUsage = memberRule(
     cause: 'Old snapshots and logs are not purged (autopurge is off by default), or other files are growing.',
     evidence: 'The directory, its disk usage and the free space.',
     remedy: ADVICE,
-    source: 'the file system, with exec or --local; directories from conf or the AdminServer',
+    source: 'the file system, with exec or --local; directories from conf, the AdminServer, the inventory or zoo.cfg',
     limits: { warn: 70, critical: 85, unit: '%' },
     expectedInMaintenance: false,
   },
