@@ -21,7 +21,7 @@ describeOnHosts('the fault campaign', () => {
         ...plan,
         episodes,
         zookeeper: '3.9',
-        quorumTls: false,
+        quorumTls: FULL && plan.quorumTls,
       })
       expect(violation, transcript.split('== log of server')[0]).toBeNull()
       expect(counts.refused).toBeGreaterThan(0)

@@ -118,7 +118,8 @@ describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zoo
     for (let i = 0; i < 10; i++) expect((await certs('--config', config)).exitCode).toBe(0)
     const after = await health(['--config', config, ...CALM])
     expect(after).toMatchObject({ status: 'ok', codes: [] })
-    expect(after.members).toEqual(before.members)
+    // Whichever interface answers first is the source, so only the states are compared.
+    expect(after.members).toMatchObject(before.members.map(({ id, state }) => ({ id, state })))
     expect(after.result.leader).toBe(leader)
   }, 180_000)
 })

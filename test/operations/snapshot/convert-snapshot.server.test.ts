@@ -81,7 +81,8 @@ describe('servers load it', () => {
 
   test.each(FULL ? RELEASES : ['3.4.14', '3.5.10', '3.9.7'])('%s, from every release and form', async (version) => {
     const line = version.split('.').slice(0, 2).join('.')
-    const old = line < '3.6'
+    const minor = Number(line.slice(2))
+    const old = minor < 6
     expect(sample.length).toBeGreaterThan(10)
     const files: string[] = []
     const expected: object[] = []
@@ -96,7 +97,7 @@ describe('servers load it', () => {
         files.push(written)
         const result = await verifyOne(written)
         expect(result).toMatchObject({ verdict: 'valid', compression, sessions: given.sessions })
-        expect(result.format <= (line >= '3.9' ? '3.9' : old ? '3.4' : '3.6')).toBe(true)
+        expect(result.format <= (minor >= 9 ? '3.9' : old ? '3.4' : '3.6')).toBe(true)
         if (prune.length === 0) expect(await nodes(written)).toEqual(await nodes(file))
         const stored = result.digest?.match === true ? `0x${result.digest.computed!.toString(16)}` : null
         expected.push({
