@@ -13,6 +13,8 @@ export interface EnsembleOptions {
   /** 0: standalone. */
   readonly members?: number
   readonly observers?: number
+  /** Selects a static server list and default settings. */
+  readonly static?: boolean
   readonly properties?: Readonly<Record<string, string | number>>
   readonly jvmFlags?: readonly string[]
 }
@@ -46,6 +48,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
     members,
     observers: options.observers ?? 0,
     standalone: members === 0,
+    static: options.static ?? false,
     properties: Object.entries(options.properties ?? {}).map(([key, value]) => `${key}=${value}`),
     jvmFlags: [...(await classArchiveFlags(installation)), ...(options.jvmFlags ?? [])],
     timeoutMs: TIMEOUT_MS,

@@ -16,6 +16,8 @@ import {
   warningsOf,
 } from '../../ensemble/preflight/answer.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
+import type { NextStart } from '../../ensemble/preflight/next-start.ts'
+import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { surveyHost } from '../../ensemble/survey/survey.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
@@ -135,13 +137,24 @@ function preCheck(
   return passed(check, about, `checked on ${ids.length === 0 ? 'all running members' : nameList(ids)}`)
 }
 
+/** Without dynamic reconfiguration, a membership has no version and no server writes it, so the lists are compared. */
+function isStored({ config, dynamic, list }: NextStart, { version, text }: Agreed): boolean | null {
+  if (version === 0n) {
+    const running = membershipOf(text.split('\n'), 'file')
+    return list === undefined || running === null ? null : list !== null && listChange(list, running) === undefined
+  }
+  const named = versionOfName(config.dynamic?.file ?? '')
+  return named !== null && BigInt(`0x${named}`) >= version && dynamic !== 'missing'
+}
+
 /** POST6. A server that cannot write its dynamic file only logs an error, and starts with the old membership. */
 export async function storedCheck(
   members: readonly ObservedMember[],
-  { version, membership }: Agreed,
+  agreed: Agreed,
   target: Target,
   signal: AbortSignal,
 ): Promise<Check> {
+  const { version, membership } = agreed
   const all = await Promise.all(
     members.map(async (member) => {
       const id = idOf(member)!
@@ -149,15 +162,16 @@ export async function storedCheck(
       const next = nextStartFor({ id, survey })
       // Without its process, the file that was found may be a copy that the server does not use.
       if (typeof next === 'string' || survey?.process === undefined) return { id, stored: null }
-      const named = versionOfName(next.config.dynamic?.file ?? '')
-      return { id, stored: named !== null && BigInt(`0x${named}`) >= version && next.dynamic !== 'missing' }
+      return { id, stored: isStored(next, agreed) }
     }),
   )
   const names = (result: boolean | null): string[] =>
     all.flatMap(({ id, stored }) => (stored === result ? [`${id}`] : []))
-  const [check, stored] = ['POST6 files on disk', `version ${hex64(version)}`]
+  const [check, stored] = ['POST6 files on disk', version === 0n ? 'the server list' : `version ${hex64(version)}`]
   if (names(false).length > 0) {
-    const detail = `${stored} was not stored by ${nameList(names(false))}, so a stop of all members would undo the change. Make the directory of zoo.cfg writable for the server, and restart it`
+    const remedy =
+      version === 0n ? 'Restore its entries' : 'Make the directory of zoo.cfg writable for the server, and restart it'
+    const detail = `${stored} was not stored by ${nameList(names(false))}, so a stop of all members would undo the change. ${remedy}`
     return { check, ok: false, detail }
   }
   const done = names(true).length === 0 ? [] : [`${stored} is stored by ${nameList(names(true))}`]

@@ -5,8 +5,10 @@
 
 import { LOCK_FOLDER } from '../../change/ensemble/lock-znode.ts'
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
+import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
 import { epochOf } from '../../formats/zxid.ts'
+import { membershipOf } from '../../net/observe/membership.ts'
 import { parseMembership } from '../../quorum/membership.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -36,7 +38,7 @@ export async function checkEnsemble(
   await sessions.with((session) => removeParent(session, parentOn(overview.members, LOCK_FOLDER)))
   const divergence = await findDivergence(live, signal)
   return {
-    verified: [onlyNew(agreed, made), raised(divergence, made), ...verified, same(divergence)],
+    verified: [onlyNew(seen.access.agreed, made), raised(divergence, made), ...verified, same(divergence)],
     findings: [...seen.findings, ...divergence.findings],
   }
 }
@@ -52,16 +54,15 @@ function madeMembers(made: readonly MadeFolder[]): Agreed {
   })
 }
 
-function onlyNew({ text, membership }: Agreed, made: readonly MadeFolder[]): Check {
+function onlyNew(agreed: Agreed | null, made: readonly MadeFolder[]): Check {
   const check = 'new members only'
-  const detail = `servers ${[...membership.servers.keys()].join(', ')}`
+  const running = agreed && membershipOf(agreed.text.split('\n'), 'config-znode')
+  if (running === null) return { check, ok: null, detail: 'the servers do not report their membership' }
+  const detail = `servers ${[...running.servers.keys()].join(', ')}`
   const planned = made[0]?.membership
   if (planned == null) return { check, ok: null, detail: `${detail}; to compare, pass the recovery directory` }
-  return {
-    check,
-    ok: planned.text === text,
-    detail: planned.text === text ? detail : `${detail}, which differs from the plan`,
-  }
+  const change = listChange(planned, running, 'certain')
+  return { check, ok: change === undefined, detail: change === undefined ? detail : `the plan has ${change}` }
 }
 
 /** Behind the write of the checks every member is in its epoch. */

@@ -14,27 +14,29 @@ import { FULL } from '../../helpers/fixtures.ts'
 /** Of three members one is left, of five two that differ. */
 const CASES = [
   { zookeeper: '3.9.7', members: 5, raised: true },
+  { zookeeper: '3.4.14', members: 3, raised: true },
   ...(FULL
     ? [
         { zookeeper: '3.5.10', members: 5, raised: true },
         { zookeeper: '3.8.6', members: 5, raised: true },
         // why the epoch has to be raised
         { zookeeper: '3.9.7', members: 5, raised: false },
-        ...['3.4.14', '3.5.10', '3.8.6', '3.9.7', '3.10.0'].map((zookeeper) => ({
+        ...['3.5.10', '3.8.6', '3.9.7', '3.10.0'].map((zookeeper) => ({
           zookeeper,
           members: 3,
           raised: true,
         })),
+        ...['3.5.10', '3.9.7'].map((zookeeper) => ({ zookeeper, members: 3, raised: true, static: true })),
       ]
     : []),
 ]
 
 type Server = TestEnsemble['status']['servers'][number]
 
-test.each(CASES)('$zookeeper, $members members, epoch raised: $raised', { timeout: 400_000 }, async (one) => {
+test.each(CASES)('recovers %j', { timeout: 400_000 }, async (one) => {
   const { zookeeper, members, raised } = one
   const folder = mkdtempSync(join(tmpdir(), 'zkops-recover-'))
-  await using ensemble = await startEnsemble({ zookeeper, members })
+  await using ensemble = await startEnsemble({ zookeeper, members, static: 'static' in one })
   const servers = ensemble.status.servers
   const server = (id: number) => servers.find((one) => one.id === id)!
   const connectOf = (ids: readonly number[]) => ids.map((id) => `127.0.0.1:${server(id).clientPort}`).join(',')
@@ -98,7 +100,8 @@ test.each(CASES)('$zookeeper, $members members, epoch raised: $raised', { timeou
   const checks = new Map(
     JSON.parse(verified.stdout).verified.map((one: { check: string; ok: boolean }) => [one.check, one.ok]),
   )
-  expect(checks.get('new members only')).toBe(true)
+  expect(checks.get('new members only')).toBe(zookeeper.startsWith('3.4') ? null : true)
+  expect(checks.get('POST6 files on disk')).toBe(true)
   expect(checks.get('raised epoch')).toBe(raised)
   expect(checks.get('POST2 a write, and a read at another member')).toBe(true)
 
