@@ -33,7 +33,7 @@ fs.writeSync = (fd, ...rest) => {
   return writeSync(fd, ...rest)
 }
 const open = fs.promises.open
-fs.promises.open = async (file, flags, ...rest) => {
+fs.promises.open = async (file, flags = 'r', ...rest) => {
   const reads = flags === 'r' || (typeof flags === 'number' && (flags & 3) === fs.constants.O_RDONLY)
   if (!reads) step()
   const handle = await open(file, flags, ...rest)
