@@ -56,7 +56,10 @@ export async function proposalsFor(one: Case): Promise<readonly Proposal[]> {
   if (passed.some(({ needs }) => needs !== undefined)) return [enlarged(one, one.start.oversized!.longest, 'snapshot')]
   const swapped = refusal === null || refusal.code === 'log.gap' ? await unswapped(one) : []
   if (swapped.length > 0) return [...swapped, ...resync(one)]
-  return refusal === null ? forStart(one) : forRefusal(refusal, one)
+  if (refusal === null) return forStart(one)
+  const proposals = await forRefusal(refusal, one)
+  // The repairs of a log need a snapshot to start from, so its absence is the fault to treat first.
+  return proposals.length === 0 && one.start.picked?.snapshot === null ? withoutSnapshot(one) : proposals
 }
 
 async function forRefusal(refusal: Refusal, one: Case): Promise<readonly Proposal[]> {
