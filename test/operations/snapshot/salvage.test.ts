@@ -132,7 +132,13 @@ describe('random damages', () => {
         const damagedPaths = new Set(records.filter((one) => !isIntact(one)).map(({ path }) => path))
         const got = new Set(tree.map(({ bytes }) => bytes.toString('latin1')))
         const apart = new Set(orphans.map(({ bytes }) => bytes.toString('latin1')))
+        // If the damage gives a record the path of another znode, nothing shows which of the two is right.
+        const renamed = tree.find(({ bytes }) => form === 'none' && !originals.has(bytes.toString('latin1')))
         for (const { path, bytes } of intact) {
+          if (kind === 'flip' && path === renamed?.path && from < cutNode.at + 4 + cutNode.path.length) {
+            expect(verdict, title).toBe('incomplete')
+            continue
+          }
           const text = bytes.toString('latin1')
           const lostAbove = [...damagedPaths].some((above) => above !== '' && path.startsWith(`${above}/`))
           expect(got.has(text) || (lostAbove && apart.has(text)), `${title}: ${path}`).toBe(true)
@@ -198,6 +204,15 @@ describe('one thing damaged', () => {
     expect(made.findings.find(({ code }) => code === 'snapshot.mended')?.evidence?.wrong).toBe(wrong)
     expect(proofOf(made).verdict).toBe('complete')
     expect(written.equals(whole)).toBe(true)
+  })
+
+  test('a length in the ACLs that reaches the stat of the root is not taken for the root', async () => {
+    const { file } = fixtures.find((one) => one.name === '3.5.10/standalone/data/version-2/snapshot.48')!
+    const plain = unpackedBytes(file)
+    const damaged = put('snapshot.48', Buffer.concat([plain.subarray(0, 239), plain.subarray(259)]))
+    await (await plannedSalvage({ file: damaged, output, acceptLoss: true })).apply()
+    const { tree } = salvagedRecords(output, 'snapshot.48', 'snapshot.48')
+    expect(tree.map(({ bytes }) => bytes)).toEqual(nodeRecords(plain).map(({ bytes }) => bytes))
   })
 
   test('a digest block that does not fit is left out', async () => {

@@ -177,7 +177,10 @@ class FrontReader {
       else if (view.getUint32(at) === 0 && (view.getUint32(at + 4) !== 0 || view.getUint32(at + 12) !== 0)) {
         const end = nodeEnd(view, at, 0, MOST_ROOT)
         if (end === undefined) continue
-        if (end > from + count || this.isRootStat(view, end - AFTER_DATA_BYTES)) found.push(at)
+        const stat = end - AFTER_DATA_BYTES
+        // Only a write gives the root a value. Otherwise, this is a length in the ACLs that reaches the root's stat.
+        const isUnwritten = (): boolean => stat > at + 8 && view.getBigInt64(stat + 16) === 0n
+        if (end > from + count || (this.isRootStat(view, stat) && !isUnwritten())) found.push(at)
       }
     }
     return found
