@@ -3,7 +3,12 @@
 import { cpSync, existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
+import { Catalog } from '../../../src/backup/catalog.ts'
+import { withRepository } from '../../../src/backup/repository.ts'
+import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { createBackup } from '../../../src/operations/backup/create.ts'
+import { identify } from '../../../src/operations/backup/ship/identify.ts'
+import { localSource } from '../../../src/operations/backup/source/local.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import {
   backup,
@@ -85,4 +90,25 @@ test('a clock that was ahead makes a time ambiguous, and does not stop the expir
   expect(JSON.stringify(json)).toMatch(/refused.ambiguous-time.*--at 0x100000003.*--at 0x100000008/)
   await backup('expire', repo, '--keep-for', '1s', '--execute')
   expect(await ranges(repo)).toEqual(['1: 0x100000009-0x100000009'])
+})
+
+test('a member is recognized although its snapshot sync came after the listing', async () => {
+  const [before, after] = [writes(1, 1, 5), writes(2, 1, 9)]
+  const member = writeMember(join(root, 'a'), { logs: [before] })
+  await create(repo, member)
+  const synced = [...before, ...after.slice(0, 7)]
+  writeMember(member, {
+    logs: [before, after.slice(7)],
+    snapshots: [
+      [0n, []],
+      [zxid(2, 7), synced],
+    ],
+  })
+  const source = await localSource({ directory: member }, READING.signal)
+  const listing = await source.list()
+  const stale = { ...listing, snapshots: listing.snapshots.slice(0, 1) }
+  const found = await withRepository({ repo }, {}, async (repository) =>
+    identify(await new Catalog(repository, true).refresh(), source, stale, { ...READING, kernel: createKernel() }),
+  )
+  expect(found).toMatchObject({ timeline: { id: 1 }, isNew: false })
 })

@@ -10,7 +10,7 @@ import { epochOf } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
-import type { Listing, Source } from '../source/source.ts'
+import { type Listing, type Source, withSyncedSnapshot } from '../source/source.ts'
 import type { ReadContext } from './logs.ts'
 import { firstUnstored, type Outline, readOutline } from './outline.ts'
 import { prove, type Subject } from './proof.ts'
@@ -50,7 +50,7 @@ export async function identify(
 ): Promise<Identified> {
   const heads: (bigint | undefined)[] = []
   for (let files = listing; ; files = await source.list()) {
-    const found = await new Judge(catalog, source, files).identify(options)
+    const found = await withSyncedSnapshot(source, files, (one) => new Judge(catalog, source, one).identify(options))
     if (!found.isNew) return found
     const head = found.outline?.subjects.at(-1)?.chain.toZxid
     const isLagging = found.successions.some(({ timeline }) => timeline === found.timeline.id)
