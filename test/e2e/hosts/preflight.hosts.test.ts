@@ -31,7 +31,10 @@ describeInFull('the preflight', () => {
       /disk of \/var\/lib\/zookeeper on server 1 is full.*refused\.disk/s,
     )
     expect(await run('health check --only next-start', 1)).toContain('is full')
-    await run('roll restart --servers 2 --dry-run', 0)
+    // The election after a restart of the leader would need the full disk.
+    const [leader, follower] = (await ensemble.leader()) === 2 ? [2, 3] : [3, 2]
+    await run(`roll restart --servers ${follower} --dry-run`, 0)
+    await run(`roll restart --servers ${leader} --dry-run`, 5)
     await run('roll restart --accept disk --dry-run', 0)
     await host.must(`rm ${data}/filler`)
   })
