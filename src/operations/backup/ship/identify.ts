@@ -8,9 +8,9 @@ import { liveTimelines } from '../../../backup/live-timelines.ts'
 import type { RestoreMarker } from '../../../backup/restore-marker.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { ZkopsError } from '../../../support/errors.ts'
+import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
-import { type Listing, type Source, withSyncedSnapshot } from '../source/source.ts'
+import type { Listing, Source } from '../source/source.ts'
 import type { ReadContext } from './logs.ts'
 import { firstUnstored, type Outline, readOutline } from './outline.ts'
 import { prove, type Subject } from './proof.ts'
@@ -50,7 +50,7 @@ export async function identify(
 ): Promise<Identified> {
   const heads: (bigint | undefined)[] = []
   for (let files = listing; ; files = await source.list()) {
-    const found = await withSyncedSnapshot(source, files, (one) => new Judge(catalog, source, one).identify(options))
+    const found = await judge(catalog, source, files, options)
     if (!found.isNew) return found
     const head = found.outline?.subjects.at(-1)?.chain.toZxid
     const isLagging = found.successions.some(({ timeline }) => timeline === found.timeline.id)
@@ -73,6 +73,26 @@ export async function identify(
     const isOurs = await catalog.repository.store.putIfAbsent(timelineKey(wanted.id), encodeDocument(wanted))
     await catalog.refresh()
     if (isOurs) return found
+  }
+}
+
+/**
+ * Logs are read later than they are listed, so their last records may follow a snapshot sync that the listing lacks.
+ * A source is therefore refused as foreign only after a second look, if it has a new snapshot.
+ */
+async function judge(
+  catalog: Catalog,
+  source: Source,
+  listing: Listing,
+  options: IdentifyOptions,
+): Promise<Identified> {
+  try {
+    return await new Judge(catalog, source, listing).identify(options)
+  } catch (error) {
+    if (!isCode(error, 'refused.foreign-data')) throw error
+    const current = await source.list()
+    if (current.snapshots.at(-1)?.name === listing.snapshots.at(-1)?.name) throw error
+    return new Judge(catalog, source, current).identify(options)
   }
 }
 

@@ -4,7 +4,6 @@ import type { RestoreMarker } from '../../../backup/restore-marker.ts'
 import { zxidFromName } from '../../../datadir/names.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
-import { isCode } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 
 export interface SourceFile {
@@ -41,25 +40,6 @@ export interface Source {
   /** Whether a server is seen running on the data. */
   isRunning(): Promise<boolean>
   close(): Promise<void>
-}
-
-/**
- * Logs are read later than they are listed, so their last records may follow a snapshot sync that the listing lacks.
- * A source is therefore refused as foreign only after a second look, if it has a new snapshot.
- */
-export async function withSyncedSnapshot<T>(
-  source: Source,
-  listing: Listing,
-  judge: (listing: Listing) => Promise<T>,
-): Promise<T> {
-  try {
-    return await judge(listing)
-  } catch (error) {
-    if (!isCode(error, 'refused.foreign-data')) throw error
-    const current = await source.list()
-    if (current.snapshots.at(-1)?.name === listing.snapshots.at(-1)?.name) throw error
-    return judge(current)
-  }
 }
 
 /** Whether the transaction was committed without a quorum, so that no leader can discard it. */
