@@ -14,7 +14,7 @@ import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../he
 import type { Look, SnapshotInput } from '../input.ts'
 import type { SnapshotKernel } from '../kernel/kernel.ts'
 import { lookAtNode } from '../large-node.ts'
-import { AFTER_DATA_BYTES } from '../node.ts'
+import { AFTER_DATA_BYTES, STAT } from '../node.ts'
 import { nodeEnd, plausiblePath, plausibleStat } from '../plausible.ts'
 import { SESSION_BYTES } from '../sessions.ts'
 
@@ -178,9 +178,7 @@ class FrontReader {
         const end = nodeEnd(view, at, 0, MOST_ROOT)
         if (end === undefined) continue
         const stat = end - AFTER_DATA_BYTES
-        // Only a write gives the root a value. Otherwise, this is a length in the ACLs that reaches the root's stat.
-        const isUnwritten = (): boolean => stat > at + 8 && view.getBigInt64(stat + 16) === 0n
-        if (end > from + count || (this.isRootStat(view, stat) && !isUnwritten())) found.push(at)
+        if (end > from + count || (this.isRootStat(view, stat) && !hasUnwrittenValue(view, at, stat))) found.push(at)
       }
     }
     return found
@@ -284,6 +282,11 @@ class FrontReader {
   private index(offset: number): number {
     return offset - this.input.offset + this.input.at
   }
+}
+
+/** Only a write gives the root a value. Without one, the length is a number in the ACLs that reaches the root's stat. */
+function hasUnwrittenValue(view: DataView, rootAt: number, statAt: number): boolean {
+  return statAt > rootAt + 8 && view.getBigInt64(statAt + STAT.mzxid) === 0n
 }
 
 function isPlausible({ scheme, id }: NonNullable<AclList>[number]): boolean {
