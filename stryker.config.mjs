@@ -1,9 +1,14 @@
-// Mutation testing of the format readers and the quorum model: npm run test:mutation -- --mutate src/formats/jute/reader.ts
+// Mutation testing of the format readers, the quorum model, the preflight and the data verdict:
+// npm run test:mutation -- --mutate src/formats/jute/reader.ts
 export default {
   mutate: [
     'src/quorum/*.ts',
     'src/formats/{checksum,compression,jute,payload,snapshot,txnlog,txnlog/txn}/*.ts',
     'src/formats/kernel/{body,plain,window}.ts',
+    'src/ensemble/preflight/*.ts',
+    'src/operations/ensemble/preflight.ts',
+    'src/tree/verdict/*.ts',
+    'src/znodes/members/gate.ts',
     // These files hold messages or declarations.
     '!**/{counterexample,findings,end-findings,servers,end-servers,damage,*.d}.ts',
   ],
