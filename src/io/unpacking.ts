@@ -105,16 +105,23 @@ async function* zlibGunzipped(read: Read): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Packing and unpacking make a buffer for each piece and hardly anything else, so that none would be collected before
- * there are 32 MiB of them: each goes as soon as its last byte was read, by being sent to a closed port.
+ * Returns a function that frees the buffer of a piece, if the piece is the last one in it. Compression allocates little
+ * besides its output, so the garbage collector would let 32 MiB of buffers accumulate. A transfer to a closed port frees
+ * a buffer at once.
  */
 export function releasing(): (piece: Uint8Array) => void {
-  const { port1: nowhere } = new MessageChannel()
-  nowhere.close()
+  const { port1: closedPort } = new MessageChannel()
+  closedPort.close()
   return ({ buffer, byteOffset, length }) => {
-    // zlib goes on in the same buffer until that is full
-    const whole = length > 0 && byteOffset + length === buffer.byteLength
-    if (whole && buffer instanceof ArrayBuffer) nowhere.postMessage(null, [buffer])
+    // zlib keeps writing into a buffer until it is full.
+    const isLast = length > 0 && byteOffset + length === buffer.byteLength
+    if (!isLast || !(buffer instanceof ArrayBuffer)) return
+    try {
+      closedPort.postMessage(null, [buffer])
+    } catch (error) {
+      // Small pieces share Node's buffer pool, whose transfer Node 20 ignores and later releases refuse.
+      if ((error as Error).name !== 'DataCloneError') throw error
+    }
   }
 }
 

@@ -1,9 +1,8 @@
-// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { BLOCK_BYTES, Compressor } from '../../src/backup/compressor.ts'
 import { withRepository } from '../../src/backup/repository.ts'
 import { Upload } from '../../src/backup/upload.ts'
@@ -12,10 +11,7 @@ import { sha256 } from '../../src/support/sha256.ts'
 const repo = mkdtempSync(join(tmpdir(), 'zkops-upload-'))
 afterAll(() => rmSync(repo, { recursive: true }))
 
-test.each([false, true])('a large object is an ordinary gzip file (parallel: %s)', async (parallel) => {
-  const bytes = Buffer.alloc(100 * BLOCK_BYTES + 12_345)
-  for (let at = 0; at < bytes.length - 4; at += 97) bytes.writeUInt32BE(at, at)
-  const compressor = new Compressor({ parallel })
+async function expectStored(bytes: Buffer, compressor: Compressor): Promise<void> {
   const object = await withRepository({ repo }, { create: true }, async (repository) => {
     const upload = new Upload({ repository, timeline: 1, compressor }, 'log', 1n)
     for (let at = 0; at < bytes.length; at += 700_001) await upload.write(bytes.subarray(at, at + 700_001))
@@ -24,4 +20,25 @@ test.each([false, true])('a large object is an ordinary gzip file (parallel: %s)
   const stored = readFileSync(join(repo, object.key))
   expect(object).toMatchObject({ size: stored.length, sha256: sha256(stored), rawBytes: bytes.length })
   expect(gunzipSync(stored).equals(bytes)).toBe(true)
+}
+
+function sparseBytes(length: number): Buffer {
+  const bytes = Buffer.alloc(length)
+  for (let at = 0; at < length - 4; at += 97) bytes.writeUInt32BE(at, at)
+  return bytes
+}
+
+test.each([false, true])('a large object is an ordinary gzip file (parallel: %s)', { tags: ['slow'] }, (parallel) =>
+  expectStored(sparseBytes(100 * BLOCK_BYTES + 12_345), new Compressor({ parallel })),
+)
+
+test.each([8 << 10, 64 << 10, 4 << 20])("an upload leaves Node's buffer pool of %i bytes intact", async (poolSize) => {
+  const original = Buffer.poolSize
+  onTestFinished(() => {
+    Buffer.poolSize = original
+  })
+  Buffer.poolSize = poolSize
+  const neighbour = Buffer.from('in the pool')
+  await expectStored(sparseBytes(2 * BLOCK_BYTES + 100), new Compressor())
+  expect(neighbour.toString()).toBe('in the pool')
 })
