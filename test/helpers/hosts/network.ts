@@ -89,7 +89,8 @@ function mountsOf(zkops: string | undefined, more: HostOptions['mounts']): reado
   for (const directory of [releases, CLASS_ARCHIVES]) mkdirSync(directory, { recursive: true })
   const mounts = {
     '/opt/java': dirname(dirname(realpathSync(findJava()))),
-    '/usr/local/bin/node': process.execPath,
+    // A Node with shared libraries finds them relative to its executable.
+    '/opt/node': dirname(dirname(process.execPath)),
     [RELEASES_DIR]: releases,
     '/opt/class-archives': CLASS_ARCHIVES,
     '/opt/packages': debianPackages(),

@@ -35,6 +35,7 @@ while [ $# -gt 0 ]; do
   shift 2
 done
 install -m 755 "$files/systemctl" "$files/journalctl" "$files/java" usr/local/bin
+ln -s /opt/node/bin/node usr/local/bin
 mkdir opt/zookeeper
 cp -r opt/packages/bin opt/zookeeper
 pivot_root . .
