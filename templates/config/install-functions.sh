@@ -4,12 +4,47 @@ has_transactions() { has_data "$1" && [ "$(ls -A "$1/version-2")" != snapshot.0 
 # Debian's myid is a symbolic link, which every package upgrade restores, so the link's target is written.
 put() { install -o "$user" -g "$(id -g "$user")" -m 640 "$1" "$(readlink -f "$2")"; }
 
+# Prints the entries of directory $1 that are not a ZooKeeper server's.
+foreign_entries() (
+  for entry in "$1"/* "$1"/.[!.]*; do
+    [ -e "$entry" ] || [ -L "$entry" ] || continue
+    case ${entry##*/} in
+      version-2* | myid | initialize | zookeeper_server.pid | zkops-undo | lost+found | .snapshot | .keep) continue ;;
+    esac
+    [ "$1" != "$conf" ] || case ${entry##*/} in
+      zoo* | java.env* | environment | log4j.properties | logback.xml | configuration.xsl) continue ;;
+      install.sh | "$unit" | *jaas* | *.jks | *.p12 | *.pem | *.crt | *.key | *.keytab) continue ;;
+      # Debian's package keeps its sample in conf and conf_example.
+      *) [ ! -e "$entry/zoo.cfg" ] || continue ;;
+    esac
+    # The server's other directories may be inside this one. They are checked separately.
+    case $entry in "$conf" | "$data" | "$logs") continue ;; esac
+    case "$conf//$data//$logs" in "$entry"/* | *//"$entry"/*) foreign_entries "$entry" ;; *) printf '%s\n' "$entry" ;; esac
+  done
+)
+
+# A new owner or mode would lock other services out of directory $1, which flag $2 selects.
+refuse_shared_directory() {
+  entries=$(foreign_entries "$1")
+  [ -n "$entries" ] || return 0
+  # The server's user may keep other files in a directory of its own, which then stays as it is.
+  owners=$(printf '%s\n' "$1" "$entries" | tr '\n' '\0' | xargs -0 stat -L -c %U 2>/dev/null | sort -u)
+  [ "$owners" != "$user" ] || return 0
+  fail "$1 contains ${entries%%
+*}, which is not a file of this server. Nothing was changed. Generate the files with $2 ${1%/}/zookeeper"
+}
+
 make_directories() {
+  refuse_shared_directory "$conf" --conf-dir
+  refuse_shared_directory "$data" --data-dir
+  refuse_shared_directory "$logs" --log-dir
   id "$user" >/dev/null 2>&1 || useradd --system --user-group --home-dir "$data" --shell /usr/sbin/nologin "$user"
   for directory in "$conf" "$data" "$data/version-2" "$logs" "$logs/version-2"; do
+    [ "${directory##*/}" = version-2 ] || [ -z "$(foreign_entries "$directory")" ] || continue
     # Debian's zkCli.sh reads the file "environment" for every user.
     if [ -e "$directory/environment" ] || [ -e "$directory/conf/environment" ]; then mode=755; else mode=750; fi
     (umask 022; install -d -o "$user" -g "$(id -g "$user")" -m "$mode" "$directory")
+    runuser -u "$user" -- test -w "$directory" || fail "the user $user cannot reach $directory. Allow it to enter the parent directories."
   done
 }
 
@@ -30,8 +65,10 @@ as_service() (
   cd / && runuser -u "$user" -- env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin $variables "$@"
 )
 
+# Release lines differ in which words of the command they quote.
+unquoted() { printf '%s\n' "$1" | tr -d "\"'"; }
 # Prints the last word of $2 that starts with $1, which is the one that Java uses.
-last_flag() { printf '%s\n' "$2" | tr -s ' \t' '[\n*]' | name=$1 awk 'index($0, ENVIRON["name"]) == 1 { last = $0 } END { print last }'; }
+last_flag() { unquoted "$2" | tr -s ' \t' '[\n*]' | name=$1 awk 'index($0, ENVIRON["name"]) == 1 { last = $0 } END { print last }'; }
 
 # Asks zkServer.sh for the command that the installed unit would run, and compares it with zoo.cfg and java.env.
 check_launcher() {
@@ -56,20 +93,25 @@ check_launcher() {
 $(echo "$start" | tail -n +2)
 WORDS
   output=$(as_service "$@" 2>&1) || fail "$script fails for the user $user: $(echo "$output" | tail -n 1)"
-  command=$(printf '%s\n' "$output" | grep -F QuorumPeerMain) || {
-    echo "Not checked: $script does not print its command. It must use $conf/zoo.cfg and the flags in $conf/java.env."
-    return
-  }
-  config=$(printf '%s\n' "$command" | sed -n 's/.*QuorumPeerMain "\([^"]*\)".*/\1/p')
+  command=$(printf '%s\n' "$output" | grep -F QuorumPeerMain | tail -n 1)
+  words=$(printf '%s\n' "$command" | xargs printf '%s\n' 2>/dev/null) || words=
+  java=$(printf '%s\n' "$words" | head -n 1)
+  config=$(printf '%s\n' "$words" | sed -n '/\.QuorumPeerMain$/{n;p;q;}')
+  case ${java##*/}:$config in
+    java:/*) ;;
+    *)
+      echo "Not checked: $script does not print its command in a known form. It must use $conf/zoo.cfg and the flags in $conf/java.env."
+      return
+      ;;
+  esac
   [ "$(readlink -f "$config")" = "$(readlink -f "$conf/zoo.cfg")" ] ||
     fail "$script would start the server with $config instead of $conf/zoo.cfg. Generate the files with $hint"
-  java=$(printf '%s\n' "$command" | sed 's/^"\([^"]*\)".*/\1/')
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   as_service bash -c 'command -v "$0"' "$java" >/dev/null || fail "$script would run $java, which does not exist. Install Java."
   # shellcheck disable=SC2016
   flags=$(as_service BASH_ENV= SERVER_JVMFLAGS= JVMFLAGS= bash -c '[ ! -e "$0" ] || . "$0" >&2; echo "$SERVER_JVMFLAGS $JVMFLAGS"' "$conf/java.env")
   set -f
-  for flag in $flags; do
+  for flag in $(unquoted "$flags"); do
     case $flag in -Xmx*) name=-Xmx ;; -D*=*) name=${flag%%=*}= ;; *) name=$flag ;; esac
     used=$(last_flag "$name" "$command")
     [ "$used" != "$(last_flag "$name" "$flags")" ] || continue

@@ -70,6 +70,35 @@ describeOnHosts('install.sh', () => {
     }
   })
 
+  test.each([
+    ['--data-dir', GENERATE, '/1'],
+    ['--log-dir', GENERATE, '/1'],
+    ['--conf-dir', `${JOINER} --from members --output`, ''],
+  ])('does not take over a shared %s, and names a subdirectory that works', async (flag, generate, member) => {
+    const host = await emptyHost(PACKAGE)
+    await host.must('install -d /srv/shared && install -d -o admin /srv/shared/kafka')
+    await host.must(`${generate} shared ${flag} /srv/shared`)
+    const state = "find /srv/shared /etc/zookeeper /var/lib/zookeeper* -printf '%p %u %g %m\\n'; id zookeeper; true"
+    const before = await host.must(state)
+    const { exitCode, stderr } = await host.run(`sh shared${member}/install.sh`)
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('contains /srv/shared/kafka')])
+    expect(await host.must(state)).toBe(before)
+    await host.must(`${generate} own ${/with (--.*)/.exec(stderr)![1]} && sh own${member}/install.sh`)
+    await host.must('touch /srv/shared/kafka/log', { user: 'admin' })
+  })
+
+  test("takes a new disk, nested directories and key stores, and keeps the mode of its user's other directory", async () => {
+    const host = await emptyHost(PACKAGE)
+    await host.must(`set -e; useradd zookeeper; mkdir -p /srv/zk/lost+found /srv/zk/ssd/log /etc/zookeeper
+      touch /etc/zookeeper/keystore.jks /srv/zk/ssd/log/notes; chown -R zookeeper /srv/zk/ssd/log; chmod 775 /srv/zk/ssd/log
+      ${GENERATE} own --data-dir /srv/zk --log-dir /srv/zk/ssd/log; touch /srv/zk/ssd/kafka`)
+    expect((await host.run('sh own/1/install.sh')).stderr).toContain('contains /srv/zk/ssd/kafka')
+    await host.must('rm /srv/zk/ssd/kafka && sh own/1/install.sh')
+    expect(await host.must("stat -c '%U %a' /etc/zookeeper /srv/zk /srv/zk/ssd/log")).toBe(
+      'zookeeper 750\nzookeeper 750\nzookeeper 775\n',
+    )
+  })
+
   test('of a joiner keeps a unit that the host already has, and removes a first-start marker', async () => {
     const host = await emptyHost()
     await host.write(UNIT, '[Service]\nExecStart=/opt/packaged\n')

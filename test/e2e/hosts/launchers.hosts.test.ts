@@ -1,4 +1,5 @@
 /* The generated files and lint's advice on JVM flags, against the real zkServer.sh of Apache's archive and Debian's package. */
+import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
@@ -11,6 +12,9 @@ const DEBIAN = '--zookeeper 3.8 --zookeeper-home /usr/share/zookeeper'
 const SCRIPT = '/usr/share/zookeeper/bin/zkServer.sh'
 const UNIT = '/etc/systemd/system/zookeeper.service'
 const PLAIN_UNIT = `[Service]\nUser=zookeeper\nEnvironment=ZOOCFGDIR=/etc/zookeeper\nExecStart=${SCRIPT} start-foreground\n`
+/** What Apache's launcher of each release line printed for print-cmd, with these flags in java.env. */
+const RECORDED: Record<string, string> = JSON.parse(readFileSync(new URL('print-cmd.json', import.meta.url), 'utf8'))
+const RECORDED_FLAGS = 'SERVER_JVMFLAGS="-Xmx512m -Dzookeeper.db.autocreate=false"\n'
 
 describeOnHosts('the launcher', () => {
   let network: Network
@@ -73,6 +77,33 @@ describeOnHosts('the launcher', () => {
     expect(await apache.must('sh out/1/install.sh')).toContain('Verified')
     expect(apache.has('/var/lib/zookeeper-log/initialize')).toBe(true)
     expect(await refusal(apache, '', 'rm /usr/bin/java /usr/local/bin/java')).toContain('java could not be found')
+  })
+
+  test('of every release line is understood, and other output is not checked (recordings)', async () => {
+    const host = await apacheHost()
+    await host.must(GENERATE)
+    await host.write('/root/out/1/java.env', RECORDED_FLAGS)
+    await host.write('/opt/zookeeper/bin/zkServer.sh', '#!/bin/sh\ncat /tmp/printed\n')
+    const verdict = async (printed: string): Promise<string> => {
+      await host.write('/tmp/printed', printed)
+      const { exitCode, stdout, stderr } = await host.run('sh out/1/install.sh')
+      return `${exitCode} ${stdout}${stderr}`
+    }
+    for (const [release, printed] of Object.entries(RECORDED)) {
+      expect(await verdict(printed), release).toMatch(/^0 Verified/)
+      expect(await verdict(printed.replace('zoo.cfg', 'other.cfg')), release).toMatch(/^1 .*other\.cfg instead of/)
+      expect(await verdict(printed.replace('-Xmx512m', '-Xmx64m')), release).toMatch(/^1 .*-Xmx .* is overridden/)
+    }
+    const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
+    for (const printed of [
+      '',
+      `Starting ${main}`,
+      `java ${main}`,
+      `java -Da=' ${main} /x.cfg`,
+      `java \\\n${main} /x.cfg`,
+    ]) {
+      expect(await verdict(printed), printed).toMatch(/^0 Not checked/)
+    }
   })
 
   test.each([
