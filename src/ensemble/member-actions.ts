@@ -16,6 +16,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
 import { PLAIN_WORD } from '../support/shell-words.ts'
 import type { Target } from './inventory/target.ts'
+import { resetFailedCommand } from './systemctl.ts'
 
 export interface ActionMember {
   readonly id: number
@@ -79,9 +80,12 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   const sandbox = told ? null : await sandboxOf(members)
   const known = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
   const through = (does: MemberAction['does'], member: ActionMember, command: ServerCommand): MemberAction => {
-    const whole = memberCommand(command, known(member)?.exec ?? null, valuesOf(member, options))
+    const resolved = (text: string): MemberCommand =>
+      memberCommand({ ...command, command: text }, known(member)?.exec ?? null, valuesOf(member, options))
+    const whole = resolved(command.command)
     refuseWrittenSecret(whole.text)
-    return commandAction(does, whole, options.timeoutMs)
+    const reset = resetFailedCommand(command.command)
+    return commandAction(does, whole, reset === undefined ? undefined : resolved(reset), options.timeoutMs)
   }
   return {
     sandbox,
@@ -163,16 +167,35 @@ function startOf(spec: SandboxSpec, id: number): MemberAction {
   return { does: 'start', text: `zkops sandbox start ${spec.name} ${id}`, run }
 }
 
-function commandAction(does: MemberAction['does'], command: MemberCommand, timeoutMs: number): MemberAction {
+/** The exit code of systemctl for a start that failed or was refused. */
+const JOB_FAILED = 1
+
+/**
+ * A systemd unit that has reached its start limit refuses manual starts too, and systemctl then reports the last exit
+ * instead of the limit. `reset` lifts the limit. It follows only a failure, because sudo may not allow it.
+ */
+function commandAction(
+  does: MemberAction['does'],
+  command: MemberCommand,
+  reset: MemberCommand | undefined,
+  timeoutMs: number,
+): MemberAction {
   return {
     does,
     text: command.text,
     async run(signal) {
-      const { exitCode, output } = await runCommand(command, { timeoutMs, signal })
+      const options = { timeoutMs, signal }
+      let result = await runCommand(command, options)
+      const advice: string[] = []
+      if (result.exitCode === JOB_FAILED && reset !== undefined) {
+        if ((await runCommand(reset, options)).exitCode === 0) result = await runCommand(command, options)
+        else advice.push('If the unit has reached its start limit, run "systemctl reset-failed" on it as root.')
+      }
+      const { exitCode, output } = result
       if (exitCode === 0) return
       const how = exitCode === null ? 'was terminated by a signal' : `failed with exit code ${exitCode}`
       throw new ZkopsError('stopped.command', `${command.text} ${how}`, {
-        hint: output.trim().split('\n').slice(-3).join('\n') || undefined,
+        hint: [...output.trim().split('\n').slice(-3), ...advice].join('\n').trim() || undefined,
       })
     },
   }

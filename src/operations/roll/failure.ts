@@ -29,7 +29,7 @@ export async function handleFailure(
     hint,
     ...(attempt === undefined ? {} : { step: attempt.n }),
   })
-  const cause = error.hint === undefined ? '' : `${error.hint.replace(/(?<![.?])$/, '.')} `
+  const cause = hintOf(error)
   const resume = `Once the cause is fixed, resume with: zkops roll resume${work.found.target.flags}`
   const file = attempt && work.kind.phases[work.steps[attempt.n - 1]!.phase]!.replaced?.(attempt.member)
   const view = await work.observer.look()
@@ -63,11 +63,16 @@ export async function handleFailure(
     work.signal.throwIfAborted()
     if (!(failure instanceof ZkopsError)) throw failure
     const next = restored ? `The old ${file.path} is restored: start` : `Copy ${file.backup} to ${file.path} and start`
-    const hint = `${cause}The rollback failed: ${failure.message}. ${next} ${member.name}. ${resume}`
+    const hint = `${cause}The rollback failed: ${failure.message}. ${hintOf(failure)}${next} ${member.name}. ${resume}`
     return { stopped: stopped(hint), rollback: { id: member.id, restored, serving: false } }
   }
   const hint = `${cause}Rolled back: ${member.name} is serving again with its old ${file.path}. Correct the settings and run the command again.`
   return { stopped: stopped(hint), rollback: { id: member.id, restored, serving: true } }
+}
+
+/** The hint of an error as a sentence that others can follow. For a failed command, it is the command's output. */
+function hintOf({ hint }: ZkopsError): string {
+  return hint === undefined ? '' : `${hint.replace(/(?<![.?])$/, '.')} `
 }
 
 /** Whether the new file may be why the member is not serving. */

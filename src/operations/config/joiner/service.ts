@@ -3,6 +3,7 @@ import { posix } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'
 import { type Member, settingOf } from '../../../config/member.ts'
+import { startedUnit } from '../../../ensemble/systemctl.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { NewFile } from '../generate/files.ts'
@@ -31,8 +32,9 @@ const OPEN_FILES = 65_536
 /** The unit that a server's commands control, such as `sudo systemctl restart zookeeper@{id}`. */
 export function unitOf({ id, restart, start }: InventoryServer): string | undefined {
   const commands = `${restart?.command ?? ''};${start?.command ?? ''}`.replaceAll('{id}', String(id))
-  const name = /\bsystemctl(?: +-\S+)* +(?:re)?start(?: +-\S+)* +(\w[\w.@-]*)(?=$|[\s;&|'"])/.exec(commands)?.[1]
-  return name === undefined || name.endsWith('.service') ? name : `${name}.service`
+  const name = startedUnit(commands)
+  if (name === undefined || name.includes('{')) return undefined
+  return name.endsWith('.service') ? name : `${name}.service`
 }
 
 export function serviceFiles(joiner: PlacedJoiner, inputs: ServiceInputs): readonly NewFile[] {

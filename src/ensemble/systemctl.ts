@@ -1,0 +1,16 @@
+/* Recognizes the start of a systemd unit in a shell command of the user. */
+
+const START = /\b(systemctl(?: +-\S+)* +)(?:re)?start(?: +-\S+)* +(["']?)([\w{][\w.@{}-]*)\2(?=$|[\s;&|'")])/
+
+/** Returns the unit that a command starts or restarts, as the command spells it. */
+export function startedUnit(command: string): string | undefined {
+  return START.exec(command)?.[3]
+}
+
+/**
+ * Returns the same command with `reset-failed` in place of the start, so that it reaches systemd by the same route and
+ * with the same rights. Undefined if the command starts no unit.
+ */
+export function resetFailedCommand(command: string): string | undefined {
+  return START.test(command) ? command.replace(START, '$1reset-failed $2$3$2') : undefined
+}
