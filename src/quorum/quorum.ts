@@ -60,9 +60,12 @@ export function quorumSystem(membership: Membership, universe: readonly number[]
     half,
     votes: votes.map(({ id, weight }) => ({ id: bitOf(id), weight })),
   }))
+  // A plan asks about the same sets in each of its states. 0 is undecided, 1 a quorum and -1 none.
+  const answers = new Int8Array(1 << universe.length)
   return {
     voters: membersOf(universe, voters),
-    isQuorum: (members) => decides(voting, (bit) => (members & bit) !== 0),
+    isQuorum: (members) =>
+      (answers[members & (answers.length - 1)] ||= decides(voting, (bit) => (members & bit) !== 0) ? 1 : -1) > 0,
   }
 }
 
