@@ -16,7 +16,7 @@ entries() { printf '%s\n' "$1" | tr ' ' '\n'; }
 own_entry() { entries "$1" | grep "^server\.$MEMBER_ID=" || true; }
 # Prints what decides a quorum, such as "1,2,3" or "group.1=1:2:3,1,2,3".
 voters() {
-  entries "$1" | sed -E '/:observer/Id; /^weight.*=1$/d; s/^server\.([0-9]+)=.*/\1/' | sort -n | paste -sd , -
+  entries "$1" | sed -E '/:[Oo][Bb][Ss][Ee][Rr][Vv][Ee][Rr]/d; /^weight.*=1$/d; s/^server\.([0-9]+)=.*/\1/' | sort -n | paste -sd , -
 }
 
 # Succeeds if the members can be divided into a quorum of one list and a quorum of the other.

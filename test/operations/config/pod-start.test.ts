@@ -11,6 +11,7 @@ import { parseMembership } from '../../../src/quorum/membership.ts'
 import { judgeRollingChange } from '../../../src/quorum/rolling-change.ts'
 import { run } from '../../helpers/cli.ts'
 import { FULL } from '../../helpers/fixtures.ts'
+import { testWith } from '../../helpers/tools.ts'
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
 
@@ -100,6 +101,17 @@ describe('without reconfig', { tags: ['slow'] }, () => {
     const pod = await podOf(id, running)
     if (previous !== null) pod.ranWith(previous)
     expect(await pod.start(generated)).toBe(expected)
+  })
+
+  testWith('busybox')("an unsafe step is also rejected with BusyBox's tools", async () => {
+    const pod = await podOf(3)
+    const tools = join(pod.dataDir, '../busybox')
+    mkdirSync(tools)
+    await run('busybox', ['--install', '-s', tools])
+    pod.ranWith(THREE)
+    const env = { PATH: `${tools}:${process.env.PATH}` }
+    expect(await pod.start(FIVE, { env })).toBe(`${THREE}, not ready`)
+    expect(await pod.start('1,2,3,4:observer,5:observer', { env })).toBe('1,2,3,4:observer,5:observer')
   })
 
   test('a pod holds its list through restarts, until the files are safe or the list is accepted', async () => {
