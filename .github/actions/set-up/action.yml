@@ -1,0 +1,27 @@
+name: Set up
+description: Installs Node, the tools of the tests and the dependencies in a Debian container, and builds zkops.
+inputs:
+  node:
+    description: The major version of Node.
+    default: '24'
+runs:
+  using: composite
+  steps:
+    - name: Install Java and Maven
+      shell: bash
+      run: |
+        # The checkout belongs to the runner's user, and the container runs as root.
+        git config --global --add safe.directory "$GITHUB_WORKSPACE"
+        apt-get update -qq
+        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends default-jdk-headless maven python3-venv
+    - uses: actions/setup-node@v4
+      with:
+        node-version: ${{ inputs.node }}
+        cache: npm
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none
+    - shell: bash
+      run: .ci/tools
+    - shell: bash
+      run: npm ci

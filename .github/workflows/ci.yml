@@ -1,0 +1,92 @@
+# The steps of .ci/run as parallel jobs. The tests need root on Debian, and they create namespaces and mounts, so they run
+# in a privileged container. --init reaps the servers that they stop.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: 17 2 * * 0
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  check:
+    name: lint and types
+    runs-on: ubuntu-24.04
+    container: buildpack-deps:bookworm
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/set-up
+      - run: .ci/check
+
+  quick:
+    name: npm test on Node ${{ matrix.node }}
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        node: [20, 22, 24, 26]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/set-up
+        with:
+          node: ${{ matrix.node }}
+      - run: npm test
+      - run: npm run test:examples
+
+  slower:
+    name: ${{ matrix.tier }} ${{ matrix.shard }}
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { tier: slow, shard: 1/2 }
+          - { tier: slow, shard: 2/2 }
+          - { tier: servers, shard: 1/3 }
+          - { tier: servers, shard: 2/3 }
+          - { tier: servers, shard: 3/3 }
+          - { tier: hosts, shard: 1/1 }
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/set-up
+      - run: npm run test:${{ matrix.tier }} -- --shard ${{ matrix.shard }}
+
+  full:
+    name: full tier
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/set-up
+      - run: RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends clickhouse-server
+      - run: npm run test:full -- --minutes 330
