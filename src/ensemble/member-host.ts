@@ -1,6 +1,7 @@
 /* Scripts and files on a member's host: through an `exec`, or on this machine without one. */
 import { isAbsolute } from 'node:path'
 import { lastEntries, parseProperties } from '../config/java/properties.ts'
+import { addressesOf } from '../net/lookup.ts'
 import type { CommandValues } from '../net/remote/command.ts'
 import { lastLines } from '../net/remote/run.ts'
 import { runScript } from '../net/remote/script.ts'
@@ -30,6 +31,13 @@ const MISSING = 3
 const TOO_LARGE = 4
 
 export const isLocalHost = (host: string): boolean => /^127(\.\d+){3}$/.test(host) || ownNames().has(host)
+
+/** Also recognizes a name that resolves only to this machine, such as an alias or its fully qualified name. */
+export async function isThisMachine(host: string): Promise<boolean> {
+  if (isLocalHost(host)) return true
+  const addresses = await addressesOf(host).catch(() => [])
+  return addresses.length > 0 && addresses.every(({ address }) => isLocalHost(address))
+}
 
 export function memberHost(exec: string | null, values: CommandValues, signal: AbortSignal): MemberHost {
   const run: MemberHost['run'] = async (script, input) => {

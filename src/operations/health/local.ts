@@ -9,12 +9,12 @@ import { nearestRelease } from '../../config/release.ts'
 import { compareRunning } from '../../config/running.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
+import { isThisMachine } from '../../ensemble/member-host.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import type { Directory, RemoteFile, Survey } from '../../ensemble/survey/model.ts'
 import { surveyHost, withoutVersion } from '../../ensemble/survey/survey.ts'
 import type { Blind, ObservedMember } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { ownNames } from '../../support/own-names.ts'
 import { autopurgeOf } from './autopurge.ts'
 
 export interface Disk {
@@ -75,13 +75,12 @@ export async function lookLocally(
   target: Target,
   { here, signal }: LocalOptions,
 ): Promise<LocalLook> {
-  const own = ownNames()
   const results = await Promise.all(
     members.map(async (member) => {
       const key = memberKey(member)
       const server = target.servers.find(({ id }) => String(id) === key)
-      const isHere = own.has(member.place.host) && server?.exec == null
-      if (isHere ? !here : server?.exec == null) return []
+      const isHere = here && server?.exec == null && (await isThisMachine(member.place.host))
+      if (!isHere && server?.exec == null) return []
       const survey = await surveyMember(member, server, target.timeoutMs, signal)
       if ('why' in survey) return [{ key, unseen: survey }]
       return [{ key, survey, ...factsOf(member, server, survey), isHere }]
