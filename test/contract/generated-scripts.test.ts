@@ -18,7 +18,8 @@ const RUN_BY: Readonly<Record<string, readonly string[]>> = {
   'e2e/hosts/jobs.hosts.test.ts': [
     ...['cron/install-job.sh', 'cron/zkops-backup', 'cron/zkops-backup-expire', 'cron/zkops-purge'],
     ...['timer/zkops-archive.service', 'timer/zkops-backup-expire.service', 'timer/zkops-purge.service'],
-    ...['kubernetes/backup-cronjob.yaml', 'kubernetes/backup-sidecar.yaml'],
+    ...['cron/zkops-backup-age', 'cron/zkops-disk', 'timer/zkops-backup-age.service', 'timer/zkops-disk.service'],
+    ...['kubernetes/backup-age-cronjob.yaml', 'kubernetes/backup-cronjob.yaml', 'kubernetes/backup-sidecar.yaml'],
   ],
 }
 /** Their commands only call the scripts in container/. */

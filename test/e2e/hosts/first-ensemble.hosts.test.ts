@@ -49,7 +49,7 @@ describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout'
     const operator = await network.start('operator', { zkops })
     const hosts: Host[] = []
     for (const id of [1, 2, 3, 4]) {
-      const host = await network.start(`zk${id}`, id === 2 ? { zkops } : {})
+      const host = await network.start(`zk${id}`, id === 4 ? {} : { zkops })
       await host.must('userdel zookeeper')
       await install(host)
       hosts.push(host)
@@ -102,6 +102,9 @@ describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout'
     expect(await runCron(operator, HEALTH_JOB)).toMatch(new RegExp(`^To: oncall@example.org$.*${follower.name}`, 'ms'))
     await type(start!)
     await serving([zk1, zk2, zk3])
+    const disks = await operator.run(first('for ')[0]!, { user: 'admin' })
+    // The machine's own disk may be fuller than the threshold.
+    expect(disks.stdout.match(/Installed zkops-disk\. /g), disks.stderr).toHaveLength(3)
     expect([...untyped]).toEqual([])
 
     await type(guide('(umask'))

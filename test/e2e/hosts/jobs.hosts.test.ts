@@ -1,4 +1,4 @@
-/* The generated backup and purge jobs, installed with the printed commands on a generated member. cron is real. */
+/* The generated jobs, installed with the printed commands on a generated member. cron is real. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { quoted } from '../../../src/support/shell-words.ts'
@@ -56,17 +56,90 @@ describeOnHosts('generated jobs', () => {
     await host.must('sh ~admin/out/1/install-job.sh zkops-purge')
   })
 
+  test.each([
+    ['1', 'zkops-backup'],
+    ['1', 'zkops-archive.service'],
+    ['cron', 'zkops-backup-expire-zookeeper'],
+    ['timer', 'zkops-backup-expire-zookeeper.timer'],
+  ])('%s/%s fails its first run without a repository', async (directory, job) => {
+    const { exitCode, stdout, stderr } = await host.run(`sh ~admin/out/${directory}/install-job.sh ${job}`)
+    await host.must('rm -f /etc/cron.d/zkops-backup*; systemctl stop zkops-archive || true')
+    expect([exitCode, stderr], stdout).toEqual([
+      1,
+      expect.stringContaining(`Installed ${job}, but its first run failed`),
+    ])
+  })
+
+  test('every other job reports a first run that crashes', async () => {
+    const jobs = (await host.must('cd ~admin; ls -d out/*/zkops-* pods/prometheus/zkops-*'))
+      .split('\n')
+      .filter((path) => /zkops-(purge|disk|health|metrics|backup-age)(?!.*\.service$)/.test(path))
+    expect(jobs).toHaveLength(9)
+    await host.write('/usr/local/sbin/zkops', '#!/bin/sh\n[ "$1" = --version ] || exit 70\n')
+    await host.must('chmod 755 /usr/local/sbin/zkops')
+    const results: string[] = []
+    for (const path of jobs) {
+      const { exitCode, stderr } = await host.run(`sh ~admin/${path.replace('/zkops-', '/install-job.sh zkops-')}`)
+      results.push(`${exitCode} ${/failed with exit code \d+/.exec(stderr)}`)
+    }
+    await host.must('rm -r /usr/local/sbin/zkops /etc/cron.d/zkops-* /var/lib/zkops /var/lib/prometheus/node-exporter')
+    expect(results).toEqual(jobs.map(() => '1 failed with exit code 70'))
+  })
+
+  test('the first run has the directory and variables of cron, and a home that cronie can enter', async () => {
+    await host.write(
+      '/root/jobs/zkops-probe',
+      `PATH=/usr/local/bin:/usr/bin:/bin\nTEXT = "a $b"\n7 * * * * homeless echo "$PWD $LOGNAME $TEXT 5\\%" >/tmp/seen %input\n`,
+    )
+    await host.must('cp ~admin/out/1/install-job.sh jobs && useradd -r -M -d /home/homeless homeless')
+    await host.must('sh jobs/install-job.sh zkops-probe')
+    const seen = await host.must('cat /tmp/seen; rm /tmp/seen')
+    expect(seen).toBe('/home/homeless homeless a $b 5%\n')
+    await runCron(host, 'zkops-probe')
+    expect(await host.read('/tmp/seen')).toBe(seen)
+
+    await host.must('rm /etc/cron.d/zkops-probe; usermod -d /nonexistent homeless')
+    const { exitCode, stderr } = await host.run('sh jobs/install-job.sh zkops-probe')
+    expect([exitCode, host.has('/etc/cron.d/zkops-probe')]).toEqual([1, false])
+    await host.must(
+      `${/again: (.*)/.exec(stderr)![1]} && sh jobs/install-job.sh zkops-probe; rm /etc/cron.d/zkops-probe`,
+    )
+    expect(await host.read('/tmp/seen')).toMatch(/^\/var\/lib\/zkops-probe /)
+  })
+
+  test('the disk jobs alert on a full disk, also if the name of the member is not the host name', async () => {
+    const [disk, job] = ['/var/lib/zookeeper-log', 'zkops-disk']
+    await host.must(`hostname other; sh ~admin/out/1/install-job.sh ${job}`)
+    await host.must(`mount -o remount,size=100m ${disk} && fallocate -l 90m ${disk}/filler`)
+    const mail = await runCron(host, job)
+    const timer = await host.must(`sh ~admin/out/1/install-job.sh ${job}.timer`)
+    await host.must(`rm ${disk}/filler; hostname zk1; rm /etc/cron.d/${job}`)
+    for (const text of [mail, timer]) expect(text).toMatch(/CRITICAL.*zookeeper-log/s)
+  })
+
   test('cron backs up, expires and purges without any mail', async () => {
     await create('/first')
     await host.must(/create it \(.*?\): (.*)/.exec(steps)![1]!, ADMIN)
     expect(await installs('zkops-backup')).toContain('Installed zkops-backup. Its first run succeeded.')
     await installs('zkops-backup-expire-zookeeper')
+    await host.must('rm /etc/cron.d/zkops-disk')
     await create('/by-cron')
     expect(await runCron(host, 'zkops-backup')).toBe('')
     expect(await runCron(host, 'zkops-backup-expire-zookeeper')).toBe('')
     expect(await restores('/by-cron')).toBe(true)
     await host.must('rm /etc/cron.d/zkops-backup*')
     expect(await runCron(host, 'zkops-purge')).toBe('')
+  })
+
+  test('the age job is silent after a backup, and mails when the backups are old', async () => {
+    const job = 'zkops-backup-age-zookeeper'
+    expect(await installs(job)).toContain('Its first run succeeded.')
+    // The threshold is lowered, because cron does not pass its fake clock on to the job.
+    await host.must(`sed -i s/backup-age=2h/backup-age=1s/ /etc/cron.d/${job}`)
+    const mail = await runCron(host, job)
+    await host.must(`rm /etc/cron.d/${job}`)
+    expect(mail).toMatch(/the newest backup in \/srv\/backup is \d+ \w+ old/)
+    expect(await installs(`${job}.timer`)).toContain('Its first run succeeded.')
   })
 
   test('the systemd services archive, expire, purge and check', async () => {
@@ -76,7 +149,7 @@ describeOnHosts('generated jobs', () => {
     await host.must('systemctl is-active zkops-archive && systemctl stop zkops-archive')
     await installs('zkops-backup-expire-zookeeper.timer')
     expect(await host.must('journalctl -u zkops-backup-expire-zookeeper')).toMatch(/valid.*Nothing to do/s)
-    await installs('zkops-health-zookeeper.timer')
+    expect(await installs('zkops-health-zookeeper.timer')).toContain('This job does not watch disks')
     await host.must('systemctl is-enabled zkops-health-zookeeper.timer zkops-purge.timer')
     expect(host.has('/var/lib/zkops-zookeeper/timer.json')).toBe(true)
   })
@@ -86,6 +159,17 @@ describeOnHosts('generated jobs', () => {
     await installs('zkops-metrics-zookeeper')
     expect(await host.read('/var/lib/prometheus/node-exporter/zkops-zookeeper.prom')).toContain('zkops_check_success')
     expect(await host.must('stat -c %U /var/lib/prometheus/node-exporter /var/lib/zkops')).toBe('admin\nzkops\n')
+  })
+
+  test("the metrics job does not take the node exporter's directory from its group", async () => {
+    const [job, directory] = ['zkops-metrics-zookeeper', '/var/lib/prometheus/node-exporter']
+    await host.must(`rm /etc/cron.d/${job} ${directory}/*; chown root:admin ${directory}; chmod 750 ${directory}`)
+    const { exitCode, stderr } = await install(job)
+    expect([exitCode, host.has(`/etc/cron.d/${job}`)]).toEqual([1, false])
+    await host.must(/again: (.*)/.exec(stderr)![1]!)
+    await installs(job)
+    expect(await host.must(`stat -c '%G %a' ${directory}`)).toBe('admin 750\n')
+    expect(await host.must(`cat ${directory}/*.prom`, ADMIN)).toContain('zkops_check_success')
   })
 
   test('the installer reports what would keep a job silent', async () => {
@@ -102,14 +186,17 @@ describeOnHosts('generated jobs', () => {
     expect(stderr).toMatch(/first run failed with exit code 4.*cron is not running.*no sendmail/s)
   })
 
-  test('the commands of the Kubernetes sidecar and CronJob archive and expire', async () => {
+  test('the commands of the Kubernetes sidecar and CronJobs archive, expire and check', async () => {
     const patch = parse(await host.read('/home/admin/pods/kubernetes/backup/sidecar.patch'))
     const sidecar = host.spawn(`exec ${commandOf(patch.spec.template.spec.containers[1])}`, { user: 'zookeeper' })
     await create('/by-sidecar')
     await until('the sidecar has archived the write', () => restores('/by-sidecar'))
     sidecar.kill('SIGTERM')
     await sidecar.result
-    const job = parse(await host.read('/home/admin/pods/kubernetes/backup/cronjob.yaml'))
-    await host.must(commandOf(job.spec.jobTemplate.spec.template.spec.containers[0]), { user: 'zookeeper' })
+    await host.must(`echo ${host.address} zookeeper-0.zookeeper-headless >>/etc/hosts`)
+    for (const name of ['cronjob.yaml', 'age-cronjob.yaml']) {
+      const job = parse(await host.read(`/home/admin/pods/kubernetes/backup/${name}`))
+      await host.must(commandOf(job.spec.jobTemplate.spec.template.spec.containers[0]), { user: 'zookeeper' })
+    }
   })
 })

@@ -99,7 +99,9 @@ describe('backup jobs', () => {
       pod.containers.push(sidecar)
       pod.volumes.push(...volumes)
       writeFileSync(join(out, 'patched.json'), JSON.stringify(statefulSet))
-      const manifests = ['patched.json', 'kubernetes/backup/cronjob.yaml'].map((name) => join(out, name))
+      const manifests = ['patched.json', 'kubernetes/backup/cronjob.yaml', 'kubernetes/backup/age-cronjob.yaml'].map(
+        (name) => join(out, name),
+      )
       const { exitCode, stdout, stderr } = await run('kubernetes-validate', ['--strict', ...manifests])
       expect(exitCode, stdout + stderr).toBe(0)
     },
@@ -300,8 +302,11 @@ describe('schedules', () => {
     expect(files.map((file) => file.slice(out.length + 1))).toEqual([
       'cron/zkops-health-orders',
       '1/zkops-purge-1',
+      '1/zkops-disk-1',
       '2/zkops-purge-2',
+      '2/zkops-disk-2',
       '3/zkops-purge',
+      '3/zkops-disk',
     ])
     for (const file of files) {
       const lines = readFileSync(file, 'utf8').split('\n')

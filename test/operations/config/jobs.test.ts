@@ -54,8 +54,8 @@ test('each job has one step, and containers have only the jobs of the ensemble',
   const jobs = (options: Partial<GenerateOptions>) =>
     plan(options).next.flatMap((step) => /install-job\.sh ([^']*)/.exec(step)?.[1] ?? [])
   expect(jobs({ servers: ['1=zk1'], extras: ['cron', 'timer'] })).toEqual([
-    'zkops-purge',
-    'zkops-purge.timer',
+    'zkops-purge zkops-disk',
+    'zkops-purge.timer zkops-disk.timer',
     'zkops-health-orders',
     'zkops-health-orders.timer',
   ])

@@ -5,7 +5,8 @@ import type { NewFile } from '../files.ts'
 import { checkedPath } from '../options.ts'
 import { rendered } from '../templates.ts'
 import { file } from './containers.ts'
-import { type Extra, type ExtraInputs, jobName } from './extra.ts'
+import { connectString, type Extra, type ExtraInputs, jobName } from './extra.ts'
+import { podHost } from './kubernetes.ts'
 
 export interface BackupTarget {
   readonly repo: string
@@ -44,9 +45,12 @@ function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
   throw new ZkopsError('usage', 'in generated files, --repo and --s3-endpoint allow letters, digits and . / : _ @ + -')
 }
 
-function cron({ name, made }: ExtraInputs, { args }: Repository): readonly NewFile[] {
+function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
+  const { name, made } = inputs
   const repository = args.join(' ')
+  const check = { name, repository, connect: connectString(inputs) }
   return [
+    file(`cron/zkops-backup-age-${name}`, rendered('cron/zkops-backup-age', check)),
     file(`cron/zkops-backup-expire-${name}`, rendered('cron/zkops-backup-expire', { name, repository })),
     ...made.map((one, index) => {
       const job = jobName('zkops-backup', one)
@@ -57,10 +61,14 @@ function cron({ name, made }: ExtraInputs, { args }: Repository): readonly NewFi
   ]
 }
 
-function timer({ name, made }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+  const { name, made } = inputs
   const repository = args.join(' ')
-  const expire = `timer/zkops-backup-expire-${name}`
+  const check = { name, repository, connect: connectString(inputs) }
+  const [age, expire] = [`timer/zkops-backup-age-${name}`, `timer/zkops-backup-expire-${name}`]
   return [
+    file(`${age}.service`, rendered('timer/zkops-backup-age.service', check)),
+    file(`${age}.timer`, rendered('timer/zkops-backup-age.timer', { name })),
     file(`${expire}.service`, rendered('timer/zkops-backup-expire.service', { name, repository })),
     file(`${expire}.timer`, rendered('timer/zkops-backup-expire.timer', { name })),
     ...made.map((one) => {
@@ -74,7 +82,7 @@ function timer({ name, made }: ExtraInputs, { args, directory }: Repository): re
 }
 
 /** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
-function kubernetes({ name, places }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+function kubernetes({ name, places, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
   const { dataDir, logDir } = places
   const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
   const claim = { name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }
@@ -86,9 +94,12 @@ function kubernetes({ name, places }: ExtraInputs, { args, directory }: Reposito
   const commands = { createArgs: source.join(' '), archiveArgs: JSON.stringify([...source, '--no-create']) }
   const sidecar = { ...shared, ...commands, mounts: JSON.stringify([...dataMounts, ...repoMounts]) }
   const cronJob = { ...shared, repository: args.join(' '), mounts: JSON.stringify(repoMounts) }
+  const clientPort = members[0]!.line.client!.port
+  const connect = members.map((_, ordinal) => `${podHost(name, ordinal)}:${clientPort}`).join(',')
   return [
     // kubectl apply skips this extension, so the directory can be applied as a whole.
     file('kubernetes/backup/sidecar.patch', rendered('kubernetes/backup-sidecar.yaml', sidecar)),
     file('kubernetes/backup/cronjob.yaml', rendered('kubernetes/backup-cronjob.yaml', cronJob)),
+    file('kubernetes/backup/age-cronjob.yaml', rendered('kubernetes/backup-age-cronjob.yaml', { ...cronJob, connect })),
   ]
 }

@@ -17,6 +17,7 @@ const PURPOSES: Readonly<Record<string, string>> = {
   'zkops-health': 'the health check on one monitoring host',
   'zkops-metrics': 'the metrics job on one host with the node exporter',
   'zkops-backup-expire': 'the expiry of backups on one host that can write to the repository',
+  'zkops-backup-age': 'the alert on old backups on one host that can read the repository',
 }
 
 const isCronFile = ({ name }: NewFile): boolean => /^[^/]+\/zkops-[\w-]+$/.test(name)

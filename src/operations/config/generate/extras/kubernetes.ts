@@ -21,6 +21,11 @@ const POD_SETTINGS = {
 /** Kept on the data's volume, so that a change of membership outlives the pod. */
 const CLAIM: Readonly<Record<string, string>> = { conf: 'data', data: 'data', log: 'log' }
 
+/** The name of a pod in the headless service. */
+export function podHost(name: string, ordinal: number): string {
+  return `${name}-${ordinal}.${name}-headless`
+}
+
 export const kubernetes: MakeExtra = (inputs) => {
   const { name, members, places, release, profile } = inputs
   if (release.minor < 5) {
@@ -33,10 +38,9 @@ export const kubernetes: MakeExtra = (inputs) => {
   const [address] = members[0]!.line.addresses
   const ports = { client: members[0]!.line.client!.port, quorum: address!.quorumPort, election: address!.electionPort! }
   const pods = newMembers(
-    members.map(({ id, line: { role } }, i) => {
-      const host = `${name}-${i}.${name}-headless`
-      return memberLine(`${id}=${host}:${ports.quorum}:${ports.election}:${role};${ports.client}`)
-    }),
+    members.map(({ id, line: { role } }, i) =>
+      memberLine(`${id}=${podHost(name, i)}:${ports.quorum}:${ports.election}:${role};${ports.client}`),
+    ),
   )
   const podProfile = { ...profile, settings: { ...POD_SETTINGS, ...profile.settings } }
   const values = valuesFor(pods[0]!, places, { ...inputs, profile: podProfile, members: pods }).map(forAnyPod)

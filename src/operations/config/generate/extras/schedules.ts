@@ -1,43 +1,54 @@
-/* cron and systemd timers: health of the ensemble from one machine, purges on each member's host. */
+/* cron jobs and systemd timers: the health check on one machine, and a purge and a disk check on each member's host. */
+import type { NewFile } from '../files.ts'
 import { rendered } from '../templates.ts'
 import { file } from './containers.ts'
-import { connectString, type ExtraInputs, jobName, type MadeMember, type MakeExtra, valueFor } from './extra.ts'
+import { connectString, jobName, type MadeMember, type MakeExtra, valueFor } from './extra.ts'
 
-/** Between members, so that they do not all read their snapshots at once. */
+/** The interval between the members' purges, so that they do not all read their snapshots at once. */
 const STEP_MINUTES = 10
 
+type Values = Readonly<Record<string, string | number>>
+
 export const cron: MakeExtra = (inputs) => [
-  file(`cron/zkops-health-${inputs.name}`, rendered('cron/zkops-health', healthTexts(inputs))),
-  ...inputs.made.map((one, i) => {
-    const { id, confDir, keep } = purgeTexts(one)
-    const job = jobName('zkops-purge', one)
-    const minute = (i * STEP_MINUTES) % 60
-    return file(`${id}/${job}`, rendered('cron/zkops-purge', { id, confDir, keep, job, minute }))
-  }),
-]
-
-export const timer: MakeExtra = (inputs) => [
-  ...['service', 'timer'].map((kind) => {
-    const texts = kind === 'timer' ? { name: inputs.name } : healthTexts(inputs)
-    return file(`timer/zkops-health-${inputs.name}.${kind}`, rendered(`timer/zkops-health.${kind}`, texts))
-  }),
-  ...inputs.made.flatMap((one) =>
-    ['service', 'timer'].map((kind) => {
-      const texts = purgeTexts(one)
-      const name = `${texts.id}/${jobName('zkops-purge', one)}.${kind}`
-      return file(name, rendered(`timer/zkops-purge.${kind}`, kind === 'timer' ? { id: texts.id } : texts))
-    }),
+  file(
+    `cron/zkops-health-${inputs.name}`,
+    rendered('cron/zkops-health', { name: inputs.name, connect: connectString(inputs) }),
   ),
+  ...inputs.made.flatMap((one, i) => [
+    memberCronJob('zkops-purge', one, { keep: keptSnapshots(one), minute: (i * STEP_MINUTES) % 60 }),
+    memberCronJob('zkops-disk', one, {}),
+  ]),
 ]
 
-function healthTexts(inputs: ExtraInputs) {
-  return { name: inputs.name, connect: connectString(inputs) }
+export const timer: MakeExtra = (inputs) => {
+  const { name } = inputs
+  const health = `timer/zkops-health-${name}`
+  return [
+    file(`${health}.service`, rendered('timer/zkops-health.service', { name, connect: connectString(inputs) })),
+    file(`${health}.timer`, rendered('timer/zkops-health.timer', { name })),
+    ...inputs.made.flatMap((one) => {
+      const { dataDir, logDir } = one.places
+      return [
+        ...memberTimer('zkops-purge', one, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(one) }),
+        ...memberTimer('zkops-disk', one, {}),
+      ]
+    }),
+  ]
 }
 
-function purgeTexts(one: MadeMember) {
-  const { confDir, dataDir, logDir } = one.places
-  return {
-    ...{ id: String(one.member.id), confDir, dataDir, logDir: logDir ?? dataDir },
-    keep: Math.max(1, Number(valueFor(one, 'autopurge.snapRetainCount') ?? 3)),
-  }
+function memberCronJob(template: string, one: MadeMember, values: Values): NewFile {
+  const [id, job] = [String(one.member.id), jobName(template, one)]
+  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, confDir: one.places.confDir }))
+}
+
+function memberTimer(template: string, one: MadeMember, values: Values): readonly NewFile[] {
+  const [id, job] = [String(one.member.id), jobName(template, one)]
+  return [
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, confDir: one.places.confDir })),
+    file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
+  ]
+}
+
+function keptSnapshots(one: MadeMember): number {
+  return Math.max(1, Number(valueFor(one, 'autopurge.snapRetainCount') ?? 3))
 }
