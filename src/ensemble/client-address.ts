@@ -10,4 +10,7 @@ export function clientAddress({ host, clientPort, securePort }: MemberPlace, sec
 export const answeringAddresses = (
   members: readonly Pick<ObservedMember, 'place' | 'answer'>[],
   secure: boolean,
-): string[] => members.flatMap(({ place, answer }) => (answer === null ? [] : (clientAddress(place, secure) ?? [])))
+): string[] =>
+  members.flatMap(({ place, answer }) =>
+    answer === null || answer.refusesClients ? [] : (clientAddress(place, secure) ?? []),
+  )

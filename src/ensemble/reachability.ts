@@ -20,7 +20,7 @@ export function quorumWitness(
   if (!voting.some(isSilent) || (hasLeader && quorum.serving >= quorum.needed)) return undefined
   // The leader's own count is better evidence than the fact that it still serves.
   if ((syncedVoters(members, membership) ?? Infinity) <= voting.filter(isServingVoter).length) return undefined
-  return members.find((member) => ['leading', 'following', 'observing', 'serving'].includes(stateOf(member)))
+  return members.find((member) => isSynced(member) && !member.answer?.refusesClients)
 }
 
 /** With `quorumConfirmed`, some of the silent voters must be serving, so none of them is reported as down. */

@@ -6,18 +6,45 @@ import { requestFrame } from '../../formats/wire/frames.ts'
 import { connectFrame, NEW_SESSION, readConnectReply } from '../../formats/wire/handshake.ts'
 import { CLOSE_SESSION } from '../../formats/wire/requests.ts'
 import { isCode } from '../../support/errors.ts'
-import { type AskOptions, exchange, type Place } from '../exchange.ts'
+import { type AskOptions, converse, exchange, type Place, StalledError } from '../exchange.ts'
+
+function sessionRequest(): Buffer {
+  const connect = connectFrame({ ...NEW_SESSION, timeoutMs: 10_000, readOnly: false })
+  return Buffer.concat([connect, requestFrame(1, CLOSE_SESSION)])
+}
 
 /** Returns the id of the server that granted the session, which is the highest byte of the session id. */
 export async function probeSession(place: Place, options: AskOptions): Promise<number | 'timeout' | 'rejected'> {
-  const connect = connectFrame({ ...NEW_SESSION, timeoutMs: 10_000, readOnly: false })
-  const request = Buffer.concat([connect, requestFrame(1, CLOSE_SESSION)])
   try {
-    const reply = await exchange(place, request, 'a session request', { ...options, maxBytes: 4096 })
+    const reply = await exchange(place, sessionRequest(), 'a session request', { ...options, maxBytes: 4096 })
     const { timeoutMs, sessionId } = readConnectReply(reply.subarray(4))
     return timeoutMs > 0 ? Number(BigInt.asUintN(64, sessionId) >> 56n) : 'rejected'
   } catch (error) {
     options.signal?.throwIfAborted()
     return isCode(error, 'server.timeout') ? 'timeout' : 'rejected'
   }
+}
+
+/**
+ * Measures how long the server takes to grant a session, or until the timeout if it does not. The time to connect is
+ * subtracted, as an estimate of the network's share. Undefined if the server cannot be reached or refuses the session.
+ */
+export async function timeSession(
+  place: Place,
+  options: AskOptions,
+): Promise<{ readonly ms: number; readonly granted: boolean } | undefined> {
+  const started = performance.now()
+  const at: { sent?: number; replied?: number } = {}
+  const stalled = await converse(place, 'a session request', { ...options, maxBytes: 4096 }, (socket) => {
+    at.sent = performance.now()
+    socket.on('data', () => (at.replied ??= performance.now())).write(sessionRequest())
+  }).then(
+    () => false,
+    (error) => error instanceof StalledError,
+  )
+  options.signal?.throwIfAborted()
+  const { sent, replied } = at
+  if (sent === undefined || (replied === undefined && !stalled)) return undefined
+  const ms = (replied ?? performance.now()) - sent - (sent - started)
+  return { ms: Math.max(0, ms), granted: replied !== undefined }
 }

@@ -9,7 +9,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { overHttpOrHttps } from '../admin/admin-access.ts'
 import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
-import { fourLetterWord } from '../admin/four-letter.ts'
+import { fourLetterWord, NOT_SERVING } from '../admin/four-letter.ts'
 import type { Place } from '../exchange.ts'
 import { notAllowed } from './from-words.ts'
 import { clockMetrics, heapMetrics, snapshotMetrics } from './further-metrics.ts'
@@ -32,12 +32,17 @@ export async function fromAdmin(context: SourceContext): Promise<MemberAnswer> {
   const bean = done(stats)
   const inner = fields(bean.server_stats)
   const answerMs = performance.now() - started
-  // Sending conf last keeps it out of the connection count.
-  const conf = await soon(askConf(context), answerMs)
+  // only who serves tells its configuration
+  const state = adminState(counters, inner, bean.read_only) ?? (configuration.error === null ? 'serving' : 'looking')
+  // Sending the four-letter commands last keeps them out of the connection count.
+  const [conf, srvr] = await Promise.all([
+    soon(askWord('conf', context), answerMs),
+    state === 'leading' ? soon(askWord('srvr', context), answerMs) : undefined,
+  ])
   return {
     via: 'admin',
-    // only who serves tells its configuration
-    state: adminState(counters, inner, bean.read_only) ?? (configuration.error === null ? 'serving' : 'looking'),
+    state,
+    ...(srvr?.startsWith(NOT_SERVING) ? { refusesClients: true } : {}),
     id: identity.id,
     version: versionFrom(text(counters.version) ?? text(bean.version)),
     zxid: zxidFrom(done(zab).last_zxid) ?? decimalZxid(inner.last_processed_zxid),
@@ -167,20 +172,20 @@ function configurationSettings(configuration: Fields): readonly (readonly [strin
   )
 }
 
-function askConf(context: SourceContext): Promise<string | undefined> {
+function askWord(word: string, context: SourceContext): Promise<string | undefined> {
   const at = clientPlace(context)
   if (at === null) return Promise.resolve(undefined)
-  return orUndefined(fourLetterWord(context.place.host, at.port, 'conf', { ...askOptions(context), tls: at.tls }))
+  return orUndefined(fourLetterWord(context.place.host, at.port, word, { ...askOptions(context), tls: at.tls }))
 }
 
 /** The wait is short because a firewall may drop connections to the client port. */
-async function soon(conf: Promise<string | undefined>, tookMs: number): Promise<string | undefined> {
+async function soon(reply: Promise<string | undefined>, tookMs: number): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined
   const patience = new Promise<undefined>((resolve) => {
     timer = setTimeout(() => resolve(undefined), Math.max(250, 2 * tookMs))
   })
   try {
-    return await Promise.race([conf, patience])
+    return await Promise.race([reply, patience])
   } finally {
     clearTimeout(timer)
   }

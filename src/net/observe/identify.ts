@@ -16,7 +16,14 @@ import { isLoginFailure } from '../client/sasl/errors.ts'
 import { resolveName } from '../reach.ts'
 import type { ConfigZnode } from './from-client.ts'
 import { clientPlaceOf, type Membership, peersText } from './membership.ts'
-import { idOf, type MemberPlace, type ObservedMember, type ObserveOptions, type SourceFailure } from './model.ts'
+import {
+  idOf,
+  isInQuorum,
+  type MemberPlace,
+  type ObservedMember,
+  type ObserveOptions,
+  type SourceFailure,
+} from './model.ts'
 import { clientPlace, failureOf } from './source.ts'
 
 export interface Identified {
@@ -65,10 +72,13 @@ async function identifyWith(
   const unknown = { membership: null, known: asked, among: new Set<number>() }
   if (membership === null) return unknown
   const placed = await placedIn(membership, asked, timeoutMs)
-  const ids = await Promise.all(asked.map(async (member, i) => placed[i] ?? (await ask(member))?.id ?? null))
+  const found = await Promise.all(asked.map(async (member, i) => placed[i] ?? (await ask(member))?.id ?? null))
+  const silent = asked.filter((_, i) => found[i] === null)
+  const among = await amongSilent(membership, found, silent, timeoutMs)
+  // A server that does not serve cannot report its id, but it may be the only one left on its host.
+  const isLast = among.size === 1 && silent.length === 1 && silent[0]!.answer?.state === 'looking'
+  const ids = isLast ? found.map((id) => id ?? [...among][0]!) : found
   if (told === null && asked.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
-  const silent = asked.filter((_, i) => ids[i] === null)
-  const among = await amongSilent(membership, ids, silent, timeoutMs)
   return { membership, known: named(asked, ids, membership), among }
 }
 
@@ -85,8 +95,8 @@ function newest(members: readonly ObservedMember[]): Membership | null {
 
 /** A member of 3.5 on that serves; a standalone server's configuration names nobody else. */
 export function keepsConfig({ answer }: ObservedMember): boolean {
-  const { state = '', version = null } = answer ?? {}
-  return ['leading', 'following', 'observing'].includes(state) && version !== null && !version.startsWith('3.4.')
+  const { version = null, refusesClients = false } = answer ?? {}
+  return isInQuorum({ answer }) && !refusesClients && version !== null && !version.startsWith('3.4.')
 }
 
 /** Its client port has answered that it may not tell: a firewall would have kept silent, and a session out. */

@@ -20,6 +20,8 @@ export interface MemberPlace {
   readonly guessed?: boolean
   /** Addresses of the configuration do not lead to members from here. */
   readonly hidden?: boolean
+  /** `host` is one of several addresses of the name that the user gave. */
+  readonly expanded?: boolean
   /** The host of the `server.N` entry. It is set only while `host` is a loopback address that several members share. */
   readonly peerHost?: string | undefined
   /** The member's plaintext client port is bound to the loopback interface of another host. */
@@ -97,6 +99,8 @@ export interface MemberAnswer {
   /** Absent for Apache ZooKeeper. */
   readonly product?: 'ClickHouse Keeper'
   readonly state: Exclude<MemberState, 'down'>
+  /** It leads with leaderServes=no, so its client port accepts no session. */
+  readonly refusesClients?: boolean
   /** What it says itself. */
   readonly id: number | null
   readonly version: string | null
@@ -137,6 +141,10 @@ export interface ObservedMember {
 export function stateOf(member: ObservedMember): MemberState {
   return member.answer?.state ?? (member.unreachable === undefined && isPlaced(member) ? 'down' : 'unknown')
 }
+
+/** Whether the member reports a role that only a member with a leader, or the leader itself, has. */
+export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean =>
+  ['leading', 'following', 'observing'].includes(answer?.state ?? '')
 
 /** Whether it was asked where it must be: of a member whose client port nobody tells, silence says nothing. */
 function isPlaced({ place, failures }: ObservedMember): boolean {

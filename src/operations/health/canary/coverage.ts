@@ -13,9 +13,9 @@ import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/members-unkno
 import { tlsIssues } from '../rules/tls-mismatch.ts'
 import { CANARY_FINDINGS } from './findings.ts'
 
-/** Omits the members that are unreachable over the network, unless all are. */
+/** Omits the members that are unreachable over the network and a leader that serves no clients, unless none is left. */
 export function testedMembers({ members }: Overview): readonly ObservedMember[] {
-  const reachable = members.filter(({ unreachable }) => unreachable !== 'network')
+  const reachable = members.filter(({ unreachable, answer }) => unreachable !== 'network' && !answer?.refusesClients)
   return reachable.length === 0 ? members : reachable
 }
 

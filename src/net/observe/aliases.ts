@@ -1,0 +1,95 @@
+/*
+ * An alias is a seed that is not the address in a `server.N` entry: a load balancer, a name for all members, or a mapped
+ * port. Its connections may reach different servers, so it stands for a member only if that member's own address is silent.
+ */
+import type { ServerLine } from '../../config/ensemble.ts'
+import { hostKind } from '../../config/topology.ts'
+import { ownNames } from '../../support/own-names.ts'
+import { askFound, unasked } from './discover.ts'
+import type { Identified } from './identify.ts'
+import { clientPlaceOf, type Membership } from './membership.ts'
+import { idOf, isInQuorum, type MemberPlace, type ObservedMember, type ObserveOptions } from './model.ts'
+import { addressesOf } from './seeds.ts'
+import { listDifferences } from './server-lists.ts'
+
+const DEFAULT_CLIENT_PORT = 2181
+
+export async function findAliases(
+  seeds: readonly ObservedMember[],
+  membership: Membership,
+  { timeoutMs }: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const isAlias = async (seed: ObservedMember): Promise<boolean> => {
+    const { place, answer } = seed
+    const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
+    if (own !== undefined && hostKind(clientPlaceOf(own).host) === 'wildcard') return false
+    if (place.expanded) return true
+    if (answer === null || own === undefined) return false
+    // A server outside the ensemble can have a member's id, and must stay visible.
+    if (answer.state === 'standalone' || (answer.state === 'looking' && answer.via === 'admin')) return false
+    if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
+    if (await isAddressOf(own, seed, timeoutMs)) return false
+    const lines = [...membership.servers.values()]
+    return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
+  }
+  const flags = await Promise.all(seeds.map(isAlias))
+  const aliases = seeds.filter((_, i) => flags[i])
+  // One mapped port for each member is a complete view, and the members' own addresses would only time out.
+  const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.place.expanded
+  return isComplete ? [] : aliases
+}
+
+async function isAddressOf(line: ServerLine, { place, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {
+  const { host, port } = clientPlaceOf(line)
+  const listening = port ?? (Number(answer?.settings.get('clientPort')) || place.clientPort)
+  if (place.clientPort !== null && listening !== place.clientPort) return false
+  const isLocal = hostKind(place.host) === 'loopback'
+  // The loopback address of another host leads nowhere from here.
+  if (host === place.host || (hostKind(host) === 'loopback' && !isLocal)) return true
+  const [own, given] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(place.host, timeoutMs)])
+  if (given.length > 0 && given.every((address) => own.includes(address))) return true
+  return isLocal && own.some((address) => hostKind(address) === 'other' && ownNames().has(address))
+}
+
+/** Returns every member that is not among `known`: from its own address, or else from the alias that reached it. */
+export async function askAtOwnAddresses(
+  aliases: readonly ObservedMember[],
+  { known, membership, among }: Identified & { readonly membership: Membership },
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const askLike = (like: readonly MemberPlace[]): Promise<readonly ObservedMember[]> =>
+    askFound(unasked(known, membership, among, like), known, membership, options)
+  const direct = known.filter(({ answer }) => answer !== null)
+  const guessed = await askLike((direct.length > 0 ? direct : aliases).map(listeningPlace))
+  const retried = mayUseDefaultPort(guessed, membership)
+    ? await askLike([{ ...aliases[0]!.place, clientPort: DEFAULT_CLIENT_PORT }])
+    : []
+  const found = retried.some(hasAnswer) ? retried : guessed
+  const hidden = ![...direct, ...found].some(hasAnswer) && aliases.some(isInQuorum)
+  return found.map((member) => {
+    if (hasAnswer(member)) return member
+    const reached = aliases.filter((alias) => idOf(alias) === idOf(member))
+    return (
+      reached.find(hasAnswer) ?? (hidden ? (reached[0] ?? { ...member, place: { ...member.place, hidden } }) : member)
+    )
+  })
+}
+
+const hasAnswer = ({ answer }: ObservedMember): boolean => answer !== null
+
+/** The port of a load balancer says little about those of the members, so the reported one is preferred. */
+function listeningPlace({ place, answer }: ObservedMember): MemberPlace {
+  const reported = Number(answer?.settings.get('clientPort'))
+  return place.clientPort !== null && reported > 0 && reported <= 65_535 ? { ...place, clientPort: reported } : place
+}
+
+/** Whether every member has a host of its own, and that host refused a guessed port. */
+function mayUseDefaultPort(members: readonly ObservedMember[], { servers }: Membership): boolean {
+  const hosts = new Set([...servers.values()].map((line) => clientPlaceOf(line).host))
+  const isWrongGuess = ({ place, answer, failures }: ObservedMember): boolean =>
+    place.guessed === true &&
+    ![null, DEFAULT_CLIENT_PORT].includes(place.clientPort) &&
+    answer === null &&
+    failures.at(-1)?.unreached !== true
+  return hosts.size === servers.size && members.every(isWrongGuess)
+}

@@ -1,0 +1,127 @@
+/* Finds and queries the members that the membership lists but the user did not name. */
+
+import type { ServerLine } from '../../config/ensemble.ts'
+import { hostKind } from '../../config/topology.ts'
+import { warn } from '../../support/warn.ts'
+import { sameHost } from './identify.ts'
+import { atPeerHost, isSharedLoopback } from './loopback.ts'
+import { askMember } from './member.ts'
+import { clientPlaceOf, type Membership } from './membership.ts'
+import {
+  GUESSED_ADMIN_PORT,
+  idOf,
+  isInQuorum,
+  type MemberPlace,
+  type ObservedMember,
+  type ObserveOptions,
+  placeKey,
+} from './model.ts'
+
+/** Ids are bytes; a member that names more is not to send us anywhere. */
+const MOST_FOLLOWED = 255
+
+/** The members of the configuration that nobody named. Ports that it omits are guessed from the places in `like`. */
+export function unasked(
+  members: readonly ObservedMember[],
+  membership: Membership,
+  among: ReadonlySet<number>,
+  like: readonly MemberPlace[] = members.map(({ place }) => place),
+): readonly MemberPlace[] {
+  const ids = new Set([...members.map(idOf), ...among])
+  const asked = new Set(members.map(({ place }) => `${place.host}:${place.clientPort}`))
+  const ports = new Set(like.flatMap(({ clientPort }) => clientPort ?? []))
+  const usualPort = ports.size === 1 ? [...ports][0]! : null
+  const secure = like[0]?.clientPort === null
+  const addresses = [...membership.servers.values()].map(clientPlaceOf)
+  return [...membership.servers.values()].slice(0, MOST_FOLLOWED).flatMap((server): MemberPlace[] => {
+    const id = Number(server.id)
+    if (ids.has(id)) return []
+    const { host, port: written } = clientPlaceOf(server)
+    const guess = written === null && !asked.has(`${host}:${usualPort}`) ? usualPort : null
+    const securePort = secure ? (server.secureClient?.port ?? like[0]?.securePort ?? null) : null
+    const place: MemberPlace = {
+      ...{ id, host, role: server.role, clientPort: written ?? guess, securePort, guessed: written === null },
+      ...{ quorumPort: server.addresses[0]?.quorumPort, admin: { host, port: GUESSED_ADMIN_PORT } },
+    }
+    if (!isSharedLoopback({ host, port: written }, addresses)) return [place]
+    return [atPeerHost(securePort === null ? place : { ...place, clientPort: null }, server.addresses[0]?.host ?? host)]
+  })
+}
+
+/**
+ * Whoever serves, and was reached at another address than its line says (a mapped port, a balancer), is asked there, too:
+ * when nothing answers, the addresses of the configuration do not hold from here, and silence says nothing of the others.
+ */
+export async function askFound(
+  places: readonly MemberPlace[],
+  known: readonly ObservedMember[],
+  { servers }: Membership,
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  if (places.length === 0) return []
+  const { ask = askMember, timeoutMs } = options
+  const serving = known.find(isInQuorum)
+  const line = servers.get(BigInt(serving === undefined ? -1 : (idOf(serving) ?? -1)))
+  const own = serving === undefined || line === undefined ? null : await otherPlace(serving.place, line, timeoutMs)
+  const [again, ...found] = await Promise.all([
+    own === null ? null : ask(own, options),
+    ...places.map((place) => askDiscovered(place, servers, options)),
+  ])
+  const hidden = again !== null && again.answer === null && found.every((member) => believed(member).answer === null)
+  return found.map((member) => {
+    const seen = believed(member)
+    return hidden && seen.answer === null ? { ...seen, place: { ...seen.place, hidden } } : seen
+  })
+}
+
+/**
+ * A server.N entry has only the plaintext port. With TLS settings, the TLS port of the other members is tried first,
+ * unless it would lead to another member on the same host. The plaintext port gets only four-letter commands.
+ */
+async function askDiscovered(
+  place: MemberPlace,
+  servers: Membership['servers'],
+  options: ObserveOptions,
+): Promise<ObservedMember> {
+  const { ask = askMember, tls } = options
+  if (tls === null || place.clientPort === null || place.securePort === null) return ask(place, options)
+  const host = secureHostOf(servers.get(BigInt(place.id!))!)
+  const shared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
+  const secure = shared ? null : await ask({ ...place, host, clientPort: null }, options)
+  const isPlainPort = host === place.host && place.securePort === place.clientPort
+  const isAbsent = secure?.answer == null && (isPlainPort || secure?.failures.at(-1)?.code === 'server.refused')
+  if (secure !== null && !isAbsent) return secure
+  const plain = await ask(place, options)
+  if (plain.answer?.via === '4lw') {
+    warn(`server ${place.id} was queried in plaintext, because its TLS port is unknown. List that port in --connect.`)
+  }
+  return plain.answer === null ? (secure ?? plain) : plain
+}
+
+/** A plaintext port that is confined to loopback says nothing about the address of the TLS port. */
+function secureHostOf(line: ServerLine): string {
+  const { host } = clientPlaceOf(line)
+  return hostKind(host) === 'loopback' ? (line.addresses[0]?.host ?? host) : host
+}
+
+/** Where its line says that clients reach it; null: where it was reached. */
+async function otherPlace(place: MemberPlace, line: ServerLine, timeoutMs: number): Promise<MemberPlace | null> {
+  const { host, port } = clientPlaceOf(line)
+  // A wildcard is a bind address, so it says nothing about the route to the other members.
+  if (hostKind(host) === 'wildcard') return null
+  // ports for TLS are in no line
+  const clientPort = place.clientPort === null ? null : (port ?? place.clientPort)
+  if (clientPort === place.clientPort && (await sameHost(host, place.host, timeoutMs))) return null
+  return { ...place, host, clientPort, admin: null }
+}
+
+/** A member that was found by asking others, or at a guessed port, and says that it is another one is not this one. */
+export function believed(member: ObservedMember): ObservedMember {
+  const said = member.answer?.id ?? null
+  const { id, host, clientPort, loopbackOnly = false } = member.place
+  // An anonymous response on this machine may come from the server that owns the shared loopback address.
+  const ambiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
+  if (said === null ? !ambiguous : id === null || said === id) return member
+  const message = `${placeKey(member.place)} answers as ${said === null ? 'an unidentified server' : `server ${said}`}`
+  return { ...member, answer: null, failures: [...member.failures, { source: '4lw', code: 'server.other', message }] }
+}

@@ -1,0 +1,91 @@
+/*
+ * With leaderServes=no, the leader gives every four-letter command the reply of a server in an election (Leader.lead), and
+ * only its AdminServer reports the role. But a follower that serves has a leader, and a new session proves that this
+ * leader still has a quorum. If no other voter can be that leader, it is the one that does not serve.
+ */
+import { votersOf } from '../../config/ensemble.ts'
+import { counterOf } from '../../formats/zxid.ts'
+import { reach } from '../reach.ts'
+import { isKeeper } from './keeper.ts'
+import { askMember } from './member.ts'
+import type { Membership } from './membership.ts'
+import { type Blind, idOf, type ObservedMember, type ObserveOptions, stateOf } from './model.ts'
+import { clientPlace } from './source.ts'
+
+const BLIND: Blind = {
+  what: 'its zxid, version and metrics',
+  why: 'it is the leader and serves no clients (leaderServes=no)',
+  setting: 'admin.enableServer=true',
+  remedy:
+    'Make the AdminServer reachable from this host (admin.enableServer, admin.serverAddress) to collect this data.',
+}
+
+/** Returns the members unchanged unless one of them is shown to lead without serving clients. */
+export async function withNonServingLeader(
+  members: readonly ObservedMember[],
+  membership: Membership | null,
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const follower = members.find((member) => stateOf(member) === 'following')
+  const candidates = members.filter(isCandidate)
+  if (follower === undefined || candidates.length === 0 || members.some(isKeeper)) return members
+  if (members.some((member) => stateOf(member) === 'leading')) return members
+  const leader = byElimination(members, membership) ?? (await byQuorumPort(candidates, follower, membership, options))
+  if (leader === undefined || !(await hasQuorum(follower, options))) return members
+  // An election that ended between two responses looks the same, but not twice.
+  const { ask = askMember } = options
+  const [first, second] = await Promise.all(
+    [leader, follower].map(({ place }) => ask({ ...place, admin: null }, options)),
+  )
+  if (stateOf(first!) !== 'looking' || stateOf(second!) !== 'following') return members
+  const answer = { ...leader.answer!, state: 'leading', refusesClients: true, blind: [BLIND] } as const
+  return members.map((member) => (member === leader ? { ...member, answer } : member))
+}
+
+/** An AdminServer reports the real state, so only a four-letter reply is ambiguous. */
+const isCandidate = ({ place, answer }: ObservedMember): boolean =>
+  answer?.state === 'looking' && answer.via === '4lw' && place.role !== 'observer'
+
+/** Requires every voter to be known, and all but one to follow or to be stopped. */
+function byElimination(members: readonly ObservedMember[], membership: Membership | null): ObservedMember | undefined {
+  const voters =
+    membership === null
+      ? members.filter(({ place }) => place.role !== 'observer').map((member) => member.place.role && member)
+      : votersOf(membership).map(({ id }) => members.find((member) => idOf(member) === Number(id)))
+  const left = voters.filter((voter) => voter == null || !cannotLead(voter))
+  const [only] = left
+  return left.length === 1 && only != null && isCandidate(only) ? only : undefined
+}
+
+function cannotLead(member: ObservedMember): boolean {
+  const { code, unreached = false } = member.failures.at(-1) ?? {}
+  return stateOf(member) === 'following' || (stateOf(member) === 'down' && code === 'server.refused' && !unreached)
+}
+
+/** Only a leader listens on its quorum port. It logs an error for each such connection, so this is the last resort. */
+async function byQuorumPort(
+  candidates: readonly ObservedMember[],
+  follower: ObservedMember,
+  membership: Membership | null,
+  { timeoutMs, signal = new AbortController().signal }: ObserveOptions,
+): Promise<ObservedMember | undefined> {
+  const listens = async (member: ObservedMember): Promise<boolean> => {
+    const { host, quorumPort } = member.place
+    const listed = membership?.servers.get(BigInt(idOf(member) ?? -1))?.addresses[0]?.quorumPort
+    const port = listed ?? quorumPort ?? Number(follower.answer?.settings.get('quorumPort'))
+    if (!(port > 0 && port <= 65_535)) return false
+    return (await reach(host, port, { timeoutMs: timeoutMs / 3, signal })).outcome === 'open'
+  }
+  const open = await Promise.all(candidates.map(listens))
+  const listening = candidates.filter((_, i) => open[i])
+  return listening.length === 1 ? listening[0] : undefined
+}
+
+async function hasQuorum({ place, answer }: ObservedMember, options: ObserveOptions): Promise<boolean> {
+  // The first transaction gives a 3.4 server a log without a snapshot, on which 3.5 does not start.
+  if (answer?.version?.startsWith('3.4.') && counterOf(answer.zxid ?? 0n) === 0n) return true
+  const at = clientPlace({ place, tls: options.tls })
+  if (at === null) return false
+  const { probeSession } = await import('../client/session-probe.ts')
+  return typeof (await probeSession({ host: place.host, ...at }, options)) === 'number'
+}

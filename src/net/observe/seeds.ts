@@ -1,0 +1,104 @@
+/*
+ * The addresses of a connect string are seeds: each may be a member, a name with several addresses, or a load balancer.
+ * They only have to lead to the membership. If they do not, the members of an earlier run are tried.
+ */
+import { isIP } from 'node:net'
+import { groupBy } from '../../support/group.ts'
+import { fourLetterWord } from '../admin/four-letter.ts'
+import { resolveName } from '../reach.ts'
+import { type Identified, identify } from './identify.ts'
+import { srvrFields, stateFrom, versionFrom } from './keys.ts'
+import { askMember } from './member.ts'
+import { GUESSED_ADMIN_PORT, type MemberPlace, type ObservedMember, type ObserveOptions, placeKey } from './model.ts'
+import { clientPlace } from './source.ts'
+
+/** A single name with several addresses is queried at each of them, as ZooKeeper's clients do. */
+export async function askSeeds(places: readonly MemberPlace[], options: ObserveOptions): Promise<ObservedMember[]> {
+  const { ask = askMember, tls, timeoutMs } = options
+  const [name] = places
+  // A certificate is verified against the name, so TLS connections keep it.
+  const hosts = name === undefined || places.length > 1 || tls !== null ? [] : await addressesOf(name.host, timeoutMs)
+  if (hosts.length < 2) return Promise.all(places.map((place) => ask(place, options)))
+  const members = await Promise.all(hosts.map((host) => ask({ ...atHost(name!, host), expanded: true }, options)))
+  const alone = members.find(({ answer }) => answer?.state === 'standalone')
+  return alone === undefined ? members : [{ ...alone, place: name! }]
+}
+
+/** The addresses of one family, so that a host with IPv4 and IPv6 counts once. */
+export async function addressesOf(host: string, timeoutMs: number): Promise<readonly string[]> {
+  const all = isIP(host) === 0 ? await resolveName(host, timeoutMs / 3) : [host]
+  return all === 'timeout' ? [] : [...new Set(all.filter((address) => isIP(address) === isIP(all[0]!)))]
+}
+
+const atHost = (place: MemberPlace, host: string): MemberPlace => ({
+  ...place,
+  host,
+  admin: { host, port: GUESSED_ADMIN_PORT },
+})
+
+export async function identifySeeds(seeds: readonly ObservedMember[], options: ObserveOptions): Promise<Identified> {
+  const { ask = askMember, met = {} } = options
+  const direct = await identify(seeds, true, options)
+  if (direct.membership !== null) return direct
+  const places = rememberedPlaces(seeds, met)
+  if (places.length === 0) {
+    const other = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
+    return other === undefined ? withoutRepeats(direct) : identify([other], true, options)
+  }
+  const others = await Promise.all(places.map((place) => ask(place, options)))
+  const members = direct.known.filter(({ place }) => placeKey(place) in met)
+  const silent = direct.known.filter((seed) => !members.includes(seed) && seed.answer === null && !seed.place.expanded)
+  // A remembered server that is silent may have been removed, so the membership decides whether it is queried again.
+  const answering = others.filter(({ answer }) => answer !== null)
+  const found = answering.length === 0 ? direct : await identify([...answering, ...members, ...silent], true, options)
+  if (found.membership !== null) return found
+  const known = [...members, ...others]
+  return known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
+    ? { ...direct, known }
+    : direct
+}
+
+/** The latest address of each server that an earlier run has met, except those that are seeds. */
+function rememberedPlaces(seeds: readonly ObservedMember[], met: NonNullable<ObserveOptions['met']>): MemberPlace[] {
+  const named = new Set(seeds.map(({ place }) => met[placeKey(place)]?.id))
+  const secure = seeds[0]?.place.clientPort === null
+  const byId = groupBy(Object.entries(met), ([, member]) => member?.id ?? undefined)
+  return [...byId].flatMap(([id, entries]): MemberPlace[] => {
+    const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
+    const port = Number(digits)
+    if (host === undefined || port > 65_535 || named.has(id)) return []
+    const ports = { clientPort: secure ? null : port, securePort: secure ? port : null }
+    return [{ id: null, role: null, host, ...ports, admin: { host, port: GUESSED_ADMIN_PORT } }]
+  })
+}
+
+/** Without a membership, addresses that all report one role may be the interfaces of one server. */
+function withoutRepeats(identified: Identified): Identified {
+  const [first] = identified.known
+  const state = first?.answer?.state
+  const isOne = ({ place, answer }: ObservedMember): boolean => place.expanded === true && answer?.state === state
+  return state !== undefined && state !== 'looking' && identified.known.every(isOne)
+    ? { ...identified, known: [first!] }
+    : identified
+}
+
+const BACKEND_ATTEMPTS = 5
+
+/** A load balancer may have chosen a member that does not serve. Its next connections then reach one that does. */
+async function servingBackend(
+  { place, answer, failures }: ObservedMember,
+  { tls, timeoutMs, signal }: ObserveOptions,
+): Promise<ObservedMember | undefined> {
+  const at = clientPlace({ place, tls })
+  if (answer?.state !== 'looking' || at === null) return undefined
+  const options = { timeoutMs: timeoutMs / BACKEND_ATTEMPTS, tls: at.tls, signal }
+  for (let i = 0; i < BACKEND_ATTEMPTS; i++) {
+    const reply = await fourLetterWord(place.host, at.port, 'srvr', options).catch(() => undefined)
+    if (reply === undefined) break
+    const fields = srvrFields(reply)
+    const state = stateFrom(fields?.get('Mode'))
+    const version = versionFrom(fields?.get('Zookeeper version'))
+    if (state !== undefined) return { place, failures, answer: { ...answer, state, version } }
+  }
+  return undefined
+}

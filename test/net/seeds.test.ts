@@ -1,0 +1,130 @@
+/* Discovery on a mock network: members, name resolution, sessions and quorum ports are all mocks. */
+import { beforeEach, expect, test, vi } from 'vitest'
+import { probeSession } from '../../src/net/client/session-probe.ts'
+import { observeEnsemble } from '../../src/net/observe/ensemble.ts'
+import { membershipOf } from '../../src/net/observe/membership.ts'
+import {
+  idOf,
+  type MemberPlace,
+  type ObservedMember,
+  type ObserveOptions,
+  placeKey,
+  stateOf,
+} from '../../src/net/observe/model.ts'
+import { reach, resolveName } from '../../src/net/reach.ts'
+
+vi.mock('../../src/net/reach.ts')
+vi.mock('../../src/net/client/session-probe.ts')
+
+const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
+  ...{ zk1: ['192.0.2.1'], zk2: ['192.0.2.2'], zk3: ['192.0.2.3'], lb: ['192.0.2.9'] },
+  zk: ['192.0.2.1', '192.0.2.2', '192.0.2.3'],
+}
+const MEMBERSHIP = membershipOf(
+  [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888:participant`),
+  'conf',
+)
+const MET = Object.fromEntries([1, 2, 3].map((id) => [`zk${id}:2181`, { id, role: 'participant' as const }]))
+
+type State = 'leading' | 'following' | 'looking' | 'stopped' | 'hung'
+
+beforeEach(() => {
+  vi.mocked(resolveName).mockImplementation(async (host) => ADDRESSES[host] ?? [host])
+  vi.mocked(probeSession).mockResolvedValue(1)
+  vi.mocked(reach).mockReset().mockResolvedValue({ outcome: 'refused', ms: null, detail: null })
+})
+
+interface Network extends Pick<ObserveOptions, 'met'> {
+  /** The server behind each `host:port` that is not a member's own address. */
+  readonly routes?: Readonly<Record<string, number>>
+  readonly ownAddresses?: false
+}
+
+async function observe(connect: string, states: readonly State[], { met, routes = {}, ownAddresses }: Network = {}) {
+  const ask = async (place: MemberPlace): Promise<ObservedMember> => {
+    const own = ownAddresses === false ? NaN : Number(/^(?:zk|192\.0\.2\.)([123]):2181$/.exec(placeKey(place))?.[1])
+    const id = routes[placeKey(place)] ?? own
+    const state = states[id - 1] ?? 'stopped'
+    if (state === 'stopped' || state === 'hung') {
+      const code = state === 'hung' ? 'server.timeout' : 'server.refused'
+      return { place, answer: null, failures: [{ source: '4lw', code, message: state }] }
+    }
+    const told =
+      state === 'looking'
+        ? { id: null, version: null, membership: null }
+        : { id, version: '3.9.5', membership: MEMBERSHIP }
+    const rest = { zxid: null, zabState: null, voting: null, metrics: new Map(), settings: new Map(), blind: [] }
+    return { place, answer: { via: '4lw', state, answerMs: 1, ...told, ...rest }, failures: [] }
+  }
+  const places = connect.split(',').map((address): MemberPlace => {
+    const [host, port = 2181] = address.split(':')
+    return { id: null, host: host!, clientPort: Number(port), securePort: null, admin: null, role: null }
+  })
+  const { members } = await observeEnsemble(places, { timeoutMs: 1000, tls: null, ask, met })
+  return members.map((member) => `${idOf(member)} ${member.place.host} ${stateOf(member)}`).join(', ')
+}
+
+const HEALTHY: readonly State[] = ['following', 'following', 'leading']
+const ALL = '1 zk1 following, 2 zk2 following, 3 zk3 leading'
+
+test.each(['zk', 'lb', 'lb:12181', 'lb,zk2', 'zk1,zk2,zk3'])(
+  '%s leads to each member at its own address',
+  async (connect) => {
+    expect(await observe(connect, HEALTHY, { routes: { 'lb:2181': 2, 'lb:12181': 2 } })).toBe(ALL)
+  },
+)
+
+test('a name with several addresses finds the others while its first one hangs', async () => {
+  expect(await observe('zk', ['hung', 'following', 'leading'])).toBe('1 zk1 down, 2 zk2 following, 3 zk3 leading')
+})
+
+test('a mapped port stands for its member if the own addresses are silent', async () => {
+  expect(await observe('lb:12181', HEALTHY, { routes: { 'lb:12181': 2 }, ownAddresses: false })).toBe(
+    '1 zk1 unknown, 2 lb following, 3 zk3 unknown',
+  )
+})
+
+test('remembered members are tried if the named one is down, but not one that was removed', async () => {
+  const met = { ...MET, 'zk4:2181': { id: 4, role: null } }
+  expect(await observe('zk1', ['stopped', 'following', 'leading'], { met })).toBe(
+    '1 zk1 down, 2 zk2 following, 3 zk3 leading',
+  )
+})
+
+test.each(['zk1', 'lb', 'zk'])('without a quorum, %s shows each remembered member once', async (connect) => {
+  expect(await observe(connect, ['looking', 'stopped', 'stopped'], { met: MET, routes: { 'lb:2181': 1 } })).toBe(
+    '1 zk1 looking, 2 zk2 down, 3 zk3 down',
+  )
+})
+
+test('a balancer that is down stays visible beside the remembered members', async () => {
+  expect(await observe('lb', HEALTHY, { met: MET })).toBe(`${ALL}, null lb down`)
+})
+
+test.each<[readonly State[], string]>([
+  [['following', 'following', 'looking'], 'leading'],
+  [['following', 'stopped', 'looking'], 'leading'],
+  [['following', 'leading', 'looking'], 'looking'],
+  [['following', 'hung', 'looking'], 'looking'],
+  [['following', 'looking', 'looking'], 'looking'],
+])('among %j, the server that does not serve is %s', async (states, state) => {
+  expect(await observe('zk1', states)).toContain(`3 zk3 ${state}`)
+})
+
+test('a leader that does not serve needs a session as proof', async () => {
+  vi.mocked(probeSession).mockResolvedValue('timeout')
+  expect(await observe('zk1', ['following', 'following', 'looking'])).toContain('3 zk3 looking')
+})
+
+test('the quorum port is tried only if more than one voter could be the leader', async () => {
+  vi.mocked(reach).mockImplementation(async (host) => ({
+    outcome: host === 'zk3' ? 'open' : 'refused',
+    ms: 1,
+    detail: null,
+  }))
+  await observe('zk1', ['following', 'following', 'looking'])
+  expect(reach).not.toHaveBeenCalled()
+  expect(await observe('zk1', ['following', 'looking', 'looking'])).toBe(
+    '1 zk1 following, 2 zk2 looking, 3 zk3 leading',
+  )
+})
