@@ -53,7 +53,11 @@ export class CommandPage extends CommandHelp {
       ['ENVIRONMENT (zkops help environment)', this.list(variables)],
       ['SEE ALSO', this.list(related as string[])],
     ]
-    return sections.flatMap(([name, lines]) => (lines.length ? this.section(name, lines.join('\n')) : [])).join('\n\n')
+    const texts = sections.flatMap(([name, lines]) => (lines.length ? this.section(name, lines.join('\n')) : []))
+    const crontab = (this.command.crontab ?? []) as readonly string[]
+    if (crontab.length > 0)
+      texts.splice(3, 0, [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '))
+    return texts.join('\n\n')
   }
 
   private flagSections(flags: readonly Flag[]): [string, string[]][] {

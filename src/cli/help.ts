@@ -5,6 +5,7 @@ import { didYouMean } from '../support/did-you-mean.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { helpPages, readPage, titleOf } from '../support/help-pages.ts'
 import { CommandPage } from './command-help.ts'
+import { CRONTAB } from './crontab.ts'
 import { findCommand } from './find-command.ts'
 import { terminalOf } from './terminal/terminal.ts'
 
@@ -16,13 +17,15 @@ const COMMON_TASKS: Readonly<Record<string, string>> = {
   'Dump a transaction log': 'log dump /var/lib/zookeeper/version-2/log.1',
   'Check the logs, snapshots and epoch files of a server': 'data doctor /var/lib/zookeeper',
   'Repair a server that does not start': 'data repair /var/lib/zookeeper',
-  'Check health from cron (see zkops help monitoring)': 'health check --connect zk1:2181 --quiet',
+  'Check health': 'health check --connect zk1:2181,zk2:2181,zk3:2181',
   'Find the cause of an outage': 'diagnose /var/log/zookeeper',
   'Back up a member': 'backup create /var/lib/zookeeper --repo /backup/zk',
   'Restore to a point in time': 'snapshot build /var/lib/zookeeper --at 2h --output restored',
   'Find who deleted a znode': 'log history /app/config /var/lib/zookeeper',
   'See what applications keep in the tree': 'inspect --connect zk1:2181',
 }
+
+const CRON_TASK = 'Check health from cron: add to "crontab -e" (see zkops help monitoring)'
 
 /** oclif's help, collected as text instead of printed, with our layout for commands and our pages. */
 class TextHelp extends Help {
@@ -36,7 +39,8 @@ class TextHelp extends Help {
   override formatRoot(): string {
     const [about, ...rest] = super.formatRoot().split('\n\n')
     const tasks = Object.entries(COMMON_TASKS).map(([task, command]) => `${task}\n  $ zkops ${command}`)
-    return [about, this.section('COMMON TASKS', tasks.join('\n')), ...rest].join('\n\n')
+    const common = this.section('COMMON TASKS', [...tasks, CRON_TASK].join('\n'))
+    return [about, [common, ...CRONTAB.map((line) => `    ${line}`)].join('\n'), ...rest].join('\n\n')
   }
 
   protected override async showRootHelp(): Promise<void> {

@@ -1,3 +1,4 @@
+import { NARROW_CRONTAB } from '../../cli/crontab.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { HEALTH } from '../../cli/flags/health.ts'
 import { liveOptions } from '../../cli/flags/live.ts'
@@ -15,7 +16,7 @@ import { ZkopsError } from '../../support/errors.ts'
 export default class HealthCheck extends NagiosCommand {
   static override summary = 'Check ensemble health, for cron, Nagios, Prometheus or Kubernetes.'
   static override description =
-    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. Nothing is written to the ensemble.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for ensembles in zkops.yaml, or with --state; with only --connect, no file is written.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
+    'Query all members and report ok, warning or critical. The rules cover unavailable members, quorum loss, failure tolerance, latency, limits, errors, the age of backups, and differences in configuration, epoch or data. A rule without its data is reported as not checked. No znode is written.\n\nRestarts, elections, counter changes and zxid regressions are detected with a state file. One is kept for ensembles in zkops.yaml, or with --state; with only --connect, no file is written.\n\nExit codes: 0 if ok, 4 if no member responds, otherwise 1. With --format nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. With --format prometheus, the status does not affect the exit code.'
   static override examples = [
     {
       description: 'Discover the ensemble from one address.',
@@ -34,10 +35,11 @@ export default class HealthCheck extends NagiosCommand {
       command: '<%= config.bin %> <%= command.id %> --connect zk1:2181 --html health.html',
     },
     {
-      description: 'Run from cron.',
-      command: '<%= config.bin %> <%= command.id %> --quiet --splay 1s --json',
+      description: 'Print the result as JSON.',
+      command: '<%= config.bin %> <%= command.id %> --json',
     },
   ]
+  static crontab = NARROW_CRONTAB
   static override related = ['ensemble status', 'diagnose', 'health canary', 'health network', 'health forecast']
   static override needsServer = true
   static override flags = HEALTH
