@@ -3,8 +3,8 @@ import { locate } from '../src/sandbox/locate.ts'
 import { findProgram } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
 import { startEnsemble } from '../test/helpers/ensemble.ts'
-import { type Command, runInTurn } from './measure.ts'
-import { faster, headline, peakAtMost, type Row, slower } from './rows.ts'
+import { type Command, median, runInTurn } from './measure.ts'
+import { atMost, faster, headline, peakAtMost, type Row, slower } from './rows.ts'
 
 const ROUNDS = 21
 
@@ -34,6 +34,33 @@ export async function health(root: string): Promise<Row[]> {
       'the query of `zkServer.sh status`, one member',
     ),
     slower('the same : check_zookeeper.py, one key of three members', checks!, stocks ?? String(stock)),
+    ...stateRows(root, connect, dir),
+  ]
+}
+
+/** The cost of the second sample, and a comparison with the built package in ZKOPS_BENCH_BASELINE. */
+function stateRows(root: string, connect: string, dir: string): Row[] {
+  const baseline = process.env.ZKOPS_BENCH_BASELINE
+  const check = (build: string, ...args: string[]): Command => [
+    ...([process.execPath, join(build, 'bin/run.js')] as const),
+    ...['health', 'check', '--connect', connect, ...args],
+  ]
+  // A server that was never slow needs no second sample, so a threshold of 0 forces it.
+  const stateless = ['--warn', 'fsync-mean=0']
+  const commands = [root, ...(baseline === undefined ? [] : [baseline])].flatMap((build, i) => [
+    check(build, '--state', join(dir, `state-${i}.json`)),
+    check(build, ...stateless),
+  ])
+  const [kept, sampled, keptBefore, sampledBefore = kept] = runInTurn(commands, ROUNDS, { exits: [0, 1] })
+  const extraMs = median(sampled!.map(({ wallMs }, i) => wallMs - sampledBefore![i]!.wallMs))
+  return [
+    slower('with a state file : the baseline build', kept!, keptBefore ?? 'ZKOPS_BENCH_BASELINE is not set', 1.05),
+    atMost(
+      `without one, longer than ${baseline === undefined ? 'with one' : 'the baseline build'}`,
+      extraMs / 1000,
+      1.5,
+      's',
+    ),
   ]
 }
 

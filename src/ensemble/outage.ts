@@ -18,6 +18,8 @@ export const CUT_OFF = 'no member can be reached from here; the state is unknown
 export const CUT_OFF_HINT =
   'Check the network and name resolution of this host, or check the ensemble from another host. The members may still be serving.'
 
+export const ONLY_NAMED_SILENT = 'the one named server does not respond, and any other members are unknown'
+
 export const RECOVER_HINT = 'If a majority is lost for good, use the recover commands: see "zkops help recover".'
 
 export const isUnreached = ({ answer, failures }: Pick<ObservedMember, 'answer' | 'failures'>): boolean =>
@@ -43,6 +45,10 @@ export function isCutOff(observed: Observed): boolean {
     (members.every(isUnreached) || unreachedVoters(observed).length > 0)
   )
 }
+
+/** A single address was given, and nothing shows which server it is or whether there are others. */
+export const isOnlyNamedSilent = ({ members: [first, ...others] }: Observed): boolean =>
+  first?.answer === null && others.length === 0 && first.place.role === null
 
 export function cutOffError(code: ErrorCode, before: string = ''): ZkopsError {
   return new ZkopsError(code, `${before}${CUT_OFF}`, { hint: CUT_OFF_HINT })

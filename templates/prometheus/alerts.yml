@@ -95,8 +95,8 @@ groups:
 
       - alert: ZooKeeperThreadDied
         expr: >-
-          unrecoverable_error_count{ensemble="{{name}}"} > 0
-          or unrecoverable_error_count_total{ensemble="{{name}}"} > 0
+          increase(unrecoverable_error_count{ensemble="{{name}}"}[1h]) > 0
+          or increase(unrecoverable_error_count_total{ensemble="{{name}}"}[1h]) > 0
         labels:
           severity: critical
         annotations:
@@ -194,6 +194,7 @@ groups:
         annotations:
           summary: zkops cannot determine the health of {{name}}.
 
+      # The value 3 marks a rule that was not checked, which is no reason to alert.
       - alert: ZooKeeperCheckCritical
         expr: max by (cluster, check) (zkops_check_status{cluster="{{connect}}",check!="all"}) == 2
         for: 2m

@@ -4,45 +4,40 @@
  *   1. Wait for a random part of --splay.
  *   2. With a state file: take its lock, read what the run before left.
  *   3. Ask all members at the same time; once more when two of them say that they lead.
- *   4. Apply the rules and the maintenance window.
- *   5. Write the state.
+ *   4. Measure latency, unless the previous run settles it.
+ *   5. Apply the rules and the maintenance window.
+ *   6. Write the state.
  *
- * Without a state file nothing is written anywhere, and nothing weighs but what is wrong now. A state that cannot be
+ * Without a state file no file is written, and nothing weighs but what is wrong now. A state that cannot be
  * read or written is told, and never hides the verdict.
  */
 
-import { mkdir } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import { assessEnsemble } from '../../ensemble/assess.ts'
-import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
+import { type FoundTarget, findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth } from '../../ensemble/member-status.ts'
-import { type FoundOptions, type ObservedTarget, targetName } from '../../ensemble/observe-target.ts'
-import { isCutOff } from '../../ensemble/outage.ts'
+import type { FoundOptions, ObservedTarget } from '../../ensemble/observe-target.ts'
+import { isCutOff, isOnlyNamedSilent } from '../../ensemble/outage.ts'
 import { isStandalone } from '../../ensemble/overview.ts'
 import type { QuorumView } from '../../ensemble/quorum.ts'
 import { withTargetFlags } from '../../ensemble/remedies.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
-import {
-  type HealthState,
-  type ReadState,
-  readHealthState,
-  stateFileOf,
-  writeHealthState,
-} from '../../ensemble/state/state.ts'
+import { type ReadState, readHealthState, stateFileOf } from '../../ensemble/state/state.ts'
 import { idOf, stateOf } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
-import { withLock } from '../../support/lock.ts'
 import { backupMetrics } from './backup.ts'
-import { type HealthStatus, judge, nextState, statusOf, statusOfCheck } from './judge.ts'
+import { checksOf, type RuleCheck } from './checks.ts'
+import { type HealthStatus, judge, nextState, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
 import { lookCloser } from './look.ts'
+import { measureLatency } from './measure.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { backupAge } from './rules/backup-age.ts'
+import { ignoredState, locked, stateFinding, stateTarget, writeState } from './state-file.ts'
 import { expectationsOf, healthView } from './view.ts'
 
 export interface CheckOptions extends LiveOptions, LimitFlags {
@@ -71,7 +66,7 @@ export interface HealthResult {
   readonly leader: Count | null
   /** @description Available from 3.6 on. */
   readonly leaderUptimeMs: number | null
-  /** @description Null if quorum is null, or if no member can be reached from this host. */
+  /** @description Null if quorum is null, or if no member can be reached from this host or the only named one does not respond. */
   readonly hasQuorum: boolean | null
   readonly standalone: boolean
   /** @description Null with --server, because the other members are not checked. */
@@ -84,8 +79,8 @@ export interface HealthResult {
   readonly majorityAssumed?: boolean
   readonly members: readonly MemberHealth[]
   readonly findings: readonly Finding[]
-  /** @description Every rule that was applied. Its status is unknown if no member reported the data. */
-  readonly checks: readonly { readonly code: string; readonly status: HealthStatus }[]
+  /** @description Every rule that was selected. Its status is unknown if it lacked data and found no fault. */
+  readonly checks: readonly RuleCheck[]
   readonly metrics: readonly HealthMetric[]
   readonly silence: Silence | null
   /** @description The state file that the next run compares with; null if there is none. */
@@ -132,11 +127,15 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const applied = applicableRules(rules, told)
   const { overview, looked } = await lookCloser(told, target, { ...options, rules: applied })
   const alone = options.server !== undefined
-  const view = healthView(overview, { ...expectationsOf(target), alone, stateless: file === null }, before, looked)
+  const sampled = healthView(overview, { ...expectationsOf(target), alone, stateless: file === null }, before, looked)
+  const view = { ...sampled, measured: await measureLatency(sampled, applied, limits, { ...options, target }) }
   const discovered = told.members.map(({ place }) => place)
   const { silence, problem: unheard } = await findSilence(target, ensembleFile ?? undefined, discovered)
   const judged = withTargetFlags(judge(view, rules, limits, silence), target, options.state)
+  const { checks, notChecked, isUnanswered } = checksOf(view, rules, limits, judged)
   const notes = [
+    // A caller that asks for no state has its own report, and no use for advice about these flags.
+    ...(options.stateless ? [] : notChecked),
     ...(problem === null ? [] : [ignoredState(problem, unsupported)]),
     ...(unheard === null
       ? []
@@ -148,11 +147,9 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const aside = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
   const findings = [...judged, ...notes, ...unwritten, ...aside]
   const status = statusOf(view, findings)
-  // A rule that was asked for by name must not pass without having been checked.
-  const isUnanswered = options.only.length > 0 && applied.length < rules.length
   return {
     ensemble: name,
-    status: status === 'ok' && isUnanswered ? 'unknown' : status,
+    status: status === 'ok' && isUnanswered(options.only) ? 'unknown' : status,
     at: overview.at.toISOString(),
     tookMs: Math.round(tookMs),
     leader: overview.leader?.place.id ?? overview.leader?.answer?.id ?? null,
@@ -161,14 +158,11 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     unseenVoters: alone ? 0 : overview.unseenVoters,
     moreVoters: !alone && overview.moreVoters,
     majorityAssumed: !alone && overview.majorityAssumed === true,
-    hasQuorum: alone || isCutOff(overview) ? null : overview.hasQuorum,
+    hasQuorum: alone || isCutOff(overview) || isOnlyNamedSilent(overview) ? null : overview.hasQuorum,
     standalone: isStandalone(overview),
     members: overview.members.map((member) => memberHealth(member, overview)),
     findings,
-    checks: rules.map((rule) => ({
-      code: rule.code,
-      status: applied.includes(rule) ? statusOfCheck(view, rule.code, judged) : 'unknown',
-    })),
+    checks,
     metrics: [...metricsOf(overview, limits, alone), ...backupMetrics(looked.backup, overview, limits(backupAge))],
     silence,
     state: file,
@@ -194,57 +188,4 @@ function only(observed: ObservedTarget, server: number | undefined): ObservedTar
   const members = named.length > 0 || membership !== null ? named : all.filter((member) => idOf(member) === null)
   if (members.length === 0) throw new ZkopsError('usage', `${observed.name} has no server ${server}`)
   return { ...observed, overview: { ...observed.overview, members } }
-}
-
-/** A state is about one target; that of a single server is another one than that of its ensemble. */
-function stateTarget(target: Target, server: number | undefined): string {
-  return server === undefined ? targetName(target) : `${targetName(target)} server ${server}`
-}
-
-/** Runs of the same target do not overlap. Where no lock can be made (a full disk), the check matters more. */
-async function locked(file: string, { timeoutMs }: Target, run: () => Promise<HealthResult>): Promise<HealthResult> {
-  const lock = join(dirname(file), `.${basename(file)}.lock`)
-  let started = false
-  const once = () => {
-    started = true
-    return run()
-  }
-  try {
-    await mkdir(dirname(file), { recursive: true, mode: 0o700 })
-    const result = await withLock(lock, once, 2 * timeoutMs)
-    if (result !== 'busy') return result
-  } catch (error) {
-    if (started) throw error
-    return run()
-  }
-  throw new ZkopsError('refused.running', `another check of this target is running and has locked ${file}`, {
-    hint: 'Schedule checks further apart. A check finishes within twice its timeout.',
-  })
-}
-
-async function writeState(file: string, state: Omit<HealthState, 'form'>): Promise<readonly Finding[]> {
-  try {
-    await writeHealthState(file, state)
-    return []
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    return [stateFinding('health.state-unwritten', `cannot save the state for the next run: ${why}`)]
-  }
-}
-
-function ignoredState(problem: string, unsupported: boolean): Finding {
-  if (!unsupported) return stateFinding('health.state-ignored', `treated as a first run: ${problem}`)
-  return {
-    code: 'health.state-ignored',
-    severity: 'warning',
-    message: `${problem}: the file was left unchanged, and changes between runs are not detected`,
-    remedy: 'Use the version of zkops that wrote the file, pass another --state, or delete the file.',
-  }
-}
-
-function stateFinding(
-  code: `health.${'state-ignored' | 'state-unwritten' | 'silence-ignored'}`,
-  message: string,
-): Finding {
-  return { code, severity: code === 'health.state-unwritten' ? 'warning' : 'info', message }
 }

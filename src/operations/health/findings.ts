@@ -4,6 +4,14 @@ import { RULES } from './rules/index.ts'
 
 export const HEALTH_FINDINGS: FindingCatalogue = {
   ...Object.fromEntries(RULES.map(({ code, explanation }) => [code, explanation])),
+  'health.not-checked': {
+    summary: 'Some rules were not checked, because their data is missing.',
+    cause: 'The check has no access to a host, no earlier run, or no response or metric from a member.',
+    evidence: 'The reason and the rules. Their status is unknown, which does not change the verdict.',
+    remedy:
+      'To check disks, memory and files, pass --local on each member or set exec in zkops.yaml. To detect changes, pass --state.',
+    source: 'zkops help health',
+  },
   'health.keeper': {
     summary: 'Some rules cannot be checked on ClickHouse Keeper.',
     cause: "Keeper does not report the data that they need, or they concern ZooKeeper's JVM, files or quorum protocol.",

@@ -11,6 +11,7 @@ import { idOf, type ObservedMember, placeKey, stateOf } from '../../net/observe/
 import { maxOf } from '../../support/bigint.ts'
 import { bySeverity, type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import type { Gap } from './coverage.ts'
 import { applicableRules, forKeeper } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
 import type { Issue, Rule } from './rule.ts'
@@ -57,11 +58,10 @@ export function statusOf(view: HealthView, findings: readonly Finding[]): Health
   return warnings.every(({ code }) => code === 'health.members-unknown') ? 'unknown' : 'warning'
 }
 
-/** Of one rule; where no member says anything, only what was found is known. */
-export function statusOfCheck(view: HealthView, code: string, findings: readonly Finding[]): HealthStatus {
-  const found = findings.filter((finding) => finding.code === code)
-  const isSilent = view.members.every((member) => ['down', 'unknown'].includes(stateOf(member)))
-  return found.length === 0 && isSilent ? 'unknown' : statusOf(view, found)
+/** A rule that lacked data and found no fault is unknown. */
+export function statusOfCheck(view: HealthView, found: readonly Finding[], gap: Gap | undefined): HealthStatus {
+  const status = statusOf(view, found)
+  return gap !== undefined && found.every(({ severity }) => severity === 'info') ? 'unknown' : status
 }
 
 const HOUR_MS = 3_600_000
@@ -83,7 +83,7 @@ export function nextState(view: HealthView, target: string, findings: readonly F
     leader: seen ?? before?.leader ?? null,
     leaderChanges: changed ? [...earlier, at.toISOString()] : earlier,
     voters: Math.max(before?.voters ?? 0, quorum.voters),
-    places: { ...before?.places, ...Object.fromEntries(view.members.flatMap(placeMemory)) },
+    places: placesOf(view),
     members: { ...before?.members, ...Object.fromEntries(members) },
     trend: nextTrend(view, before),
     breaches: Object.fromEntries(
@@ -94,6 +94,16 @@ export function nextState(view: HealthView, target: string, findings: readonly F
       }),
     ),
   }
+}
+
+/** The next run falls back on these addresses, so those that the membership no longer has are forgotten. */
+function placesOf({ before, members, membership, expected }: HealthView): HealthState['places'] {
+  const current = new Set(members.map(({ place }) => placeKey(place)))
+  const kept = Object.entries(before?.places ?? {}).filter(
+    ([key]) => membership === null || expected.alone || current.has(key),
+  )
+  const placed = members.filter((member) => member.answer !== null || stateOf(member) === 'down')
+  return Object.fromEntries([...kept, ...placed.flatMap(placeMemory)])
 }
 
 function placeMemory(member: ObservedMember): readonly (readonly [string, PlaceMemory])[] {

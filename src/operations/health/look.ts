@@ -13,6 +13,7 @@ import { type BackupFacts, backupFacts } from './backup.ts'
 import type { CertificateEnd } from './certs/ends.ts'
 import { type DataFacts, dataFacts } from './data.ts'
 import type { LocalFacts, LocalLook } from './local.ts'
+import type { Measured } from './measure.ts'
 import type { Rule } from './rule.ts'
 
 export interface Looked {
@@ -27,6 +28,8 @@ export interface Looked {
   readonly nextStarts?: ReadonlyMap<string, readonly Answer[]> | undefined
   /** Null unless a backup repository is configured. */
   readonly backup?: BackupFacts | null
+  /** The latency measurements of this run. */
+  readonly measured?: Measured
 }
 
 export const NOT_LOOKED: Looked = { local: new Map(), certificates: [], clients: new Map() }

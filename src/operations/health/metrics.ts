@@ -1,6 +1,7 @@
 /* The numbers of a check, for graphs: the ensemble's, then each member's. */
 
 import { lagOf } from '../../ensemble/member-status.ts'
+import { isOnlyNamedSilent } from '../../ensemble/outage.ts'
 import type { Overview } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { hostText } from '../../support/host-port.ts'
@@ -65,7 +66,7 @@ function valuesOf(overview: Overview, alone: boolean): readonly Value[] {
   const { quorum, moreVoters, members } = overview
   // With unseen voters, the other two numbers are only lower bounds and would look like a lost quorum.
   const known = overview.unseenVoters === 0 ? quorum : { voters: quorum.voters, needed: quorum.needed }
-  const ensemble = Object.entries(alone || moreVoters ? {} : known).map(
+  const ensemble = Object.entries(alone || moreVoters || isOnlyNamedSilent(overview) ? {} : known).map(
     ([name, value]) => ({ name, member: null, host: null, value, unit: '' }) as const,
   )
   return [

@@ -132,12 +132,5 @@ export function metric({ answer }: ObservedMember, name: string): number | null 
   return answer?.metrics.get(name) ?? null
 }
 
-const HUNDREDTHS = 1000
-
-/** Of few requests it is the slowest one, mostly the first after a start: nothing is said then. */
-export function percentile99(member: ObservedMember, name: string): number | null {
-  return (metric(member, `cnt_${name}`) ?? HUNDREDTHS) < HUNDREDTHS ? null : metric(member, `p99_${name}`)
-}
-
 /** Ids for evidence. */
 export const idsOf = (members: readonly ObservedMember[]): readonly (number | null)[] => members.map(idOf)

@@ -1,5 +1,5 @@
 import type { MemberHealth } from '../../ensemble/member-status.ts'
-import { CUT_OFF } from '../../ensemble/outage.ts'
+import { CUT_OFF, ONLY_NAMED_SILENT } from '../../ensemble/outage.ts'
 import { neededText, type QuorumView } from '../../ensemble/quorum.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -38,7 +38,8 @@ function stateSentence(whole: Whole): string {
   if (members.every(({ via }) => via === null)) {
     if (members.some(({ unreachable }) => unreachable === 'tls')) return TLS_MISMATCH
     if (members.some(({ unreachable }) => unreachable === 'cut-off')) return CUT_OFF
-    if (quorum !== null) return 'no member responds'
+    if (quorum !== null)
+      return members.length === 1 && members[0]!.role === null ? ONLY_NAMED_SILENT : 'no member responds'
     return members[0]?.unreachable === undefined
       ? 'the server does not respond'
       : 'the server is not reachable from here'

@@ -20,6 +20,8 @@ interface Family {
 }
 
 const STATUS = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const
+const STATUS_HELP =
+  'Check status: 0 ok, 1 warning, 2 critical, 3 unknown or not checked; check="all" is the overall status.'
 
 export function healthPrometheus(result: HealthResult): string {
   const cluster = result.ensemble
@@ -29,10 +31,7 @@ export function healthPrometheus(result: HealthResult): string {
     result.metrics.filter(({ name, host }) => name === of && host === null).map(({ value }) => [{ cluster }, value])
   return familiesText([
     ...runFamilies(cluster, Date.parse(result.at), answered, result.tookMs),
-    gauge('check_status', 'Check status: 0 ok, 1 warning, 2 critical, 3 unknown; check="all" is the overall status.', [
-      [{ cluster, check: 'all' }, STATUS[result.status]],
-      ...checks,
-    ]),
+    gauge('check_status', STATUS_HELP, [[{ cluster, check: 'all' }, STATUS[result.status]], ...checks]),
     gauge('ensemble_voters', 'Number of configured voters.', count('voters')),
     gauge('ensemble_voters_needed', 'Number of voters required for a quorum.', count('needed')),
     gauge('ensemble_voters_serving', 'Number of voters that are leading or following.', count('serving')),
@@ -50,9 +49,7 @@ export function healthPrometheus(result: HealthResult): string {
 export function failedPrometheus(cluster: string, nowMs: number): string {
   return familiesText([
     ...runFamilies(cluster, nowMs, false, 0),
-    gauge('check_status', 'Check status: 0 ok, 1 warning, 2 critical, 3 unknown; check="all" is the overall status.', [
-      [{ cluster, check: 'all' }, STATUS.unknown],
-    ]),
+    gauge('check_status', STATUS_HELP, [[{ cluster, check: 'all' }, STATUS.unknown]]),
   ])
 }
 

@@ -78,9 +78,11 @@ test('the disks of members on this machine, with --local only', async () => {
 })
 
 test('leaves no session, and no transaction', async () => {
-  const before = (await health(['--connect', at(1)])).result.members.map(({ zxid }) => zxid)
-  for (let i = 0; i < 3; i++) await health(['--connect', at(1)])
-  const { result } = await health(['--connect', at(1)])
+  // After a slow write, which a busy machine can cause, the check would time a session.
+  const args = ['--connect', at(1), '--warn', 'update-latency=1m', '--critical', 'update-latency=off']
+  const before = (await health(args)).result.members.map(({ zxid }) => zxid)
+  for (let i = 0; i < 3; i++) await health(args)
+  const { result } = await health(args)
   expect(result.members.map(({ zxid }) => zxid)).toEqual(before)
 })
 

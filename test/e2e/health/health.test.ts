@@ -98,6 +98,39 @@ test('one server that is down and cannot say that it is the one', { tags: ['slow
   expect(result).toMatchObject({ quorum: null, hasQuorum: null })
 })
 
+describe('a rule without its data', { tags: ['slow'] }, () => {
+  test('is not checked in every format, and sends no mail', async () => {
+    const { status, result } = await health(['--connect', connect])
+    expect(status).toBe('ok')
+    const notChecked = expect.stringContaining('no access to the host')
+    expect(result.checks).toContainEqual({ code: 'health.disk-usage', status: 'unknown', notChecked })
+    expect(result.checks).toContainEqual({ code: 'health.no-quorum', status: 'ok' })
+    expect((await check()).stdout).toMatch(/^not checked: disk-usage, .* \(no access to the host; use --local/m)
+    expect((await check('--format', 'nagios')).stdout).toMatch(
+      /^info health.not-checked: not checked .*: disk-usage, /m,
+    )
+    const exported = series((await check('--format', 'prometheus')).stdout)
+    expect(exported.get(`zkops_check_status{cluster="${connect}",check="health.disk-usage"}`)).toBe(3)
+    expect(await check('--quiet')).toMatchObject({ exitCode: 0, stdout: '', stderr: '' })
+  })
+
+  test('does not pass if it is all that was asked for, except on the first run with a state file', async () => {
+    const status = async (...args: string[]) => (await health(['--connect', connect, '--only', ...args])).status
+    expect(await status('disk-usage')).toBe('unknown')
+    expect(await status('disk-usage', 'member-down')).toBe('ok')
+    expect(await status('zxid-back', '--state', file('only.json'))).toBe('ok')
+  })
+})
+
+test('one named server that does not respond says nothing about the others', { tags: ['slow'] }, async () => {
+  const { exitCode, stdout } = await zkops(['health', 'check', '--connect', '127.0.0.1:1'])
+  expect(exitCode).toBe(4)
+  expect(stdout).toMatch(
+    /^127.0.0.1:1: CRITICAL: the one named server does not respond, and any other members are unknown\n/,
+  )
+  expect((await health(['--connect', '127.0.0.1:1'])).result.hasQuorum).toBeNull()
+})
+
 /** What the collector refuses: a family twice, a series twice, a timestamp, no newline at the end. */
 function series(text: string): ReadonlyMap<string, number> {
   expect(text.endsWith('\n')).toBe(true)

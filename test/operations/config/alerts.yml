@@ -89,6 +89,8 @@ tests:
         values: "1x60"
       - series: 'zkops_check_status{cluster="zk1:2181,zk2:2181,zk3:2181,zk4:2181",check="quorum",sid="1"}'
         values: "0x60"
+      - series: 'zkops_check_status{cluster="zk1:2181,zk2:2181,zk3:2181,zk4:2181",check="health.disk-usage"}'
+        values: "3x60"
     alert_rule_test:
       - eval_time: 14m
         alertname: ZooKeeperNoLeader

@@ -35,6 +35,7 @@ export interface RuleCase {
   readonly clients?: Readonly<Record<string, TopClient>>
   readonly data?: Looked['data']
   readonly backup?: Looked['backup']
+  readonly measured?: Looked['measured']
 }
 
 /** When rules are applied; the run before was a minute ago. */
@@ -116,6 +117,34 @@ const purging = (...ageHours: readonly number[]): Partial<LocalFacts> => ({
 const snapshotAt = (snapshot_counter: number, snapshot_epoch = 1) => ({
   1: { metrics: { snapshot_counter, snapshot_epoch }, answer: { zxid: 0x1_0040_0000n } },
 })
+
+/** The counters of a server that has been fast for a long time. */
+const LONG_UPTIME: Readonly<Record<string, number>> = Object.fromEntries(
+  ['readlatency', 'updatelatency', 'fsynctime'].flatMap((name) => [
+    [`sum_${name}`, 2e6],
+    [`cnt_${name}`, 1e6],
+  ]),
+)
+
+const after = (before: typeof LONG_UPTIME, name: string, count: number, ms: number): typeof LONG_UPTIME => ({
+  ...before,
+  [`sum_${name}`]: before[`sum_${name}`]! + count * ms,
+  [`cnt_${name}`]: before[`cnt_${name}`]! + count,
+})
+
+/** Server 1 has served `count` requests of `ms` each since the previous run. */
+export const requests = (name: string, count: number, ms: number) =>
+  delta(LONG_UPTIME, after(LONG_UPTIME, name, count, ms))
+
+/** A run without state that saw these periods on server 1. */
+export function sampled(name: string, ...periods: readonly (readonly [count: number, ms: number])[]) {
+  let last = LONG_UPTIME
+  const samples = periods.map(([count, ms]) => {
+    last = after(last, name, count, ms)
+    return new Map(Object.entries(last))
+  })
+  return { before: null, members: with1(LONG_UPTIME), measured: { samples: new Map([['1', samples]]) } }
+}
 
 export const RULE_CASES: readonly RuleCase[] = [
   { code: 'health.no-answer', severity: 'error', members: all(down) },
@@ -507,51 +536,45 @@ export const RULE_CASES: readonly RuleCase[] = [
   // what was slow once shows for ever in the average of all time
   { code: 'health.avg-latency', severity: 'info', members: with1({ avg_latency: 80 }), before: null },
   { code: 'health.avg-latency', severity: 'info', ...delta({ avg_latency: 80 }, { avg_latency: 80 }) },
-  {
-    code: 'health.avg-latency',
-    severity: null,
-    members: with1({ avg_latency: 80, cnt_readlatency: 1e6, p50_readlatency: 0, p50_updatelatency: 2 }),
-    before: null,
-  },
+  { code: 'health.avg-latency', severity: null, members: with1({ ...LONG_UPTIME, avg_latency: 80 }), before: null },
   // one slow request among a few
   { code: 'health.avg-latency', severity: null, members: with1({ avg_latency: 90, packets_received: 5 }) },
-  {
-    code: 'health.avg-latency',
-    severity: null,
-    members: with1({
-      avg_latency: 90,
-      cnt_readlatency: 3,
-      cnt_updatelatency: 2,
-      p50_readlatency: 1,
-      p50_updatelatency: 9,
-    }),
-  },
-  {
-    code: 'health.avg-latency',
-    severity: 'warning',
-    members: with1({
-      avg_latency: 9,
-      cnt_readlatency: 300,
-      cnt_updatelatency: 200,
-      p50_readlatency: 1,
-      p50_updatelatency: 80,
-    }),
-  },
-  {
-    // the session of a check itself, right after a start
-    code: 'health.avg-latency',
-    severity: null,
-    members: with1({ cnt_readlatency: 1, cnt_updatelatency: 2, p50_readlatency: 1, p50_updatelatency: 900 }),
-  },
-  { code: 'health.update-latency', severity: 'warning', members: with1({ p99_updatelatency: 100 }) },
+  { code: 'health.avg-latency', severity: null, ...requests('updatelatency', 2, 900) },
+  { code: 'health.avg-latency', severity: 'warning', ...requests('updatelatency', 100, 80) },
+  { code: 'health.avg-latency', severity: null, members: with1({ ...LONG_UPTIME, p50_updatelatency: 900 }) },
+  { code: 'health.update-latency', severity: 'warning', ...requests('updatelatency', 100, 100) },
+  { code: 'health.update-latency', severity: null, ...requests('updatelatency', 100, 99) },
+  // The previous run was a day ago.
+  { code: 'health.update-latency', severity: null, ...requests('updatelatency', 100, 900), awayMs: { 1: DAY } },
+  { code: 'health.update-latency', severity: 'info', members: with1({ ...LONG_UPTIME, p99_updatelatency: 1749 }) },
+  { code: 'health.update-latency', severity: null, members: with1({ p99_updatelatency: 500, cnt_updatelatency: 999 }) },
+  { code: 'health.update-latency', severity: null, members: with1({ p99_updatelatency: 99 }) },
+  { code: 'health.update-latency', severity: 'warning', ...sampled('updatelatency', [1, 900], [1, 900]) },
+  { code: 'health.update-latency', severity: null, ...sampled('updatelatency', [1, 900], [9, 5]) },
+  { code: 'health.update-latency', severity: null, ...sampled('updatelatency', [1, 120], [1, 120]) },
   {
     code: 'health.update-latency',
-    severity: null,
-    members: with1({ p99_updatelatency: 500, cnt_updatelatency: 999 }),
+    severity: 'error',
+    measured: { samples: new Map(), write: { member: '1', ms: 1800 } },
   },
-  { code: 'health.update-latency', severity: null, members: with1({ p99_updatelatency: 99 }) },
-  { code: 'health.read-latency', severity: 'error', members: with1({ p99_readlatency: 200 }) },
+  { code: 'health.update-latency', severity: null, measured: { samples: new Map(), write: { member: '1', ms: 9 } } },
+  { code: 'health.read-latency', severity: 'error', ...requests('readlatency', 100, 200) },
+  { code: 'health.read-latency', severity: 'info', members: with1({ p99_readlatency: 200 }) },
   { code: 'health.read-latency', severity: null, members: with1({ p99_readlatency: 19 }) },
+  { code: 'health.fsync-mean', severity: 'error', ...sampled('fsynctime', [1, 900], [1, 900]) },
+  { code: 'health.fsync-mean', severity: null, ...sampled('fsynctime', [1, 900]) },
+  {
+    code: 'health.fsync-slow',
+    severity: null,
+    ...delta({ fsync_threshold_exceed_count: 9 }, { fsync_threshold_exceed_count: 9 }),
+    grown: { name: 'fsync_threshold_exceed_count', by: 9, minutes: 2 },
+  },
+  {
+    code: 'health.jvm-pause',
+    severity: null,
+    ...delta({ sum_jvm_pause_time_ms: 9000 }, { sum_jvm_pause_time_ms: 9012 }),
+    grown: { name: 'sum_jvm_pause_time_ms', by: 9000, minutes: 2 },
+  },
   { code: 'health.outstanding', severity: 'info', members: with1({ outstanding_requests: 10 }) },
   { code: 'health.outstanding', severity: 'warning', members: with1({ outstanding_requests: 60 }), before: null },
   {
@@ -609,7 +632,7 @@ export const RULE_CASES: readonly RuleCase[] = [
     ),
     awayMs: { 1: HOUR },
   },
-  { code: 'health.jvm-pause', severity: 'warning', members: with1({ p99_jvm_pause_time_ms: 1200 }), before: null },
+  { code: 'health.jvm-pause', severity: null, members: with1({ p99_jvm_pause_time_ms: 1200 }), before: null },
   {
     code: 'health.jvm-pause',
     severity: 'warning',
@@ -710,7 +733,12 @@ export const RULE_CASES: readonly RuleCase[] = [
     ...delta({ digest_mismatches_count: 0 }, { digest_mismatches_count: 1 }),
     data: { verdict: 'same', findings: [] },
   },
-  { code: 'health.unrecoverable-errors', severity: 'error', members: with1({ unrecoverable_error_count: 1 }) },
+  {
+    code: 'health.unrecoverable-errors',
+    severity: 'error',
+    ...delta({ unrecoverable_error_count: 0 }, { unrecoverable_error_count: 1 }),
+  },
+  { code: 'health.unrecoverable-errors', severity: 'info', members: with1({ unrecoverable_error_count: 1 }) },
   { code: 'health.unrecoverable-errors', severity: null, members: with1({ unrecoverable_error_count: 0 }) },
   {
     code: 'health.blind',

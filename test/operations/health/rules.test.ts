@@ -1,100 +1,18 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { overviewOf } from '../../../src/ensemble/overview.ts'
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
-import type { MemberAnswer, ObservedMember } from '../../../src/net/observe/model.ts'
 import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import { judge, nextState, statusOf } from '../../../src/operations/health/judge.ts'
 import { chosenRules, limitsFrom } from '../../../src/operations/health/limits.ts'
 import { unitText } from '../../../src/operations/health/rule.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
-import { type Expectations, healthView } from '../../../src/operations/health/view.ts'
+import { healthView } from '../../../src/operations/health/view.ts'
 import type { Severity } from '../../../src/support/finding.ts'
 import { ROOT } from '../../helpers/cli.ts'
-import { LINES, type MemberEdit, NOW, RULE_CASES, type RuleCase } from './rule-cases.ts'
-
-const MINUTE = 60_000
-const ago = (minutes: number) => new Date(NOW - minutes * MINUTE).toISOString()
-
-const METRICS = { znode_count: 1000, ephemerals_count: 100, avg_latency: 1, outstanding_requests: 0, watch_count: 3 }
-
-function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | null = LINES): ObservedMember {
-  const place = {
-    ...{ id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' as const },
-    ...edit.place,
-  }
-  if (edit.answer === null)
-    return {
-      place,
-      answer: null,
-      ...(edit.unreachable && { unreachable: edit.unreachable }),
-      failures: [{ source: '4lw', code: 'server.refused', message: 'refused' }],
-    }
-  const told = edit.membership ?? (lines === null ? null : withVersion(lines))
-  const answer: MemberAnswer = {
-    ...{ via: '4lw', state: id === 2 ? 'leading' : 'following', id, version: '3.9.5', zxid: 0x1_0000_0500n },
-    ...{ zabState: 'broadcast', voting: null, settings: new Map([['tickTime', '2000']]), blind: [], answerMs: 10 },
-    ...edit.answer,
-    metrics: new Map(Object.entries({ ...METRICS, ...edit.metrics })),
-    membership: told === null ? null : membershipOf(told, 'conf'),
-  }
-  const { failure } = edit
-  const failures = failure === undefined ? [] : [{ source: 'client', code: failure, message: 'no session' } as const]
-  return { place, answer, failures }
-}
-
-const withVersion = (lines: readonly string[]) =>
-  lines.some((line) => line.startsWith('version=')) ? lines : [...lines, 'version=100000000']
-
-function overview(one: Pick<RuleCase, 'members' | 'membership'>) {
-  const lines = one.membership === undefined ? LINES : one.membership
-  const members = [1, 2, 3].flatMap((id) => {
-    const edit = one.members?.[id]
-    return edit?.gone ? [] : [memberOf(id, edit, lines)]
-  })
-  const membership = lines === null ? null : membershipOf(withVersion(lines), 'conf')
-  return overviewOf({ at: new Date(NOW), tookMs: 10, members, membership })
-}
-
-const EXPECTED: Expectations = { servers: null, zones: new Map(), ensemble: true, alone: false }
-const limits = limitsFrom({}, { warn: [], critical: [] })
-const LOCAL = { disks: [], pid: 7, startedAtMs: 0, swappedBytes: 0, config: null, snapshotsAtMs: [] }
-
-function stateBefore(one: Partial<RuleCase>): HealthState | null {
-  if (one.before === null) return null
-  const healthy = { ...overview({}), at: new Date(NOW - MINUTE) }
-  const state = nextState(healthView(healthy, EXPECTED, null), 'prod', [])
-  const members = Object.fromEntries(
-    Object.entries(state.members).map(([id, memory]) => [
-      id,
-      {
-        ...memory,
-        at: new Date(Date.parse(one.before?.at ?? state.at) - (one.awayMs?.[Number(id)] ?? 0)).toISOString(),
-        grown:
-          id === '1' && one.grown ? { [one.grown.name]: [{ since: ago(one.grown.minutes), by: one.grown.by }] } : {},
-        highestZxid: one.highest?.[Number(id)] ?? memory.highestZxid,
-        metrics: { ...memory.metrics, ...one.beforeMetrics?.[Number(id)] },
-      },
-    ]),
-  )
-  const breaches = Object.fromEntries(
-    Object.entries(one.breaches ?? {}).map(([key, { minutes, runs }]) => [key, { since: ago(minutes), runs }]),
-  )
-  const leaderChanges = (one.before?.leaderChanges ?? []).map((moment) => ago(-Number(moment.slice(1))))
-  return { form: 1, ...state, members, breaches, ...one.before, leaderChanges }
-}
-
-function findings(one: Partial<RuleCase>) {
-  const disk = { directory: '/zk', usedPercent: one.disk ?? 5, freeBytes: 10 }
-  const local = new Map([['1', { ...LOCAL, disks: [disk], ...one.local }]])
-  const { certificates = [], clients = {}, data, backup } = one
-  const nextStarts = new Map([['1', one.nextStart === undefined ? [] : [one.nextStart]]])
-  const looked = { local, nextStarts, certificates, clients: new Map(Object.entries(clients)), data, backup }
-  const view = healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one), looked)
-  return { view, found: judge(view, RULES, limits, null) }
-}
+import { LINES, NOW, RULE_CASES, type RuleCase, requests } from './rule-cases.ts'
+import { ago, EXPECTED, findings, limits, MINUTE, overview, stateBefore } from './rule-views.ts'
 
 test('nothing is found in a healthy ensemble', () => {
   const { view, found } = findings({})
@@ -188,8 +106,7 @@ test('who observes is remembered as an observer, although no configuration of 3.
 })
 
 test('limits come from the inventory, then from flags; off and null mean never', () => {
-  const with60 = overview({ members: { 1: { metrics: { p50_updatelatency: 60 } } } })
-  const view = healthView(with60, EXPECTED, stateBefore({}))
+  const { view } = findings(requests('updatelatency', 100, 60))
   const rules = chosenRules(['avg-latency'], [])
   const severities = (inventory: Parameters<typeof limitsFrom>[0], warn: string[], critical: string[] = []) =>
     judge(view, rules, limitsFrom(inventory, { warn, critical }), null).map(({ severity }) => severity)
@@ -229,10 +146,9 @@ test('a silence lowers what is expected, and nothing else', () => {
   ).toContain('health.no-quorum error')
   expect(judged({ highest: { 3: '0x100000900' } })).toContain('health.zxid-back error')
   const errors = { unrecoverable_error_count: 1, znode_count: 400 }
-  expect(judged({ members: { 1: { metrics: errors } } })).toEqual([
-    'health.unrecoverable-errors error',
-    'health.znodes-differ info',
-  ])
+  expect(
+    judged({ members: { 1: { metrics: errors } }, beforeMetrics: { 1: { unrecoverable_error_count: 0 } } }),
+  ).toEqual(['health.unrecoverable-errors error', 'health.znodes-differ info'])
   const lasts = { 'health.znodes-differ ': { minutes: 6, runs: 6 } }
   expect(judged({ members: { 1: { metrics: { znode_count: 400 } } }, breaches: lasts })).toEqual([
     'health.znodes-differ error',

@@ -1,11 +1,11 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { purgeRemedy } from '../host-remedies.ts'
-import { memberRule, rounded, severityOf } from '../rule.ts'
+import { rounded, rule, severityOf } from '../rule.ts'
 
 const ADVICE =
   'Free disk space, for example by purging old snapshots and logs. A server stops when its log disk is full.'
 
-export const diskUsage = memberRule(
+export const diskUsage = rule(
   {
     code: 'health.disk-usage',
     summary: 'The data or transaction log disk is nearly full.',
@@ -15,17 +15,22 @@ export const diskUsage = memberRule(
     source: 'the file system, with exec or --local; directories from conf, the AdminServer, the inventory or zoo.cfg',
     limits: { warn: 70, critical: 85, unit: '%' },
     expectedInMaintenance: false,
+    perMember: true,
   },
-  function* (member, view, limits) {
-    for (const { directory, usedPercent, freeBytes } of view.local.get(memberKey(member))?.disks ?? []) {
-      const severity = severityOf(usedPercent, limits)
-      if (severity === null) continue
-      const message = `the disk of ${directory} is ${rounded(usedPercent)}% full`
-      yield {
-        severity,
-        message,
-        remedy: purgeRemedy(ADVICE, member, view),
-        evidence: { directory, usedPercent: rounded(usedPercent), freeBytes },
+  function* (view, limits) {
+    // A full disk stops the server, so members that do not respond are checked too.
+    for (const member of view.members) {
+      for (const { directory, usedPercent, freeBytes } of view.local.get(memberKey(member))?.disks ?? []) {
+        const severity = severityOf(usedPercent, limits)
+        if (severity === null) continue
+        const message = `the disk of ${directory} is ${rounded(usedPercent)}% full`
+        yield {
+          severity,
+          member,
+          message,
+          remedy: purgeRemedy(ADVICE, member, view),
+          evidence: { directory, usedPercent: rounded(usedPercent), freeBytes },
+        }
       }
     }
   },

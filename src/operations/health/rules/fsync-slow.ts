@@ -14,9 +14,9 @@ export const fsyncSlow = limitRule(
     counts: ['fsync_threshold_exceed_count'],
   },
   (member, view) => {
-    const count = view.within(member, 'fsync_threshold_exceed_count', 300_000)
-    // at least one is one, however long ago the run before was
-    return count === null || count === 0 ? null : Math.max(1, count)
+    // Earlier slow fsyncs add to the severity only while new ones occur.
+    if (!view.delta(member, 'fsync_threshold_exceed_count')) return null
+    return Math.max(1, view.within(member, 'fsync_threshold_exceed_count', 300_000)!)
   },
   (value) => `${value} fsyncs in five minutes exceeded fsync.warningthresholdms`,
 )

@@ -1,4 +1,7 @@
-import { limitRule, metric, percentile99 } from '../rule.ts'
+import { limitRule, metric } from '../rule.ts'
+
+/** Every sleep of the monitor is slightly too long, so the sum also grows on a healthy server. */
+const DRIFT_MS = 200
 
 export const jvmPause = limitRule(
   {
@@ -13,11 +16,13 @@ export const jvmPause = limitRule(
     counts: ['sum_jvm_pause_time_ms'],
   },
   (member, view) => {
-    // each sleep of the monitor that is a little too long is in the sum, so it grows in a healthy server, too
-    const all = view.within(member, 'sum_jvm_pause_time_ms', 300_000) ?? 0
+    const grown = view.delta(member, 'sum_jvm_pause_time_ms')
+    if (grown === null) return null
+    // Earlier pauses count only while new ones occur.
+    const all = grown < DRIFT_MS ? grown : view.within(member, 'sum_jvm_pause_time_ms', 300_000)!
     const isLongest = (view.delta(member, 'max_jvm_pause_time_ms') ?? 0) > 0
     const longest = isLongest ? metric(member, 'max_jvm_pause_time_ms')! : 0
-    return Math.max(all, longest, percentile99(member, 'jvm_pause_time_ms') ?? 0)
+    return Math.max(all, longest)
   },
   (value) => `the JVM paused for at least ${value} within five minutes`,
 )

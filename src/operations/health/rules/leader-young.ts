@@ -12,10 +12,11 @@ export const leaderYoung = rule(
     remedy: 'Use a state file (--state) to have leader changes reported as health.leader-changed.',
     source: 'leader_uptime (3.6 and later)',
   },
-  function* ({ leader, isEnsemble }) {
+  function* ({ leader, isEnsemble, expected }) {
     const uptimeMs = leader === null ? null : metric(leader, 'leader_uptime')
     if (!isEnsemble || leader === null || uptimeMs === null || uptimeMs >= YOUNG_MS) return
     const message = `${memberName(leader)} has been the leader for only ${Math.round(uptimeMs / 1000)} s`
-    yield { severity: 'info', message, evidence: { leaderUptimeMs: uptimeMs } }
+    const remedy = expected.stateless ? undefined : "If nothing was restarted, read the previous leader's log."
+    yield { severity: 'info', message, remedy, evidence: { leaderUptimeMs: uptimeMs } }
   },
 )

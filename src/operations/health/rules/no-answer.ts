@@ -1,4 +1,11 @@
-import { CUT_OFF, CUT_OFF_HINT, isCutOff, RECOVER_HINT } from '../../../ensemble/outage.ts'
+import {
+  CUT_OFF,
+  CUT_OFF_HINT,
+  isCutOff,
+  isOnlyNamedSilent,
+  ONLY_NAMED_SILENT,
+  RECOVER_HINT,
+} from '../../../ensemble/outage.ts'
 import { rule } from '../rule.ts'
 
 const REMEDY = 'Log in to one member, check that the server is running, and read the end of its log.'
@@ -21,6 +28,10 @@ export const noAnswer = rule(
       (members.find(({ unreachable }) => unreachable === undefined) ?? members[0])?.failures.at(-1)?.message ??
       'no query was sent'
     const cutOff = !expected.alone && isCutOff({ members, membership })
+    if (!expected.alone && !cutOff && isOnlyNamedSilent({ members, membership })) {
+      const remedy = 'Check that server and the end of its log. List all members in --connect to check the others.'
+      return yield { severity: 'error', message: `${ONLY_NAMED_SILENT}; ${first}`, evidence: { asked: 1 }, remedy }
+    }
     const who = expected.alone ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
     yield {
       severity: 'error',

@@ -29,8 +29,12 @@ export const noQuorum = rule(
     }
     // without a leader no member tells who the others are
     const message = moreVoters
-      ? 'the only known voter is not serving: quorum is lost, unless only this voter is affected'
+      ? 'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
       : `quorum is lost: ${serving} of ${voters} voters are serving, ${neededText(quorum)}`
-    yield { severity: 'error', message, evidence: { ...quorum }, remedy: noQuorumHint({ members, membership }) }
+    const hint = noQuorumHint({ members, membership })
+    const remedy = moreVoters
+      ? `List all members in --connect: a leader with leaderServes=no also responds this way. ${hint}`
+      : hint
+    yield { severity: 'error', message, evidence: { ...quorum }, remedy }
   },
 )

@@ -1,15 +1,22 @@
-import { limitRule, percentile99 } from '../rule.ts'
+import { countersOf, latencyOf, percentileNote, READS, slowIssue } from '../latency.ts'
+import { memberRule } from '../rule.ts'
 
-export const readLatency = limitRule(
+export const readLatency = memberRule(
   {
     code: 'health.read-latency',
-    summary: 'The 99th percentile read latency is high.',
+    summary: 'Reads are slow.',
     cause: 'Reads are served from memory, so the cause is CPU load, JVM pauses or very large child lists.',
-    evidence: 'The 99th percentile of the last few minutes, once there are at least 1,000 requests.',
+    evidence:
+      'The average since the previous run or during the check. A high 99th percentile is only a note, because it includes earlier requests.',
     remedy: 'Check JVM pauses and CPU load, and search for znodes with very many children.',
-    source: 'p99_readlatency (3.6 and later)',
+    source: 'the change in the sum and count of readlatency (3.6 and later)',
     limits: { warn: 20, critical: 200, unit: 'ms' },
+    remembers: countersOf(READS),
   },
-  (member) => percentile99(member, 'readlatency'),
-  (value) => `the 99th percentile read latency is ${value}`,
+  function* (member, view, limits) {
+    const issue =
+      slowIssue(latencyOf(member, view, READS, limits), 'a read', limits) ??
+      percentileNote(member, 'readlatency', 'read latency', limits)
+    if (issue !== undefined) yield issue
+  },
 )

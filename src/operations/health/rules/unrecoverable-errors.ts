@@ -5,15 +5,19 @@ export const unrecoverableErrors = memberRule(
     code: 'health.unrecoverable-errors',
     summary: 'A server thread has died.',
     cause:
-      'An unhandled exception. The server may keep responding without processing requests. The count lasts until a restart, even if the member has rejoined since.',
+      'An unhandled exception. The server then stops serving, and may rejoin. The count lasts until a restart, so it is only a note unless it has grown since the previous run.',
     evidence: 'The number of threads.',
     remedy: 'Search the server log for "Severe unrecoverable error", and restart only this member.',
     source: 'unrecoverable_error_count (3.6 and later)',
+    remembers: ['unrecoverable_error_count'],
     expectedInMaintenance: false,
   },
-  function* (member) {
+  function* (member, view) {
     const times = metric(member, 'unrecoverable_error_count') ?? 0
     if (times <= 0) return
-    yield { severity: 'error', message: `${times} of the server threads died with an error`, evidence: { times } }
+    const recent = view.delta(member, 'unrecoverable_error_count') ?? 0
+    const when = recent > 0 ? view.since(member) : 'since the server started'
+    const message = `${recent || times} of the server threads died with an error ${when}`
+    yield { severity: recent > 0 ? 'error' : 'info', message, evidence: { times } }
   },
 )

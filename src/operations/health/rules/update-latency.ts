@@ -1,15 +1,29 @@
-import { limitRule, percentile99 } from '../rule.ts'
+import { memberKey } from '../../../ensemble/overview.ts'
+import { countersOf, latencyOf, percentileNote, slowIssue, WRITES } from '../latency.ts'
+import { memberRule, rounded, severityOf } from '../rule.ts'
 
-export const updateLatency = limitRule(
+export const updateLatency = memberRule(
   {
     code: 'health.update-latency',
-    summary: 'The 99th percentile write latency is high.',
+    summary: 'Writes are slow.',
     cause: 'A slow transaction log device on the leader or on a majority of followers, or JVM pauses.',
-    evidence: 'The 99th percentile of the last few minutes, once there are at least 1,000 requests.',
+    evidence:
+      'The average since the previous run or during the check, or else the time to open a session. A high 99th percentile is only a note, because it includes earlier requests.',
     remedy: 'Check the fsync times of all voters. The slowest member of the majority determines the write latency.',
-    source: 'p99_updatelatency (3.6 and later)',
+    source: 'the change in the sum and count of updatelatency (3.6 and later), or a session, which a quorum must log',
     limits: { warn: 100, critical: 1000, unit: 'ms' },
+    remembers: countersOf(WRITES),
   },
-  (member) => percentile99(member, 'updatelatency'),
-  (value) => `the 99th percentile write latency is ${value}`,
+  function* (member, view, limits) {
+    const { member: probed, ms = 0 } = view.measured?.write ?? {}
+    const severity = probed === memberKey(member) ? severityOf(ms, limits) : null
+    if (severity !== null) {
+      const message = `a write took at least ${rounded(ms)} ms during this check (opening a session)`
+      return yield { severity, message, evidence: { value: ms, warn: limits.warn, critical: limits.critical } }
+    }
+    const issue =
+      slowIssue(latencyOf(member, view, WRITES, limits), 'a write', limits) ??
+      percentileNote(member, 'updatelatency', 'write latency', limits)
+    if (issue !== undefined) yield issue
+  },
 )

@@ -1,0 +1,55 @@
+/* The status of each selected rule, and what was not checked. */
+
+import type { Finding } from '../../support/finding.ts'
+import { type Gap, gapOf, gapText, isLasting, notCheckedFindings } from './coverage.ts'
+import { type HealthStatus, statusOfCheck } from './judge.ts'
+import { applicableRules } from './keeper.ts'
+import type { LimitsOf } from './limits.ts'
+import type { Rule } from './rule.ts'
+import type { HealthView } from './view.ts'
+
+export interface RuleCheck {
+  readonly code: string
+  readonly status: HealthStatus
+  /**
+   * @description Why the rule was not checked. It begins with the members concerned, unless all are.
+   * @optional
+   */
+  readonly notChecked?: string
+}
+
+export interface Checks {
+  readonly checks: readonly RuleCheck[]
+  readonly notChecked: readonly Finding[]
+  /** Whether the rules of `--only` would pass without having been checked. */
+  isUnanswered(only: readonly string[]): boolean
+}
+
+export function checksOf(
+  view: HealthView,
+  rules: readonly Rule[],
+  limitsOf: LimitsOf,
+  findings: readonly Finding[],
+): Checks {
+  const applied = applicableRules(rules, view)
+  const gaps = new Map<string, Gap>()
+  const checks = rules.map((rule): RuleCheck => {
+    const { code } = rule
+    if (!applied.includes(rule)) return { code, status: 'unknown', notChecked: 'not available on ClickHouse Keeper' }
+    const gap = gapOf(rule, view, limitsOf(rule))
+    const status = statusOfCheck(
+      view,
+      findings.filter((finding) => finding.code === code),
+      gap,
+    )
+    if (gap === undefined || status !== 'unknown') return { code, status }
+    gaps.set(code, gap)
+    return { code, status, notChecked: gapText(gap) }
+  })
+  const isUnchecked = (name: string): boolean => isLasting(gaps.get(name) ?? gaps.get(`health.${name}`))
+  return {
+    checks,
+    notChecked: notCheckedFindings(gaps),
+    isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),
+  }
+}

@@ -1,0 +1,288 @@
+/* The data that each rule needs. A rule that lacks it for any member is not checked, however few faults it found. */
+
+import { memberKey } from '../../ensemble/overview.ts'
+import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import type { Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
+import { treeForecasts } from './forecast/of-tree.ts'
+import { FSYNCS, hasRecentRun, latencyOf, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
+import type { LocalFacts } from './local.ts'
+import { type Limits, metric, namesOf, type Rule } from './rule.ts'
+import type { HealthView } from './view.ts'
+
+const REASONS = {
+  host: 'no access to the host; use --local on the member, or exec in zkops.yaml',
+  process: 'the server process or its zoo.cfg cannot be read on the host',
+  stateless: 'no state file; pass --state',
+  history: 'no earlier sample in the state file',
+  metrics: 'not reported; needs mntr, conf, the AdminServer or a newer release',
+  membership: 'not all voters are known and reachable',
+  unused: 'not used with these flags and this zkops.yaml',
+  silent: 'not serving or not responding',
+} as const
+
+type Reason = keyof typeof REASONS
+
+export interface Gap {
+  readonly reason: Reason
+  /** The members that the rule could not check; undefined if it checked none. */
+  readonly members?: readonly ObservedMember[] | undefined
+}
+
+type Need = (view: HealthView, limits: Limits) => Gap | undefined
+type Has = (member: ObservedMember, view: HealthView, limits: Limits) => boolean
+
+const isSilent = (member: ObservedMember): boolean => member.answer === null || stateOf(member) === 'looking'
+
+const whole =
+  (reason: Reason, has: (view: HealthView) => boolean): Need =>
+  (view) =>
+    has(view) ? undefined : { reason }
+
+const each =
+  (reason: Reason, has: Has): Need =>
+  (view, limits) => {
+    const lacking = view.members.filter((member) => !has(member, view, limits))
+    if (lacking.length === 0) return undefined
+    const members = lacking.length === view.members.length ? undefined : lacking
+    return { reason: reason !== 'host' && lacking.every(isSilent) ? 'silent' : reason, members }
+  }
+
+/** The first gap that is not explained by a silent member, else the first. */
+const all =
+  (...needs: readonly Need[]): Need =>
+  (view, limits) => {
+    const gaps = needs.flatMap((need) => need(view, limits) ?? [])
+    return gaps.find(({ reason }) => reason !== 'silent') ?? gaps[0]
+  }
+
+/** A standalone server cannot have the faults of an ensemble. */
+const inEnsemble =
+  (need: Need): Need =>
+  (view, limits) =>
+    view.isEnsemble ? need(view, limits) : undefined
+
+const reports = (...names: readonly string[]): Need =>
+  each('metrics', (member) => names.every((name) => metric(member, name) !== null))
+
+const ofLeader = (has: (leader: ObservedMember) => boolean): Need =>
+  inEnsemble(({ leader }) => (leader === null ? { reason: 'silent' } : has(leader) ? undefined : { reason: 'metrics' }))
+
+const stateful = whole('stateless', ({ expected, before }) => !expected.stateless || before !== null)
+const earlier = all(
+  stateful,
+  each('history', (member, view) => member.answer !== null && view.remembered(member) !== null),
+)
+
+const counter = (name: string): Need =>
+  all(
+    reports(name),
+    stateful,
+    each('history', (member, view) => view.delta(member, name) !== null),
+  )
+
+const surveyed = each('host', (member, { local }) => local.has(memberKey(member)))
+
+const onHost = (has: (facts: LocalFacts, member: ObservedMember) => boolean): Need =>
+  all(
+    surveyed,
+    each('process', (member, { local }) => {
+      const facts = local.get(memberKey(member))
+      return facts !== undefined && has(facts, member)
+    }),
+  )
+
+const timed = (timer: Timer, otherwise: Has = () => false): Need =>
+  each(
+    'metrics',
+    (member, view, limits) =>
+      !['unreported', 'unsampled'].includes(latencyOf(member, view, timer, limits).kind) ||
+      otherwise(member, view, limits),
+  )
+
+const nothing: Need = () => undefined
+const answers = each('silent', ({ answer }) => answer !== null)
+const roles = each('metrics', (member) => !['unknown', 'serving'].includes(stateOf(member)))
+const zxids = each('metrics', ({ answer }) => answer?.zxid != null)
+const ids = inEnsemble(each('metrics', ({ answer }) => answer?.id != null))
+const voters = whole('membership', ({ moreVoters, expected }) => !moreVoters || expected.alone)
+const versions = each('metrics', ({ answer }) => answer?.version != null)
+const tree = reports('heap_max', 'approximate_data_size', 'znode_count')
+const started = onHost(({ config, startedAtMs }) => config !== null && startedAtMs !== null)
+
+const NEEDS: Readonly<Record<string, Need>> = {
+  'no-answer': nothing,
+  'no-quorum': whole('membership', ({ hasQuorum, isEnsemble }) => hasQuorum || !isEnsemble),
+  'no-leader': ofLeader(() => true),
+  'two-leaders': all(voters, roles),
+  'no-spare': whole(
+    'membership',
+    ({ moreVoters, unseenVoters, quorum }) => !moreVoters && (unseenVoters === 0 || quorum.canLose > 0),
+  ),
+  standalone: roles,
+  'member-down': all(
+    voters,
+    each('membership', (member) => member.answer !== null || stateOf(member) === 'down'),
+  ),
+  'member-unreachable': voters,
+  'tls-mismatch': nothing,
+  'not-serving': each('metrics', (member) => stateOf(member) !== 'unknown'),
+  'no-session': whole(
+    'unused',
+    ({ membership, measured, members }) =>
+      measured?.write !== undefined ||
+      [membership, ...members.map(({ answer }) => answer?.membership)].some((list) => list?.from === 'config-znode'),
+  ),
+  'read-only': roles,
+  'wrong-id': ids,
+  'same-id': ids,
+  'role-differs': inEnsemble(
+    all(
+      roles,
+      each('metrics', ({ place }) => place.role !== null),
+    ),
+  ),
+  'config-differs': inEnsemble(each('metrics', ({ answer }) => answer?.membership != null)),
+  'members-differ': inEnsemble(
+    all(
+      whole('unused', ({ expected }) => expected.servers !== null),
+      whole('metrics', ({ membership }) => membership !== null),
+    ),
+  ),
+  'members-unknown': nothing,
+  'even-voters': voters,
+  'domain-majority': inEnsemble(
+    all(
+      whole('unused', ({ expected }) => expected.zones.size > 0),
+      roles,
+    ),
+  ),
+  'epoch-differs': inEnsemble(zxids),
+  'zxid-back': all(zxids, earlier),
+  'zxid-lag': inEnsemble(
+    all(
+      zxids,
+      ofLeader(() => true),
+      earlier,
+    ),
+  ),
+  'zxid-rollover': inEnsemble(
+    all(
+      ofLeader(({ answer }) => answer!.zxid !== null),
+      stateful,
+      whole('history', ({ leader, remembered }) => leader === null || remembered(leader) !== null),
+    ),
+  ),
+  'znodes-differ': inEnsemble(all(voters, reports('znode_count'))),
+  'ephemerals-differ': inEnsemble(all(voters, reports('ephemerals_count'))),
+  'learners-stuck': ofLeader(
+    (leader) => metric(leader, 'learners') !== null && metric(leader, 'synced_followers') !== null,
+  ),
+  'leader-changed': inEnsemble(
+    all(
+      ofLeader(() => true),
+      stateful,
+      whole('history', ({ before }) => before?.leader != null),
+    ),
+  ),
+  'leader-young': ofLeader((leader) => metric(leader, 'leader_uptime') !== null),
+  elections: inEnsemble(all(zxids, counter('looking_count'))),
+  restarted: all(reports('packets_received'), earlier),
+  'sessions-collapse': all(
+    whole('metrics', ({ leader }) => leader !== null && metric(leader, 'global_sessions') !== null),
+    earlier,
+  ),
+  'versions-differ': versions,
+  'release-unknown': versions,
+  'slow-answer': answers,
+  'avg-latency': timed(
+    REQUESTS,
+    (member, view) => hasRecentRun(member, view) && view.delta(member, 'packets_received') !== null,
+  ),
+  'update-latency': timed(WRITES, (member, { measured }) => !isSilent(member) && measured?.write !== undefined),
+  'read-latency': timed(READS),
+  outstanding: reports('outstanding_requests'),
+  'fsync-mean': timed(FSYNCS),
+  'fsync-slow': counter('fsync_threshold_exceed_count'),
+  // The counters exist even if jvm.pause.monitor is off, but then stay at 0.
+  'jvm-pause': all(
+    reports('sum_jvm_pause_time_ms'),
+    each('unused', (member) => metric(member, 'cnt_jvm_pause_time_ms') !== 0),
+    counter('sum_jvm_pause_time_ms'),
+  ),
+  'open-files': reports('open_file_descriptor_count', 'max_file_descriptor_count'),
+  'disk-usage': onHost(({ disks }) => disks.length > 0),
+  purge: started,
+  heap: reports('heap_used', 'heap_max'),
+  'heap-tree': tree,
+  'tree-growth': all(
+    tree,
+    stateful,
+    whole('history', ({ at, before }) => at.getTime() - Date.parse(before?.trend?.[0]?.at ?? '') >= 86_400_000),
+  ),
+  'init-limit': whole(
+    'metrics',
+    (view) => !view.isEnsemble || !treeForecasts(view, []).unseen.some(({ what }) => what === 'init-limit'),
+  ),
+  watches: reports('watch_count', 'heap_max'),
+  swapped: onHost(({ swappedBytes }) => swappedBytes !== null),
+  'client-connections': each('metrics', (member, { clients }) => {
+    const limit = Number(member.answer?.settings.get('maxClientCnxns'))
+    return (
+      limit === 0 || clients.has(memberKey(member)) || (metric(member, 'num_alive_connections') ?? Infinity) < limit / 2
+    )
+  }),
+  'certificate-expiry': whole('unused', ({ certificates }) => certificates.length > 0),
+  'clock-offset': inEnsemble(reports('clock_low', 'clock_high')),
+  'next-start': all(
+    surveyed,
+    each('process', (member, { nextStarts }) =>
+      (nextStarts?.get(memberKey(member)) ?? []).some(
+        ({ question, answer }) => question === 'config' && answer !== 'unknown',
+      ),
+    ),
+  ),
+  'file-differs': onHost(({ config }, { answer }) => config !== null && (answer?.settings.size ?? 0) > 0),
+  'restart-pending': started,
+  'reconfig-pending': onHost(({ config }) => config !== null),
+  'rejected-connections': counter('connection_rejected'),
+  'auth-failures': counter('ensemble_auth_fail'),
+  'snapshot-errors': counter('snapshot_error_count'),
+  'snapshot-age': reports('snapshot_counter'),
+  'backup-age': whole('unused', ({ backup }) => backup != null),
+  'digest-mismatches': inEnsemble(reports('digest_mismatches_count')),
+  'unrecoverable-errors': counter('unrecoverable_error_count'),
+  blind: nothing,
+}
+
+const nameOf = (code: string): string => code.slice('health.'.length)
+
+/** Undefined if the rule had all its data. */
+export function gapOf({ code }: Rule, view: HealthView, limits: Limits): Gap | undefined {
+  const need = NEEDS[nameOf(code)]
+  if (need === undefined) throw new Error(`${code} does not declare the data that it needs`)
+  const isBlind = view.members.every((member) => ['down', 'unknown'].includes(stateOf(member)))
+  return need(view, limits) ?? (isBlind ? { reason: 'silent' } : undefined)
+}
+
+/** Whether the rule checked no member, and the next run would not either. */
+export const isLasting = (gap: Gap | undefined): boolean =>
+  gap !== undefined && gap.members === undefined && gap.reason !== 'history'
+
+export const gapText = ({ reason, members }: Gap): string =>
+  members === undefined ? REASONS[reason] : `${namesOf(members)}: ${REASONS[reason]}`
+
+/** One note for each reason, beginning with the hosts. */
+export function notCheckedFindings(gaps: ReadonlyMap<string, Gap>): readonly Finding[] {
+  const order = Object.keys(REASONS)
+  const sorted = [...gaps].sort(([, a], [, b]) => order.indexOf(a.reason) - order.indexOf(b.reason))
+  return [...groupBy(sorted, ([, gap]) => gapText(gap))].map(([reason, entries]) => {
+    const unchecked = entries.map(([code]) => code)
+    return {
+      code: 'health.not-checked',
+      severity: 'info',
+      message: `not checked (${reason}): ${unchecked.map(nameOf).join(', ')}`,
+      evidence: { reason, unchecked },
+    }
+  })
+}

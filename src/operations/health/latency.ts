@@ -1,0 +1,105 @@
+/*
+ * Recent latency. The percentiles of the default metrics provider sample the whole uptime (AvgMinMaxPercentileCounter), and
+ * those of the Prometheus provider stay high for up to ten minutes. Only the growth of a sum and a count shows the present.
+ */
+import { memberKey } from '../../ensemble/overview.ts'
+import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
+import { type Issue, type Limits, metric, rounded, severityOf } from './rule.ts'
+import type { HealthView } from './view.ts'
+
+export interface Timer {
+  /** The server's summaries, without `sum_` or `cnt_`. */
+  readonly names: readonly string[]
+  /** With this many requests, the period since the previous run needs no confirmation. */
+  readonly enough: number
+  /** A metric that no request since the last role change has exceeded. */
+  readonly ceiling?: string
+}
+
+export const READS: Timer = { names: ['readlatency'], enough: 100, ceiling: 'max_latency' }
+export const WRITES: Timer = { names: ['updatelatency'], enough: 100, ceiling: 'max_latency' }
+export const REQUESTS: Timer = { ...READS, names: [...READS.names, ...WRITES.names] }
+export const FSYNCS: Timer = { names: ['fsynctime'], enough: 1, ceiling: 'max_fsynctime' }
+
+export const countersOf = ({ names }: Timer): string[] => names.flatMap((name) => [`sum_${name}`, `cnt_${name}`])
+
+export type Latency =
+  | { readonly kind: 'slow'; readonly meanMs: number; readonly when: string }
+  /** `idle`: there was no request. `suspect`: a slow period is not confirmed. `unsampled`: there is only one sample. */
+  | { readonly kind: 'fast' | 'idle' | 'suspect' | 'unsampled' | 'unreported' }
+
+interface Period {
+  readonly timeMs: number
+  readonly count: number
+}
+
+/** An older run describes the past. */
+const RECENT_MS = 15 * 60_000
+/** A period is slow only if it would still be with this many instant requests added, so that one hiccup is not. */
+const SPARE_REQUESTS = 4
+
+export const hasRecentRun = (member: ObservedMember, view: HealthView): boolean =>
+  (view.elapsedMs(member) ?? Infinity) <= RECENT_MS
+
+export const lowestLimit = ({ warn, critical }: Limits): number => Math.min(warn ?? Infinity, critical ?? Infinity)
+
+export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer, limits: Limits): Latency {
+  const limit = lowestLimit(limits)
+  const now: Metrics = member.answer?.metrics ?? new Map()
+  const remembered = hasRecentRun(member, view) ? view.remembered(member)!.metrics : {}
+  const sinceRun = periodOf(new Map(Object.entries(remembered)), now, timer)
+  const samples = [now, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
+  const own = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
+  const periods = sinceRun === undefined ? own : [sinceRun, ...own]
+  if (periods.length === 0) {
+    if ((now.get(timer.ceiling ?? '') ?? Infinity) < limit) return { kind: 'idle' }
+    return { kind: countersOf(timer).every((name) => now.has(name)) ? 'unsampled' : 'unreported' }
+  }
+  if (sinceRun !== undefined && sinceRun.count >= timer.enough && meanOf(sinceRun) >= limit) {
+    return { kind: 'slow', meanMs: meanOf(sinceRun), when: view.since(member) }
+  }
+  const busy = periods.filter(({ count }) => count > 0)
+  if (busy.length === 0) return { kind: 'idle' }
+  if (meanOf(busy.at(-1)!) < limit) return { kind: 'fast' }
+  const slow = busy.filter(({ timeMs, count }) => timeMs / (count + SPARE_REQUESTS) >= limit)
+  if (slow.length < 2) return { kind: 'suspect' }
+  return { kind: 'slow', meanMs: Math.min(...slow.map(meanOf)), when: 'during this check' }
+}
+
+const meanOf = ({ timeMs, count }: Period): number => timeMs / count
+
+/** Undefined if a counter is missing or was reset. */
+function periodOf(before: Metrics, after: Metrics, { names }: Timer): Period | undefined {
+  const growth = (prefix: string): number[] =>
+    names.map((name) => (after.get(prefix + name) ?? Number.NaN) - (before.get(prefix + name) ?? Number.NaN))
+  const [times, counts] = [growth('sum_'), growth('cnt_')]
+  if (![...times, ...counts].every((value) => value >= 0)) return undefined
+  return { timeMs: times.reduce((a, b) => a + b), count: counts.reduce((a, b) => a + b) }
+}
+
+/** The issue of a slow period. `what` is the subject of its message. */
+export function slowIssue(latency: Latency, what: string, limits: Limits): Issue | undefined {
+  if (latency.kind !== 'slow') return undefined
+  return {
+    severity: severityOf(latency.meanMs, limits)!,
+    message: `${what} took ${rounded(latency.meanMs)} ms on average ${latency.when}`,
+    evidence: { value: latency.meanMs, warn: limits.warn, critical: limits.critical },
+  }
+}
+
+/** The 99th percentile of fewer requests is the slowest one, usually the first after a start. */
+const PERCENTILE_REQUESTS = 1000
+
+export function percentileNote(member: ObservedMember, name: string, what: string, limits: Limits): Issue | undefined {
+  const value = metric(member, `p99_${name}`)
+  const isFew = (metric(member, `cnt_${name}`) ?? PERCENTILE_REQUESTS) < PERCENTILE_REQUESTS
+  if (value === null || isFew || value < lowestLimit(limits)) return undefined
+  // Only the default provider reports a maximum.
+  const period = metric(member, `max_${name}`) === null ? 'of up to ten minutes' : 'of the whole uptime'
+  return {
+    severity: 'info',
+    message: `the 99th percentile ${what} ${period} is ${rounded(value)} ms`,
+    evidence: { value, warn: limits.warn, critical: limits.critical },
+    remedy: 'No action is needed unless clients are affected now. To measure that, run: zkops health canary',
+  }
+}

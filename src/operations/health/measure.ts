@@ -1,0 +1,103 @@
+/* Measures latency during the check, if the previous run does not settle it. All of it takes at most one timeout. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { accessOf } from '../../ensemble/access.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import { memberKey } from '../../ensemble/overview.ts'
+import { restMs } from '../../net/exchange.ts'
+import { resample } from '../../net/observe/ensemble.ts'
+import { isInQuorum, type Metrics, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
+import { clientPlace } from '../../net/observe/source.ts'
+import { FSYNCS, hasRecentRun, latencyOf, lowestLimit, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
+import type { LimitsOf } from './limits.ts'
+import { type Limits, metric, type Rule } from './rule.ts'
+import type { HealthView } from './view.ts'
+
+export interface Measured {
+  /** The metrics after the first sample, oldest first, by `memberKey`. */
+  readonly samples: ReadonlyMap<string, readonly Metrics[]>
+  /** The fastest of a few sessions that were opened on one member. */
+  readonly write?: { readonly member: string; readonly ms: number } | undefined
+}
+
+const TIMERS: Readonly<Record<Rule['code'], Timer>> = {
+  'health.avg-latency': REQUESTS,
+  'health.update-latency': WRITES,
+  'health.read-latency': READS,
+  'health.fsync-mean': FSYNCS,
+}
+
+const PERIOD_MS = 1000
+const PERIODS = 2
+const SESSIONS = 3
+
+export async function measureLatency(
+  view: HealthView,
+  rules: readonly Rule[],
+  limitsOf: LimitsOf,
+  { target, signal }: { readonly target: Target; readonly signal: AbortSignal },
+): Promise<Measured> {
+  const deadline = performance.now() + target.timeoutMs
+  const access = async (): Promise<ObserveOptions> => ({
+    ...(await accessOf(target)),
+    timeoutMs: restMs({ deadline }),
+    signal,
+  })
+  const timed = rules.filter((rule) => rule.code in TIMERS && lowestLimit(limitsOf(rule)) < Infinity)
+  const samples = new Map<string, Metrics[]>()
+  const current: HealthView = { ...view, measured: { samples } }
+  const isOpen = (member: ObservedMember): boolean =>
+    timed.some((rule) =>
+      ['suspect', 'unsampled'].includes(latencyOf(member, current, TIMERS[rule.code]!, limitsOf(rule)).kind),
+    )
+  for (let i = 0; i < PERIODS && view.members.some(isOpen); i++) {
+    await sleep(Math.min(PERIOD_MS, target.timeoutMs / 4), undefined, { signal })
+    const later = await resample(view.members, await access())
+    for (const [n, { answer }] of later.entries()) {
+      const key = memberKey(view.members[n]!)
+      if (answer !== null) samples.set(key, [...(samples.get(key) ?? []), answer.metrics])
+    }
+  }
+  const writes = timed.find((rule) => TIMERS[rule.code] === WRITES)
+  const member = writes === undefined ? undefined : memberToProbe(current, limitsOf(writes))
+  if (member === undefined) return { samples }
+  const ms = await fastestSession(member, lowestLimit(limitsOf(writes!)), deadline, await access())
+  return { samples, write: ms === undefined ? undefined : { member: memberKey(member), ms } }
+}
+
+/** On an idle server, only a write this many times slower than the limit justifies a session. */
+const IDLE_FACTOR = 5
+
+/** A session is a transaction, so it is opened only if writes may be slow and no client's writes show whether they are. */
+export function memberToProbe(view: HealthView, limits: Limits): ObservedMember | undefined {
+  const serving = view.members.filter(
+    (member) => (isInQuorum(member) || stateOf(member) === 'standalone') && !member.answer!.refusesClients,
+  )
+  const kinds = serving.map((member) => latencyOf(member, view, WRITES, limits).kind)
+  if (!(view.hasQuorum || view.expected.alone) || kinds.includes('fast') || kinds.includes('slow')) return undefined
+  return serving.find((member, i) => {
+    const slowest = metric(member, 'max_latency')
+    if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowest !== null
+    return !hasRecentRun(member, view) && (slowest ?? 0) >= IDLE_FACTOR * lowestLimit(limits)
+  })
+}
+
+async function fastestSession(
+  { place }: ObservedMember,
+  limitMs: number,
+  deadline: number,
+  { tls, signal }: ObserveOptions,
+): Promise<number | undefined> {
+  const at = clientPlace({ place, tls })
+  if (at === null) return undefined
+  const { timeSession } = await import('../../net/client/session-probe.ts')
+  const times: number[] = []
+  while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && restMs({ deadline }) > limitMs) {
+    const timed = await timeSession({ host: place.host, ...at }, { timeoutMs: restMs({ deadline }), signal })
+    if (timed === undefined) break
+    // A session that the deadline cut short gives only a lower bound.
+    if (timed.granted || (times.length === 0 && timed.ms >= limitMs)) times.push(timed.ms)
+    if (!timed.granted) break
+  }
+  return times.length === 0 ? undefined : Math.min(...times)
+}

@@ -1,0 +1,84 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { overviewOf } from '../../../src/ensemble/overview.ts'
+import type { ObservedMember } from '../../../src/net/observe/model.ts'
+import { checksOf } from '../../../src/operations/health/checks.ts'
+import { judge } from '../../../src/operations/health/judge.ts'
+import { NOT_LOOKED } from '../../../src/operations/health/look.ts'
+import { memberToProbe } from '../../../src/operations/health/measure.ts'
+import { RULES } from '../../../src/operations/health/rules/index.ts'
+import { type HealthView, healthView } from '../../../src/operations/health/view.ts'
+import { RULE_CASES, type RuleCase, requests, sampled } from './rule-cases.ts'
+import { findings, limits } from './rule-views.ts'
+
+const EVIDENCE = ['state', 'hosts', 'samples', 'metrics', 'settings', 'ids', 'zxids', 'versions', 'lists'] as const
+
+/** The view as a check with less access would have it. The members' evidence is hidden on those in `ids`. */
+function without(view: HealthView, hidden: readonly (typeof EVIDENCE)[number][], ids: readonly number[]): HealthView {
+  const hides = (one: (typeof EVIDENCE)[number]): boolean => hidden.includes(one)
+  const members = view.members.map((member): ObservedMember => {
+    const { place, answer } = member
+    if (answer === null || !ids.includes(place.id!)) return member
+    const less = {
+      ...(hides('metrics') && { metrics: new Map() }),
+      ...(hides('settings') && { settings: new Map() }),
+      ...(hides('ids') && { id: null }),
+      ...(hides('zxids') && { zxid: null }),
+      ...(hides('versions') && { version: null }),
+      ...(hides('lists') && { membership: null }),
+    }
+    return { ...member, answer: { ...answer, ...less } }
+  })
+  const { local, nextStarts, certificates, clients, data, backup, measured } = view
+  const hosts = hides('hosts') ? NOT_LOOKED : { local, nextStarts, certificates, clients, backup }
+  const overview = overviewOf({ at: view.at, tookMs: 0, members, membership: view.membership })
+  const looked = { ...hosts, data, ...(!hides('samples') && { measured }) }
+  return healthView(overview, view.expected, hides('state') ? null : view.before, looked)
+}
+
+const FAULTS = RULE_CASES.filter(({ severity }) => severity === 'warning' || severity === 'error')
+
+test.each(RULES.filter(({ code }) => FAULTS.some((one) => one.code === code)))(
+  'hiding evidence never lets $code pass a fault',
+  (rule) => {
+    const views = FAULTS.filter(({ code }) => code === rule.code).map((one) => findings(one).view)
+    const property = fc.property(fc.subarray([...EVIDENCE]), fc.subarray([1, 2, 3]), (hidden, ids) =>
+      views.every((full) => {
+        const view = without(full, hidden, ids)
+        const found = judge(view, [rule], limits, null)
+        return found.length > 0 || checksOf(view, [rule], limits, found).checks[0]!.status === 'unknown'
+      }),
+    )
+    fc.assert(property, { numRuns: 40, seed: Number(process.env.ZKOPS_MODEL_SEED ?? 1) })
+  },
+)
+
+test('every rule declares its data, and one that lacks it on a member names that member', () => {
+  const { view, found } = findings({})
+  const { checks, notChecked } = checksOf(view, RULES, limits, found)
+  expect(checks).toContainEqual({ code: 'health.outstanding', status: 'ok' })
+  expect(checks.find(({ code }) => code === 'health.disk-usage')).toMatchObject({
+    status: 'unknown',
+    notChecked: expect.stringMatching(/^server 2 and server 3: no access to the host/),
+  })
+  const listed = notChecked.flatMap(({ evidence }) => evidence!.unchecked as string[])
+  expect(listed.sort()).toEqual(checks.flatMap(({ code, status }) => (status === 'unknown' ? [code] : [])).sort())
+})
+
+const withMax = ({ members, ...rest }: Partial<RuleCase>, max_latency: number): Partial<RuleCase> => ({
+  ...rest,
+  members: { 1: { metrics: { ...members?.[1]?.metrics, max_latency } } },
+})
+
+test.each<[string, Partial<RuleCase>, boolean]>([
+  ['clients write quickly', withMax(sampled('updatelatency', [9, 5]), 5000), false],
+  ['slow writes are confirmed', withMax(sampled('updatelatency', [1, 900], [1, 900]), 900), false],
+  ['a slow write is not confirmed', withMax(sampled('updatelatency', [1, 900], [0, 0]), 900), true],
+  ['the server is idle and was once very slow', withMax(sampled('updatelatency', [0, 0]), 900), true],
+  ['the server is idle and was never very slow', withMax(sampled('updatelatency', [0, 0]), 300), false],
+  ['nothing was written since the previous run', withMax(requests('updatelatency', 0, 0), 900), false],
+  ['only srvr is allowed, and a request was slow', withMax({}, 100), true],
+  ['only srvr is allowed, and no request was slow', withMax({}, 99), false],
+])('whether a session is timed if %s', (_when, one, timed) => {
+  expect(memberToProbe(findings(one).view, { warn: 100, critical: 1000 }) !== undefined).toBe(timed)
+})

@@ -1,0 +1,91 @@
+/* Builds the view that the rules judge from a case. */
+import { overviewOf } from '../../../src/ensemble/overview.ts'
+import type { HealthState } from '../../../src/ensemble/state/state.ts'
+import { membershipOf } from '../../../src/net/observe/membership.ts'
+import type { MemberAnswer, ObservedMember } from '../../../src/net/observe/model.ts'
+import { judge, nextState } from '../../../src/operations/health/judge.ts'
+import { limitsFrom } from '../../../src/operations/health/limits.ts'
+import { RULES } from '../../../src/operations/health/rules/index.ts'
+import { type Expectations, healthView } from '../../../src/operations/health/view.ts'
+import { LINES, type MemberEdit, NOW, type RuleCase } from './rule-cases.ts'
+
+export const MINUTE = 60_000
+export const ago = (minutes: number) => new Date(NOW - minutes * MINUTE).toISOString()
+
+const METRICS = { znode_count: 1000, ephemerals_count: 100, avg_latency: 1, outstanding_requests: 0, watch_count: 3 }
+
+function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | null = LINES): ObservedMember {
+  const place = {
+    ...{ id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' as const },
+    ...edit.place,
+  }
+  if (edit.answer === null)
+    return {
+      place,
+      answer: null,
+      ...(edit.unreachable && { unreachable: edit.unreachable }),
+      failures: [{ source: '4lw', code: 'server.refused', message: 'refused' }],
+    }
+  const told = edit.membership ?? (lines === null ? null : withVersion(lines))
+  const answer: MemberAnswer = {
+    ...{ via: '4lw', state: id === 2 ? 'leading' : 'following', id, version: '3.9.5', zxid: 0x1_0000_0500n },
+    ...{ zabState: 'broadcast', voting: null, settings: new Map([['tickTime', '2000']]), blind: [], answerMs: 10 },
+    ...edit.answer,
+    metrics: new Map(Object.entries({ ...METRICS, ...edit.metrics })),
+    membership: told === null ? null : membershipOf(told, 'conf'),
+  }
+  const { failure } = edit
+  const failures = failure === undefined ? [] : [{ source: 'client', code: failure, message: 'no session' } as const]
+  return { place, answer, failures }
+}
+
+const withVersion = (lines: readonly string[]) =>
+  lines.some((line) => line.startsWith('version=')) ? lines : [...lines, 'version=100000000']
+
+export function overview(one: Pick<RuleCase, 'members' | 'membership'>) {
+  const lines = one.membership === undefined ? LINES : one.membership
+  const members = [1, 2, 3].flatMap((id) => {
+    const edit = one.members?.[id]
+    return edit?.gone ? [] : [memberOf(id, edit, lines)]
+  })
+  const membership = lines === null ? null : membershipOf(withVersion(lines), 'conf')
+  return overviewOf({ at: new Date(NOW), tookMs: 10, members, membership })
+}
+
+export const EXPECTED: Expectations = { servers: null, zones: new Map(), ensemble: true, alone: false }
+export const limits = limitsFrom({}, { warn: [], critical: [] })
+const LOCAL = { disks: [], pid: 7, startedAtMs: 0, swappedBytes: 0, config: null, snapshotsAtMs: [] }
+
+export function stateBefore(one: Partial<RuleCase>): HealthState | null {
+  if (one.before === null) return null
+  const healthy = { ...overview({}), at: new Date(NOW - MINUTE) }
+  const state = nextState(healthView(healthy, EXPECTED, null), 'prod', [])
+  const members = Object.fromEntries(
+    Object.entries(state.members).map(([id, memory]) => [
+      id,
+      {
+        ...memory,
+        at: new Date(Date.parse(one.before?.at ?? state.at) - (one.awayMs?.[Number(id)] ?? 0)).toISOString(),
+        grown:
+          id === '1' && one.grown ? { [one.grown.name]: [{ since: ago(one.grown.minutes), by: one.grown.by }] } : {},
+        highestZxid: one.highest?.[Number(id)] ?? memory.highestZxid,
+        metrics: { ...memory.metrics, ...one.beforeMetrics?.[Number(id)] },
+      },
+    ]),
+  )
+  const breaches = Object.fromEntries(
+    Object.entries(one.breaches ?? {}).map(([key, { minutes, runs }]) => [key, { since: ago(minutes), runs }]),
+  )
+  const leaderChanges = (one.before?.leaderChanges ?? []).map((moment) => ago(-Number(moment.slice(1))))
+  return { form: 1, ...state, members, breaches, ...one.before, leaderChanges }
+}
+
+export function findings(one: Partial<RuleCase>) {
+  const disk = { directory: '/zk', usedPercent: one.disk ?? 5, freeBytes: 10 }
+  const local = new Map([['1', { ...LOCAL, disks: [disk], ...one.local }]])
+  const { certificates = [], clients = {}, data, backup, measured } = one
+  const nextStarts = new Map([['1', one.nextStart === undefined ? [] : [one.nextStart]]])
+  const looked = { local, nextStarts, certificates, clients: new Map(Object.entries(clients)), data, backup, measured }
+  const view = healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one), looked)
+  return { view, found: judge(view, RULES, limits, null) }
+}
