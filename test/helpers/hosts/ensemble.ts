@@ -24,6 +24,8 @@ export interface EnsembleOptions {
   readonly inventory?: Readonly<Record<string, unknown>>
   /** Runs on each server's host before its first start. */
   readonly prepare?: (host: Host) => Promise<void>
+  /** How many members must serve clients before the ensemble counts as started (default: all). */
+  readonly serving?: number | undefined
   /** The package directory of the zkops under test. */
   readonly zkops?: string
 }
@@ -67,7 +69,11 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
     await operator.must(`umask 077; echo ${PASSWORD} >super.password`, { user: 'admin' })
     await writeInventory()
     for (const id of ids) await install(id, ids)
-    await serving(ids.map(host))
+    if (options.serving === undefined) await serving(ids.map(host))
+    else {
+      const modes = () => Promise.all(ids.map((id) => modeOf(host(id))))
+      await until('enough servers serve', async () => (await modes()).filter(Boolean).length >= options.serving!)
+    }
   } catch (error) {
     await network[Symbol.asyncDispose]()
     throw error

@@ -19,6 +19,12 @@ export interface Witness {
   readonly host: Host
   /** Also writes through this server from now on. */
   writeThrough(id: number): void
+  /** Adds a steady stream of updates through this server. */
+  loadThrough(id: number): void
+  /** Sends this many updates at once through a server, and waits for the replies. */
+  burst(id: number, count: number): Promise<void>
+  /** The latency of the slowest update of `loadThrough` that was acknowledged after `since`; 0 below 10 ms. */
+  slowestMs(since: number): number
   /** The number of acknowledged writes. */
   count(): number
   /** Whether a write that is sent after this call is acknowledged in time, through any server or the given one. */
@@ -47,7 +53,8 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
 
   const acknowledged: Write[] = []
   const replies = new Map<string, readonly string[]>()
-  let [parsed, requests] = [0, 0]
+  const slow: { readonly at: number; readonly ms: number }[] = []
+  let [parsed, requests, bursts] = [0, 0, 0]
   const update = (): readonly Write[] => {
     const fresh = client.output().slice(parsed)
     const lines = fresh.slice(0, fresh.lastIndexOf('\n') + 1)
@@ -55,6 +62,8 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
     for (const [kind, name, ...fields] of lines.split('\n').map((line) => line.split(' '))) {
       if (kind === 'ack')
         acknowledged.push({ name: name!, sentAt: Number(fields[0]), acknowledgedAt: Number(fields[1]) })
+      if (kind === 'slow') slow.push({ at: Number(name), ms: Number(fields[0]) })
+      if (kind === 'burst') bursts++
       if (kind === 'read') replies.set(name!, fields)
     }
     return acknowledged
@@ -66,6 +75,13 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
       if (!writing.has(id)) commands.write(`write zk${id}\n`)
       writing.add(id)
     },
+    loadThrough: (id) => void commands.write(`load zk${id}\n`),
+    async burst(id, count) {
+      const before = bursts
+      commands.write(`burst zk${id} ${count}\n`)
+      await until('the burst is answered', () => update() && bursts > before)
+    },
+    slowestMs: (since) => update() && slow.reduce((most, { at, ms }) => (at > since ? Math.max(most, ms) : most), 0),
     count: () => update().length,
     async writes(timeoutMs, id) {
       const [now, known] = [Date.now(), update().length]

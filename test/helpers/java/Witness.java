@@ -13,6 +13,8 @@ import org.apache.zookeeper.client.ZKClientConfig;
  * ZooKeeper's own client as a witness. Each input line is a command:
  *
  *   write HOST   creates znodes through that server from now on; prints "ack NAME SENT ACKNOWLEDGED" (epoch ms) for each
+ *   load HOST    updates a znode through that server, up to 50 times a second; prints "slow ACKNOWLEDGED MS" from 10 ms on
+ *   burst HOST N sends N updates at once, and prints "burst" when all have been answered
  *   read HOST N  prints "read N NAMES CONFIG": the znodes that the server has after a sync, and its membership
  */
 public class Witness {
@@ -26,6 +28,8 @@ public class Witness {
             String[] words = line.split(" ");
             new Thread(() -> {
                 if (words[0].equals("write")) write(words[1]);
+                else if (words[0].equals("load")) load(words[1]);
+                else if (words[0].equals("burst")) burst(words[1], Integer.parseInt(words[2]));
                 else read(words[1], words[2]);
             }).start();
         }
@@ -56,6 +60,32 @@ public class Witness {
             } catch (Exception e) {
                 // The outcome of this write is unknown, so its name is not used again.
             }
+        }
+    }
+
+    static void load(String host) {
+        for (;;) {
+            try (ZooKeeper zk = connect(host)) {
+                for (;; Thread.sleep(20)) {
+                    long sent = System.currentTimeMillis();
+                    zk.setData(ROOT, new byte[100], -1);
+                    long now = System.currentTimeMillis();
+                    if (now - sent >= 10) System.out.println("slow " + now + " " + (now - sent));
+                }
+            } catch (Exception e) {
+                // The server does not serve.
+            }
+        }
+    }
+
+    static void burst(String host, int count) {
+        try (ZooKeeper zk = connect(host)) {
+            CountDownLatch answered = new CountDownLatch(count);
+            for (int i = 0; i < count; i++) zk.setData(ROOT, null, -1, (rc, path, context, stat) -> answered.countDown(), null);
+            answered.await();
+            System.out.println("burst");
+        } catch (Exception e) {
+            e.printStackTrace();
         }
     }
 
