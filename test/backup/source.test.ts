@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { zkops } from '../helpers/cli.ts'
+import { leftovers, zkops } from '../helpers/cli.ts'
 import { FIXTURES } from '../helpers/fixtures.ts'
 
 const DIRECTORY = join(FIXTURES, 'examples')
@@ -27,7 +27,7 @@ test('log dump prints the same transactions, and names the repository', { tags: 
   expect(stored.length).toBeGreaterThan(100)
   expect(stored.map(withoutPlace)).toEqual(original.map(withoutPlace))
   expect(stored[0].file).toBe(`${repo}@timeline-1/version-2/log.1`)
-  expect(readdirSync(temporary)).toEqual([])
+  expect(leftovers(temporary)).toEqual([])
 })
 
 test('a range does not need the other objects, and an empty range is no error', { tags: ['slow'] }, async () => {

@@ -1,10 +1,12 @@
 // @module-tag slow
+
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { ROOT, run } from '../helpers/cli.ts'
 import { exampleStage, freshStage } from '../helpers/example-stage.ts'
 import { manifestCommands } from '../helpers/manifest.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
 
 const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
 const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
@@ -46,6 +48,10 @@ test('the guard catches what it should', async () => {
   const spawn = await run(process.execPath, ['--import', GUARD, '-e', "require('child_process').spawnSync('true')"])
   const socket = await run(process.execPath, ['--import', GUARD, '-e', "require('net').connect(1)"])
   const native = await run(process.execPath, ['--import', GUARD, '-e', "require('zookeeper')"], { cwd: ROOT })
+  expect([spawn, socket, native].map(({ exitCode }) => exitCode)).toEqual([99, 99, 99])
+})
+
+test.runIf(HAS_NATIVE_CLIENT)('the guard catches an ES import of the native client', async () => {
   const imported = await run(process.execPath, ['--import', GUARD, '-e', "import('zookeeper')"], { cwd: ROOT })
-  expect([spawn, socket, native, imported].map(({ exitCode }) => exitCode)).toEqual([99, 99, 99, 99])
+  expect(imported.exitCode).toBe(99)
 })

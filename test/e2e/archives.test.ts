@@ -9,7 +9,7 @@ import { ARCHIVE_LIMITS, extractArchive } from '../../src/cli/archive/extract.ts
 import type { ArchiveLimits } from '../../src/cli/archive/target.ts'
 import type { ArchiveFormat } from '../../src/support/archive-format.ts'
 import { quoted } from '../../src/support/shell-words.ts'
-import { BIN, run, zkops } from '../helpers/cli.ts'
+import { BIN, leftovers, run, zkops } from '../helpers/cli.ts'
 import { Victim } from '../helpers/damages.ts'
 import { FIXTURES } from '../helpers/fixtures.ts'
 import { createVolume, FAULTS, LAYOUTS, scratchDirectory } from '../helpers/volumes.ts'
@@ -58,7 +58,7 @@ test.each(FORMATS)(
       prediction: { lastZxid: '0x20000002c' },
       evidence: { dataDir: { value: `${file}/data` }, dataLogDir: { value: `${file}/datalog` } },
     })
-    expect(readdirSync(TMPDIR)).toEqual([])
+    expect(leftovers(TMPDIR)).toEqual([])
   },
 )
 

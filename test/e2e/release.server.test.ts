@@ -2,6 +2,7 @@
  * npm run package, and what it makes run by somebody else: another user, without a home, on a machine that has a shell and
  * no Node.
  */
+
 import { chmodSync, copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +12,7 @@ import { findProgram } from '../../src/sandbox/programs.ts'
 import { type CliResult, ROOT, run } from '../helpers/cli.ts'
 import { FULL } from '../helpers/fixtures.ts'
 import { keytabLogin, startKdc } from '../helpers/kdc.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
 import { scratch, startSecured } from '../helpers/secured.ts'
 import { mustHave, pathOf, testWith } from '../helpers/tools.ts'
 
@@ -20,7 +22,8 @@ const ARCHIVE = `zkops-${version}-linux-${process.arch}`
 const RUNTIME = process.env.ZKOPS_TEST_RUNTIME ?? process.execPath
 const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--clear-groups']
 
-describe.runIf(mustHave('dpkg-shlibdeps'))('a release', () => {
+// A release includes the native client.
+describe.runIf(HAS_NATIVE_CLIENT && mustHave('dpkg-shlibdeps'))('a release', () => {
   let folder: string
   let release: string
   let path: string

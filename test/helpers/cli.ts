@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { readdirSync } from 'node:fs'
 import { packageRoot } from '../../src/support/package-root.ts'
 
 export const ROOT = packageRoot()
@@ -45,6 +46,11 @@ export function zkopsProcess(args: readonly string[], options: CliOptions = {}):
   // the authorities of the machine are not those of a test, and Node parses them at every start
   const env = { NODE_EXTRA_CA_CERTS: undefined, ...options.env }
   return run(process.execPath, [...(options.nodeArgs ?? []), BIN, ...args], { ...options, env })
+}
+
+/** The entries of a TMPDIR that zkops has used, without the compile cache that Node 22 and later keep there. */
+export function leftovers(directory: string): string[] {
+  return readdirSync(directory).filter((name) => name !== 'node-compile-cache')
 }
 
 /** Runs any program and collects what it prints. */

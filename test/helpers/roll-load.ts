@@ -3,6 +3,7 @@ import { underlyingError } from '../../src/net/client/errors.ts'
 import { type Session, withSession } from '../../src/net/client/session.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
 import { zkops } from './cli.ts'
+import { PREFERRED_CLIENT } from './native-client.ts'
 
 /** An independent client, the official one, that writes all the time, and remembers what was acknowledged. */
 export interface Load {
@@ -45,7 +46,7 @@ export async function startLoad(connect: string): Promise<Load> {
   }
   const run = async () => {
     while (!stopped) {
-      await withSession({ connect, timeoutMs: 10_000, client: 'native' }, write).catch(() => sleep(100))
+      await withSession({ connect, timeoutMs: 10_000, client: PREFERRED_CLIENT }, write).catch(() => sleep(100))
     }
   }
   const running = run()

@@ -1,9 +1,11 @@
 /* The built-in client against real servers, through a proxy that misbehaves. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { zkops } from '../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
 import { seeded } from '../helpers/fixtures.ts'
+import { CLIENTS } from '../helpers/native-client.ts'
 import { type WireProxy, wireProxy } from '../helpers/wire-proxy.ts'
 
 const WAIT = { timeout: 30_000, interval: 20 }
@@ -55,7 +57,7 @@ test('replies in pieces of a few bytes are put together', async () => {
   expect(proxy.connections).toBe(1)
 })
 
-test.each(['builtin', 'native'])('znode get reads 3 MiB in delayed pieces with the %s client', async (client) => {
+test.each(CLIENTS)('znode get reads 3 MiB in delayed pieces with the %s client', async (client) => {
   await using proxy = await wireProxy(server.connect, { piece: () => 16 << 10, delayMs: 2 })
   const args = ['znode', 'get', '/large', '--json', '--timeout', '60s', '--connect', proxy.connect]
   const { exitCode, stdout, stderr } = await zkops(args, { env: { ZKOPS_CLIENT: client } })

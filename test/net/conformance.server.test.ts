@@ -1,4 +1,5 @@
 /* What a Session promises, for both clients on every release line. */
+
 import { connect, createServer } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fourLetterWord } from '../../src/net/admin/four-letter.ts'
@@ -10,6 +11,7 @@ import {
   withSession,
 } from '../../src/net/client/session.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
+import { CLIENTS } from '../helpers/native-client.ts'
 import { newerRequestsSuite } from '../helpers/session-suite.ts'
 
 const WAIT_MS = 15_000
@@ -26,9 +28,7 @@ describe.each(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0']
   })
   afterAll(() => ensemble?.down())
 
-  describe.each(['builtin', 'native'] as const)('with the %s client', (client) =>
-    conformance(client, minor, () => ensemble),
-  )
+  describe.each(CLIENTS)('with the %s client', (client) => conformance(client, minor, () => ensemble))
 })
 
 function conformance(client: ClientName, minor: number, server: () => TestEnsemble): void {

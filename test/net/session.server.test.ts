@@ -8,6 +8,7 @@ import { type Session, type SessionOptions, withSession } from '../../src/net/cl
 import { runCommand } from '../../src/net/remote/run.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
 import { FULL } from '../helpers/fixtures.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
 import { reservePorts } from '../helpers/ports.ts'
 import { makeCertificates, type TestCertificates, tlsProperties } from '../helpers/tls.ts'
 
@@ -94,7 +95,7 @@ describe('nobody there', () => {
     await expect(open(`127.0.0.1:${silentPort}`, { tls: {} })).rejects.toMatchObject({ code: 'server.timeout' })
   })
 
-  test('a process that is started meanwhile does not get the connection', async () => {
+  test.runIf(HAS_NATIVE_CLIENT)('a process that is started meanwhile does not get the connection', async () => {
     const opening = open(`127.0.0.1:${silentPort}`, { client: 'native' }).catch(() => {})
     // The wait includes loading the native client.
     await vi.waitFor(() => expect(readdirSync('/proc/self/fd').some(isConnection)).toBe(true), WAIT_MS)

@@ -12,6 +12,7 @@ import { canary, PATIENT } from '../../helpers/canary.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { connectedSessions } from '../../helpers/cluster-clients.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
+import { PREFERRED_CLIENT } from '../../helpers/native-client.ts'
 import { reservePorts } from '../../helpers/ports.ts'
 import { makeCertificates, type TestCertificates, tlsProperties } from '../../helpers/tls.ts'
 
@@ -130,7 +131,7 @@ describe('a server alone', () => {
     const nodeArgs = ['--import', join(folder, 'register.mjs')]
     const resultOf = async (options: Parameters<typeof zkops>[1]) =>
       JSON.parse((await zkops([...args, '--json'], options)).stdout)
-    expect(await resultOf({})).toMatchObject({ status: 'ok', client: 'native' })
+    expect(await resultOf({})).toMatchObject({ status: 'ok', client: PREFERRED_CLIENT })
     expect(await resultOf({ nodeArgs })).toMatchObject({ status: 'ok', client: 'builtin' })
     expect(await resultOf({ env: { ZKOPS_CLIENT: 'builtin' } })).toMatchObject({ status: 'ok', client: 'builtin' })
     const without = { nodeArgs, env: { ZKOPS_CLIENT: 'native' } }

@@ -72,7 +72,7 @@ export async function loadNativeClient(): Promise<NativeClientClass> {
       'environment.native-client',
       `the native ZooKeeper client (npm package zookeeper) ${loadProblem(error)}`,
       {
-        hint: 'Install make, a C++ compiler and Python, then, under the Node.js version that runs zkops, install zkops again with npm install -g --allow-scripts=zookeeper (zkops help install). Or unset ZKOPS_CLIENT to use the built-in client.',
+        hint: 'Install make, a C++ compiler and Python, then, under the Node.js version that runs zkops (24 at most), install zkops again with npm install -g --allow-scripts=zookeeper (zkops help install). Or unset ZKOPS_CLIENT to use the built-in client.',
         cause: error,
       },
     )
