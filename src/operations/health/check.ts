@@ -132,10 +132,8 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const discovered = told.members.map(({ place }) => place)
   const { silence, problem: unheard } = await findSilence(target, ensembleFile ?? undefined, discovered)
   const judged = withTargetFlags(judge(view, rules, limits, silence), target, options.state)
-  const { checks, notChecked, isUnanswered } = checksOf(view, rules, limits, judged)
+  const { checks, isUnanswered } = checksOf(view, rules, limits, judged)
   const notes = [
-    // A caller that asks for no state has its own report, and no use for advice about these flags.
-    ...(options.stateless ? [] : notChecked),
     ...(problem === null ? [] : [ignoredState(problem, unsupported)]),
     ...(unheard === null
       ? []

@@ -1,7 +1,7 @@
 /* The status of each selected rule, and what was not checked. */
 
 import type { Finding } from '../../support/finding.ts'
-import { type Gap, gapOf, gapText, isLasting, notCheckedFindings } from './coverage.ts'
+import { type Gap, gapOf, gapText, isLasting } from './coverage.ts'
 import { type HealthStatus, statusOfCheck } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
@@ -20,7 +20,6 @@ export interface RuleCheck {
 
 export interface Checks {
   readonly checks: readonly RuleCheck[]
-  readonly notChecked: readonly Finding[]
   /** Whether the rules of `--only` would pass without having been checked. */
   isUnanswered(only: readonly string[]): boolean
 }
@@ -35,7 +34,8 @@ export function checksOf(
   const gaps = new Map<string, Gap>()
   const checks = rules.map((rule): RuleCheck => {
     const { code } = rule
-    if (!applied.includes(rule)) return { code, status: 'unknown', notChecked: 'not available on ClickHouse Keeper' }
+    // The finding health.keeper lists these.
+    if (!applied.includes(rule)) return { code, status: 'unknown' }
     const gap = gapOf(rule, view, limitsOf(rule))
     const status = statusOfCheck(
       view,
@@ -49,7 +49,6 @@ export function checksOf(
   const isUnchecked = (name: string): boolean => isLasting(gaps.get(name) ?? gaps.get(`health.${name}`))
   return {
     checks,
-    notChecked: notCheckedFindings(gaps),
     isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),
   }
 }

@@ -2,8 +2,6 @@
 
 import { memberKey } from '../../ensemble/overview.ts'
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'
-import type { Finding } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import { treeForecasts } from './forecast/of-tree.ts'
 import { FSYNCS, hasRecentRun, latencyOf, READS, REQUESTS, type Timer, WRITES } from './latency.ts'
 import type { LocalFacts } from './local.ts'
@@ -271,18 +269,3 @@ export const isLasting = (gap: Gap | undefined): boolean =>
 
 export const gapText = ({ reason, members }: Gap): string =>
   members === undefined ? REASONS[reason] : `${namesOf(members)}: ${REASONS[reason]}`
-
-/** One note for each reason, beginning with the hosts. */
-export function notCheckedFindings(gaps: ReadonlyMap<string, Gap>): readonly Finding[] {
-  const order = Object.keys(REASONS)
-  const sorted = [...gaps].sort(([, a], [, b]) => order.indexOf(a.reason) - order.indexOf(b.reason))
-  return [...groupBy(sorted, ([, gap]) => gapText(gap))].map(([reason, entries]) => {
-    const unchecked = entries.map(([code]) => code)
-    return {
-      code: 'health.not-checked',
-      severity: 'info',
-      message: `not checked (${reason}): ${unchecked.map(nameOf).join(', ')}`,
-      evidence: { reason, unchecked },
-    }
-  })
-}

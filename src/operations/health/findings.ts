@@ -7,7 +7,8 @@ export const HEALTH_FINDINGS: FindingCatalogue = {
   'health.not-checked': {
     summary: 'Some rules were not checked, because their data is missing.',
     cause: 'The check has no access to a host, no earlier run, or no response or metric from a member.',
-    evidence: 'The reason and the rules. Their status is unknown, which does not change the verdict.',
+    evidence:
+      'The reason and the rules, in Nagios output and under checks in JSON. Their status is unknown, which does not change the verdict.',
     remedy:
       'To check disks, memory and files, pass --local on each member or set exec in zkops.yaml. To detect changes, pass --state.',
     source: 'zkops help health',

@@ -13,9 +13,13 @@ import type { Finding } from '../../support/finding.ts'
 import { printable } from '../common/style.ts'
 import { ensembleSentence } from '../ensemble/status.ts'
 import { canarySentence } from './canary.ts'
+import { notCheckedLines } from './not-checked.ts'
 
 export function healthNagios(result: HealthResult, maxBytes = Infinity): string {
-  return nagiosText(ensembleSentence(result), result, maxBytes)
+  const notes = notCheckedLines(result.checks).map(
+    (message): Finding => ({ code: 'health.not-checked', severity: 'info', message }),
+  )
+  return nagiosText(ensembleSentence(result), { ...result, findings: [...result.findings, ...notes] }, maxBytes)
 }
 
 export function canaryNagios(result: CanaryResult, maxBytes = Infinity): string {

@@ -1,11 +1,13 @@
 import type { SilenceResult } from '../../ensemble/state/silence.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
-import type { Finding } from '../../support/finding.ts'
 import { STATUS_COLORS } from '../common/colors.ts'
 import { findingText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
 import { ensembleSentence, MEMBER_HEAD, memberCells, paintState } from '../ensemble/status.ts'
+import { notCheckedLines } from './not-checked.ts'
+
+const NAMED_RULES = 3
 
 export function healthText(result: HealthResult, style: Style): string {
   const { color } = style
@@ -17,21 +19,10 @@ export function healthText(result: HealthResult, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${status}: ${ensembleSentence(result)}\n`,
     silence,
-    ...result.findings.map((finding) =>
-      finding.code === 'health.not-checked' ? notCheckedText(finding) : findingText(finding, style),
-    ),
+    ...result.findings.map((finding) => findingText(finding, style)),
+    ...notCheckedLines(result.checks, NAMED_RULES).map((line) => `${printable(line)}\n`),
     tableText(MEMBER_HEAD, result.members.map(memberCells), style, paintState(style)),
   ].join('')
-}
-
-const NAMED_RULES = 4
-
-/** JSON and Nagios output list all rules. */
-function notCheckedText({ evidence }: Finding): string {
-  const { reason, unchecked } = evidence as { readonly reason: string; readonly unchecked: readonly string[] }
-  const names = unchecked.slice(0, NAMED_RULES).map((code) => code.slice('health.'.length))
-  const more = unchecked.length > NAMED_RULES ? ` and ${unchecked.length - NAMED_RULES} more` : ''
-  return `not checked: ${names.join(', ')}${more} (${printable(reason)})\n`
 }
 
 export function silenceText({ ensemble, silence }: SilenceResult): string {

@@ -104,7 +104,7 @@ const CHECK_TONES = { ok: 'good', warning: 'warn', critical: 'bad', unknown: 'pl
 function checkList({ checks }: HealthResult): Content {
   if (checks.length === 0) return null
   return html`<ul class="checks">${checks.map(
-    ({ code: name, status }) =>
-      html`<li>${code(name)} <span class="state ${CHECK_TONES[status]}">${status}</span></li>\n`,
+    ({ code: name, status, notChecked }) =>
+      html`<li>${code(name)} <span class="state ${CHECK_TONES[status]}">${notChecked === undefined ? status : 'not checked'}</span></li>\n`,
   )}</ul>`
 }

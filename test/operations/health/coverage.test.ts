@@ -55,14 +55,13 @@ test.each(RULES.filter(({ code }) => FAULTS.some((one) => one.code === code)))(
 
 test('every rule declares its data, and one that lacks it on a member names that member', () => {
   const { view, found } = findings({})
-  const { checks, notChecked } = checksOf(view, RULES, limits, found)
+  const { checks } = checksOf(view, RULES, limits, found)
   expect(checks).toContainEqual({ code: 'health.outstanding', status: 'ok' })
   expect(checks.find(({ code }) => code === 'health.disk-usage')).toMatchObject({
     status: 'unknown',
     notChecked: expect.stringMatching(/^server 2 and server 3: no access to the host/),
   })
-  const listed = notChecked.flatMap(({ evidence }) => evidence!.unchecked as string[])
-  expect(listed.sort()).toEqual(checks.flatMap(({ code, status }) => (status === 'unknown' ? [code] : [])).sort())
+  expect(checks.filter(({ status, notChecked }) => (status === 'unknown') !== (notChecked !== undefined))).toEqual([])
 })
 
 const withMax = ({ members, ...rest }: Partial<RuleCase>, max_latency: number): Partial<RuleCase> => ({
