@@ -20,10 +20,12 @@ const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   ...{ zk1: ['192.0.2.1'], zk2: ['192.0.2.2'], zk3: ['192.0.2.3'], lb: ['192.0.2.9'] },
   zk: ['192.0.2.1', '192.0.2.2', '192.0.2.3'],
 }
-const MEMBERSHIP = membershipOf(
-  [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888:participant`),
-  'conf',
-)
+/** Server `wildcard` lists itself as 0.0.0.0. */
+const listOf = (wildcard?: number) =>
+  membershipOf(
+    [1, 2, 3].map((id) => `server.${id}=${id === wildcard ? '0.0.0.0' : `zk${id}`}:2888:3888:participant`),
+    'conf',
+  )
 const MET = Object.fromEntries([1, 2, 3].map((id) => [`zk${id}:2181`, { id, role: 'participant' as const }]))
 
 type State = 'leading' | 'following' | 'looking' | 'stopped' | 'hung'
@@ -38,9 +40,14 @@ interface Network extends Pick<ObserveOptions, 'met'> {
   /** The server behind each `host:port` that is not a member's own address. */
   readonly routes?: Readonly<Record<string, number>>
   readonly ownAddresses?: false
+  readonly wildcards?: true
 }
 
-async function observe(connect: string, states: readonly State[], { met, routes = {}, ownAddresses }: Network = {}) {
+async function observe(
+  connect: string,
+  states: readonly State[],
+  { met, routes = {}, ownAddresses, wildcards }: Network = {},
+) {
   const ask = async (place: MemberPlace): Promise<ObservedMember> => {
     const own = ownAddresses === false ? NaN : Number(/^(?:zk|192\.0\.2\.)([123]):2181$/.exec(placeKey(place))?.[1])
     const id = routes[placeKey(place)] ?? own
@@ -52,7 +59,7 @@ async function observe(connect: string, states: readonly State[], { met, routes 
     const told =
       state === 'looking'
         ? { id: null, version: null, membership: null }
-        : { id, version: '3.9.5', membership: MEMBERSHIP }
+        : { id, version: '3.9.5', membership: listOf(wildcards && id) }
     const rest = { zxid: null, zabState: null, voting: null, metrics: new Map(), settings: new Map(), blind: [] }
     return { place, answer: { via: '4lw', state, answerMs: 1, ...told, ...rest }, failures: [] }
   }
@@ -73,6 +80,10 @@ test.each(['zk', 'lb', 'lb:12181', 'lb,zk2', 'zk1,zk2,zk3'])(
     expect(await observe(connect, HEALTHY, { routes: { 'lb:2181': 2, 'lb:12181': 2 } })).toBe(ALL)
   },
 )
+
+test.each(['lb', 'zk2'])('%s leads to the own addresses if each member lists itself as 0.0.0.0', async (connect) => {
+  expect(await observe(connect, HEALTHY, { routes: { 'lb:2181': 2 }, wildcards: true })).toBe(ALL)
+})
 
 test('a name with several addresses finds the others while its first one hangs', async () => {
   expect(await observe('zk', ['hung', 'following', 'leading'])).toBe('1 zk1 down, 2 zk2 following, 3 zk3 leading')

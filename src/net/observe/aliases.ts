@@ -8,7 +8,7 @@ import { ownNames } from '../../support/own-names.ts'
 import { askFound, unasked } from './discover.ts'
 import type { Identified } from './identify.ts'
 import { clientPlaceOf, type Membership } from './membership.ts'
-import { idOf, isInQuorum, type MemberPlace, type ObservedMember, type ObserveOptions } from './model.ts'
+import { idOf, isInQuorum, type MemberPlace, type ObservedMember, type ObserveOptions, placeKey } from './model.ts'
 import { addressesOf } from './seeds.ts'
 import { listDifferences } from './server-lists.ts'
 
@@ -22,7 +22,7 @@ export async function findAliases(
   const isAlias = async (seed: ObservedMember): Promise<boolean> => {
     const { place, answer } = seed
     const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
-    if (own !== undefined && hostKind(clientPlaceOf(own).host) === 'wildcard') return false
+    if (isWildcard(own)) return false
     if (place.expanded) return true
     if (answer === null || own === undefined) return false
     // A server outside the ensemble can have a member's id, and must stay visible.
@@ -74,6 +74,28 @@ export async function askAtOwnAddresses(
     )
   })
 }
+
+/** A member may list itself as 0.0.0.0. Only the lists of the others then show whether `seed` is its own address. */
+export async function withoutWildcardAlias(
+  members: readonly ObservedMember[],
+  seed: MemberPlace,
+  membership: Membership,
+  options: ObserveOptions,
+): Promise<readonly ObservedMember[]> {
+  const named = members.filter(({ place }) => placeKey(place) === placeKey(seed))
+  const line = (list: Membership): ServerLine | undefined => list.servers.get(BigInt(named.map(idOf)[0] ?? -1))
+  if (!isWildcard(line(membership)) || hostKind(seed.host) === 'loopback') return members
+  const list = members
+    .flatMap(({ answer }) => answer?.membership ?? [])
+    .find((one) => line(one) && !isWildcard(line(one)))
+  const aliases = list === undefined ? [] : await findAliases(named, list, options)
+  if (aliases.length === 0) return members
+  const known = members.filter((member) => !aliases.includes(member))
+  return [...known, ...(await askAtOwnAddresses(aliases, { known, membership: list!, among: new Set() }, options))]
+}
+
+const isWildcard = (line: ServerLine | undefined): boolean =>
+  line !== undefined && hostKind(clientPlaceOf(line).host) === 'wildcard'
 
 const hasAnswer = ({ answer }: ObservedMember): boolean => answer !== null
 

@@ -13,7 +13,7 @@
  */
 
 import { allowLookupTime } from '../lookup.ts'
-import { askAtOwnAddresses, findAliases } from './aliases.ts'
+import { askAtOwnAddresses, findAliases, withoutWildcardAlias } from './aliases.ts'
 import { askFound, believed, unasked } from './discover.ts'
 import { identify, keepsConfig, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
@@ -73,9 +73,11 @@ export async function observeEnsemble(
   const agreed = isStatic
     ? await byCommonList(all, current.length, { membership, among }, options)
     : { all, membership }
+  const isOneSeed = areSeeds && isStatic && places.length === 1
+  const placed = isOneSeed ? await withoutWildcardAlias(agreed.all, places[0]!, membership, options) : agreed.all
   options.signal?.throwIfAborted()
   const last = Number.MAX_SAFE_INTEGER
-  const sorted = agreed.all
+  const sorted = placed
     .map((member) => remembered(member, options.met))
     .sort((a, b) => (idOf(a) ?? last) - (idOf(b) ?? last))
   const members = await withNonServingLeader(sorted, agreed.membership, options)
