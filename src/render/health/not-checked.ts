@@ -1,13 +1,17 @@
 import type { RuleCheck } from '../../operations/health/checks.ts'
 import { groupBy } from '../../support/group.ts'
+import { plural } from '../../support/plural.ts'
 
-/** One line for each reason, with at most `most` rule names. Disks matter most, so their line comes first. */
+/** One line for each reason: that of the disks first, then by the number of rules. `most` limits lines and names. */
 export function notCheckedLines(checks: readonly RuleCheck[], most: number = Infinity): readonly string[] {
-  const rank = ({ code }: RuleCheck): number => (code === 'health.disk-usage' ? 0 : 1)
-  const sorted = checks.toSorted((a, b) => rank(a) - rank(b))
-  return [...groupBy(sorted, ({ notChecked }) => notChecked)].map(([reason, rules]) => {
+  const weight = (rules: readonly RuleCheck[]): number =>
+    rules.some(({ code }) => code === 'health.disk-usage') ? checks.length : rules.length
+  const groups = [...groupBy(checks, ({ notChecked }) => notChecked)].sort(([, a], [, b]) => weight(b) - weight(a))
+  const lines = groups.slice(0, most).map(([reason, rules]) => {
     const names = rules.slice(0, most).map(({ code }) => code.slice('health.'.length))
     const more = rules.length > most ? ` and ${rules.length - most} more` : ''
     return `not checked: ${names.join(', ')}${more} (${reason})`
   })
+  const rest = groups.slice(most).flatMap(([, rules]) => rules).length
+  return rest === 0 ? lines : [...lines, `not checked: ${plural(rest, 'other rule')}; --json lists all`]
 }

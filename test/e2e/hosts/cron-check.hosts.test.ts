@@ -91,6 +91,8 @@ for (const deployment of DEPLOYMENTS.filter(({ sample }) => FULL || sample.lengt
       const { operator } = ensemble
       witness = await startWitness(ensemble.network, ensemble.ids)
       for (const id of VOTERS) witness.loadThrough(id)
+      // The writers abandon their sessions after a fault. Without others, their expiry would be a collapse in sessions.
+      witness.holdSessions(VOTERS, 20)
       await addName(operator, 'zk', VOTERS.map(ensemble.host))
       await startBalancer(witness.host, VOTERS.map(ensemble.host))
       const leading = await leader()

@@ -21,6 +21,8 @@ export interface Witness {
   writeThrough(id: number): void
   /** Adds a steady stream of updates through this server. */
   loadThrough(id: number): void
+  /** Keeps this many idle sessions open on any of these servers. */
+  holdSessions(ids: readonly number[], count: number): void
   /** Sends this many updates at once through a server, and waits for the replies. */
   burst(id: number, count: number): Promise<void>
   /** The latency of the slowest update of `loadThrough` that was acknowledged after `since`; 0 below 10 ms. */
@@ -76,6 +78,7 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
       writing.add(id)
     },
     loadThrough: (id) => void commands.write(`load zk${id}\n`),
+    holdSessions: (servers, count) => void commands.write(`idle ${servers.map((id) => `zk${id}:2181`)} ${count}\n`),
     async burst(id, count) {
       const before = bursts
       commands.write(`burst zk${id} ${count}\n`)

@@ -14,6 +14,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
  *
  *   write HOST   creates znodes through that server from now on; prints "ack NAME SENT ACKNOWLEDGED" (epoch ms) for each
  *   load HOST    updates a znode through that server, up to 50 times a second; prints "slow ACKNOWLEDGED MS" from 10 ms on
+ *   idle HOSTS N keeps N sessions open, which move between the servers of that connect string
  *   burst HOST N sends N updates at once, and prints "burst" when all have been answered
  *   read HOST N  prints "read N NAMES CONFIG": the znodes that the server has after a sync, and its membership
  */
@@ -29,6 +30,7 @@ public class Witness {
             new Thread(() -> {
                 if (words[0].equals("write")) write(words[1]);
                 else if (words[0].equals("load")) load(words[1]);
+                else if (words[0].equals("idle")) idle(words[1], Integer.parseInt(words[2]));
                 else if (words[0].equals("burst")) burst(words[1], Integer.parseInt(words[2]));
                 else read(words[1], words[2]);
             }).start();
@@ -75,6 +77,16 @@ public class Witness {
             } catch (Exception e) {
                 // The server does not serve.
             }
+        }
+    }
+
+    static void idle(String hosts, int count) {
+        ZKClientConfig config = new ZKClientConfig();
+        config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
+        try {
+            for (int i = 0; i < count; i++) new ZooKeeper(hosts, 40000, event -> {}, config);
+        } catch (Exception e) {
+            e.printStackTrace();
         }
     }
 
