@@ -5,7 +5,7 @@ import { isServerText, levelOf } from './record.ts'
 
 const MAX_LINES = 60
 const TROUBLE =
-  /error|exception|fail|cannot|can't|could not|unable|denied|not (?:found|permitted|set)|no such|invalid|illegal|killed|^[^\s:]+ ?: /i
+  /error|exception|fail|cannot|can't|could not|unable|denied|not (?:found|permitted|set)|no such|invalid|illegal|unrecognized|improperly|killed|^[^\s:]+ ?: /i
 const HARMLESS =
   /^\s*(?:SLF4J|log4j:|WARNING|NOTE|Picked up|Mode:|Client port|Error contacting service|.*VM warning|\[[\d.]+s\]\[(?:info|warning)|.*-XX:|[\w@.~:/[\] -]*[$#] )/
 

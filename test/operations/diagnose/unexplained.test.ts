@@ -85,6 +85,13 @@ test.each([
   expect([result.cause, result.servers.length]).toEqual([cause, 1])
 })
 
+test('a JVM that rejects an option is quoted with that option', async () => {
+  const { findings } = await diagnose(
+    `${BANNER}Unrecognized VM option 'Gone'\nError: Could not create the Java Virtual Machine.\n`,
+  )
+  expect(findings[0]!.excerpt).toContain("'Gone'")
+})
+
 test.each([
   [`${BANNER}Exception in thread "main" java.lang.Error: 未知\n`, undefined],
   [`${BANNER}java.lang.InternalError: no such thing\n\tat jdk.internal.A.b(A.java:1)\n`, undefined],
