@@ -56,7 +56,8 @@ function firstFault(from: Membership, steps: readonly Step[], down: readonly num
   return checkPlan({ from, steps, down, behind: [], empty: [], failures: 0, emptyReturns: false }).counterexample
 }
 
-function split(from: Membership, to: Membership): Counterexample | null {
+/** Two quorums without a common member while both lists are in use, or null. Throws `usage` for too many voters. */
+export function split(from: Membership, to: Membership): Counterexample | null {
   const fault = firstFault(from, [{ kind: 'files', to }])
   return fault?.kind === 'two-leaders' ? fault : null
 }

@@ -1,9 +1,13 @@
 #!/bin/sh
-# Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS
+# Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs. The script only reads.
+# Each PATH is a further file that the server would open.
 # "section" and "try" come from src/net/remote/frame.ts, and src/ensemble/survey/parse.ts describes the output.
-# shellcheck disable=SC2012,SC2013,SC2046,SC2086,SC3013 # Process directories have plain names, and every shell has -ef.
+# shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC3013 # Process directories have plain names, and every shell has -ef.
 id=$1 port=$2 config=$3 given_data=$4 given_logs=$5 diagnosis=$6
+shift 6
+newline="
+"
 variables="^(TZ|ZOO_LOG_DIR|LOG_DIR|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS|_JAVA_OPTIONS)="
 
 words() { tr "\n\0" " \n" <"$1"; }
@@ -25,6 +29,20 @@ show() {
   fi
 }
 show_all() { while IFS= read -r file; do case $file in /*) [ ! -f "$file" ] || show "$1" "$file" ;; esac; done; }
+
+# Adds paths and their ancestors to those whose owners and modes are printed at the end.
+opened=$newline
+opens() {
+  for entry do
+    while case $entry in /?*) ;; *) false ;; esac; do
+      case $opened in *"$newline$entry$newline"*) break ;; esac
+      [ ! -e "$entry" ] || opened=$opened$entry$newline
+      entry=${entry%/*}
+    done
+  done
+}
+opens_lines() { IFS=$newline; set -f; set -- $1; set +f; unset IFS; opens "$@"; }
+opens "$@"
 
 # Without nanoseconds, the clock is exact only at the moment when its second changes.
 clock() {
@@ -51,8 +69,6 @@ servers=$(for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmd
     printf "%s %s\n" "${file%/*}" "$name"
   }
 done)
-newline="
-"
 units=$(grep -l -E "^ExecStart=.*(zkServer|zookeeper-server|QuorumPeerMai[n]|ZOOMAIN|/zookeeper)" \
   /etc/systemd/system/*.service /run/systemd/generator*/*.service /usr/lib/systemd/system/*.service /lib/systemd/system/*.service)
 unit_files() { for unit in $units; do printf "%s\n" "$unit" "/etc/systemd/system/${unit##*/}.d/"*.conf; done; }
@@ -90,7 +106,7 @@ config=$(absolute "$config" "$PWD")
 section source "$source"
 data=$(setting dataDir "$config")
 
-process="" state=absent cwd=""
+process="" state=absent cwd="" used_logs="" dynamic=""
 [ -r /proc/1/cmdline ] || state=unknown
 IFS=$newline; set -f; set -- $servers; set +f; unset IFS
 for server do if same "${server#* }" "$config"; then process=${server%% *}; break; fi; done
@@ -113,6 +129,11 @@ else
   # The program is not run to learn its version, because exec may be root and the process anyone's.
   section java; [ -z "$bin" ] || grep -h ^JAVA_VERSION= "${bin%/*}/../release" "${bin%/*}/../../release"
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"
+  opens_lines "$(words "$process/cmdline" |
+    sed -n -e "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p" -e "s|^-Dzookeeper.ssl.quorum.[A-Za-z]*.location=||p")"
+  used_logs=$(ls -l "$process/fd" | sed -n "s|^l.w.* -> \(/.*\)/version-2/log[.][0-9a-f]*\$|\1|p")
+  used_logs=${used_logs%%"$newline"*}
+  section logs "$used_logs"
   section descriptors "$(ls "$process/fd" | wc -l)"
   section mounts; sed "s/^\([^ ]* \)\{4\}\([^ ]* r.\).* \(r.\)[^ ]*\$/\2 \3/" "$process/mountinfo"
   if [ -n "$diagnosis" ]; then
@@ -127,7 +148,8 @@ launcher_files() {
   unit_text | sed -n "s/^EnvironmentFile=-*//p"
   printf "%s\n" "$conf/environment" /etc/default/zookeeper /etc/sysconfig/zookeeper "$conf/zookeeper-env.sh" "$conf/java.env"
 }
-launcher_files | show_all launcher
+launchers=$(launcher_files)
+printf "%s\n" "$launchers" | show_all launcher
 if [ -n "$config" ]; then
   show config "$config"
   dynamic=$(absolute "$(setting dynamicConfigFile "$config")" "$cwd")
@@ -145,17 +167,16 @@ if [ -n "$diagnosis" ]; then
 fi
 
 # The directories come last, because a failed disk can block.
-user=$(id -u)
 describe() {
   if [ ! -d "$1" ]; then absence "$1"; section directory $status "$1"; return; fi
   section directory present "$1"
-  readlink -f "$1"; stat -L -c "%u %g %a %U" "$1"; ls -ldL "$1" | cut -c 11
-  if [ -w "$process/root$1" ]; then section user "$user" writes; fi
   versioned=$1/version-2
-  [ -d "$versioned" ] || versioned=$1
+  if [ -d "$versioned" ]; then readlink -f "$1"; else versioned=$1; fi
+  readlink -f "$versioned"
+  opens "$versioned"
   section disk "$(stat -f -c "%c %d" "$versioned")"; df -Pk "$versioned" | tail -n 1
 }
-newest() { (cd "$1" && IFS=$newline && set -f && set -- $(ls -1t | head -n 20000) && { [ $# = 0 ] || stat -c "%s %Y %n" -- "$@" 2>&1 || printf "0 0 %s\n" "$@"; }); }
+newest() { (cd "$1" && IFS=$newline && set -f && set -- $(ls -1t | head -n 20000) && { [ $# = 0 ] || stat -L -c "%s %Y %u:%g:%a:%U:%n" -- "$@" 2>&1 || printf "0 0 ::::%s\n" "$@"; }); }
 data=$(absolute "$data" "$cwd")
 logs=$(setting dataLogDir "$config")
 logs=$(absolute "${logs:-$data}" "$cwd")
@@ -169,7 +190,7 @@ if [ -n "$data" ]; then
   show acceptedEpoch "$data/version-2/acceptedEpoch"
 fi
 seen=
-for directory in "$data" "$logs" "$given_data" "$given_logs"; do
+for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
   case "|$seen|" in *"|$directory|"*) continue ;; esac
   seen="$seen|$directory"
   describe "$directory"
@@ -181,3 +202,15 @@ for directory in "$data" "$logs" "$given_data" "$given_logs"; do
   section listing "$directory/version-2"; ls -lAt "$directory/version-2/" 2>&1 | head -n 5000
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
+
+opens "$config" "$dynamic" "${data:+$data/myid}"
+opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*ssl.quorum.[A-Za-z]*.location[=:[:space:]]*//p" <"$config")"
+IFS=$newline; set -f; set -- $opened
+[ $# != 0 ] || exit 0
+section owners; stat -L -c "%u %g %a %Z %U:%n" "$@"
+section acls; ls -ldL "$@" | grep "^.\{10\}+"
+section grants "$(id -u)"
+for entry do
+  if [ -r "$process/root$entry" ]; then printf "r %s\n" "$entry"; fi
+  if [ -w "$process/root$entry" ]; then printf "w %s\n" "$entry"; fi
+done

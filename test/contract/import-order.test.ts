@@ -5,7 +5,7 @@ import { ROOT } from '../helpers/cli.ts'
 
 const TOPICS = [
   ...'log snapshot config data quorum inspect znode health ensemble'.split(' '),
-  ...'roll reconfig recover sandbox backup diagnose demo meta'.split(' '),
+  ...'diagnose roll reconfig recover sandbox backup demo meta'.split(' '),
 ]
 
 /** The directories of src/, lowest first. A file may import only from its own directory and from earlier ones. */

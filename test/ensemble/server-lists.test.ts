@@ -41,6 +41,7 @@ describe('server lists', () => {
 
   test.each([
     ['a wildcard for itself', listOf([2, 3], 'conf', 'server.1=0.0.0.0:2888:3888'), THREE],
+    ['another name for a peer', listOf([1, 3], 'conf', 'server.2=zk2:2888:3888'), THREE],
     ['its own client port', listOf([2, 3], 'conf', `${entry(1)};2181`), THREE],
     [
       'a voting view without the observer',

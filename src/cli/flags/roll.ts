@@ -13,6 +13,7 @@ const RISKS = [
   'java-version',
   'membership',
   'moved-data',
+  'data-rejected',
   'disk',
   'config-read-only',
   'quorum-tls',

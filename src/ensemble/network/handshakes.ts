@@ -71,10 +71,11 @@ export function judgeHandshakes(
 }
 
 function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[], now: number) {
-  const ends = evidence.flatMap((member) => (restarted.includes(member.id) ? afterRestart(member) : running(member)))
+  const ends = evidence.map((member) => (restarted.includes(member.id) ? afterRestart(member) : running(member)))
   const unchecked = new Map(ends.flatMap(({ member, unknown }) => (unknown ? [[member.id, unknown] as const] : [])))
-  const pairs = ends.flatMap((from) =>
-    ends.filter((to) => connects(from.member, to.member)).map((to) => ({ from, to })),
+  const live = ends.filter((end) => end.restarted || end.member.port !== null)
+  const pairs = live.flatMap((from) =>
+    live.filter((to) => connects(from.member, to.member)).map((to) => ({ from, to })),
   )
   const judged = pairs.map(({ from, to }) => ({ from, to, problems: problemsOf(from, to, now) }))
   const passed = judged.filter(({ from, to, problems }) => problems.length === 0 && !from.unknown && !to.unknown).length
@@ -85,6 +86,7 @@ function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[]
 const connects = (from: QuorumTls, to: QuorumTls): boolean =>
   from !== to && (to.votes || (from.votes && to.id < from.id))
 
+const EITHER_PROTOCOL = 'with portUnification, a probe does not show whether it connects with TLS'
 const NOTHING_KNOWN = { dials: null, accepts: null, chain: null, source: '', trusted: null, unusable: undefined }
 
 function afterRestart(member: QuorumTls): Endpoint {
@@ -105,11 +107,11 @@ function afterRestart(member: QuorumTls): Endpoint {
   }
 }
 
-/** A member that is down has no connections. The trust store in memory cannot be seen, so the one on disk stands in. */
-function running(member: QuorumTls): Endpoint | [] {
+/** The trust store in memory cannot be seen, so the one on disk stands in. */
+function running(member: QuorumTls): Endpoint {
   const { port, disk } = member
-  if (port === null) return []
   const known = { ...NOTHING_KNOWN, member, restarted: false }
+  if (port === null) return { ...known, unknown: 'it does not answer, or its election port is unknown' }
   const trusted = disk?.trustStore.state === 'read' ? disk.trustStore.certificates : null
   if (port.speaks === 'unseen') return { ...known, trusted, unknown: 'its election port did not answer a handshake' }
   if (port.speaks === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
@@ -118,7 +120,7 @@ function running(member: QuorumTls): Endpoint | [] {
     // A port that accepts both does not show which protocol its server uses to connect.
     dials: port.speaks === 'tls' ? 'TLS' : null,
     accepts: port.speaks === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
-    unknown: trusted === null ? 'its trust store cannot be read' : undefined,
+    unknown: trusted === null ? 'its trust store cannot be read' : port.speaks === 'both' ? EITHER_PROTOCOL : undefined,
   }
 }
 

@@ -35,7 +35,7 @@ export interface TlsOnDisk {
 export interface QuorumTls {
   readonly id: number
   readonly votes: boolean
-  /** Null if the member is not running. */
+  /** Null if it was not probed. */
   readonly port: ElectionPort | null
   /** Null if its zoo.cfg cannot be read. */
   readonly disk: TlsOnDisk | null

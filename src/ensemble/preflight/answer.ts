@@ -8,7 +8,10 @@ import { nameList } from '../network/text.ts'
 export const QUESTIONS = {
   config: 'the release accepts zoo.cfg',
   membership: 'zoo.cfg has the expected membership',
+  access: 'the server can read its configuration',
+  launcher: 'the launcher and JAAS files are unchanged',
   'data-directory': 'the data directory has its data',
+  'data-files': 'the release accepts the data directory',
   disk: 'the data disks are writable and have space',
   'config-directory': 'the server can write a new dynamic file',
   'quorum-tls': 'quorum TLS handshakes succeed',
@@ -18,11 +21,13 @@ export const QUESTIONS = {
 export type Question = keyof typeof QUESTIONS
 
 /** Each fault with its refusal. Its name is the value of --accept that overrides it, except for `empty-data`. */
-const REFUSALS = {
+export const REFUSALS = {
   'config.rejected': 'config',
+  'config.jvm-flag-invalid': 'config',
   membership: 'membership',
   'empty-data': 'forgetful',
   'moved-data': 'forgetful',
+  'data-rejected': 'data',
   disk: 'disk',
   'config-read-only': 'config-read-only',
   'quorum-tls': 'quorum-tls',
@@ -38,11 +43,13 @@ interface Faulty {
   readonly remedy: string
   /** The member would still start as a member of an ensemble. */
   readonly starts?: boolean
+  /** This change does not depend on the fault, or repairs it. */
+  readonly tolerated?: boolean
 }
 
 export type Outcome =
-  | { readonly answer: 'yes'; readonly warning?: string }
-  | { readonly answer: 'unknown'; readonly why: string }
+  | { readonly answer: 'yes'; readonly examined: readonly string[]; readonly warning?: string | undefined }
+  | { readonly answer: 'unknown'; readonly why: string; readonly warning?: string | undefined }
   | Faulty
 
 /** `server` is null for an answer about the whole ensemble. */
@@ -50,43 +57,63 @@ export type Answer = Outcome & { readonly question: Question; readonly server: n
 
 export type No = Extract<Answer, { answer: 'no' }>
 
-export const YES: Outcome = { answer: 'yes' }
+/** A member, file or link that a question needs. `gap` says why it was not examined. */
+export interface Need {
+  readonly subject: string
+  readonly gap?: string | undefined
+}
+
+/** `subject` counts as examined only if `isSeen`. */
+export const need = (subject: string, isSeen: boolean, gap: string): Need => (isSeen ? { subject } : { subject, gap })
+
+/** The outcome of a search that found no fault. It is the only source of a yes. */
+export function noFaultIn(needs: readonly Need[], warning?: string): Outcome {
+  const why = needs.length === 0 ? 'nothing was examined' : needs.find(({ gap }) => gap !== undefined)?.gap
+  if (why !== undefined) return { answer: 'unknown', why, warning }
+  return { answer: 'yes', examined: needs.map(({ subject }) => subject), warning }
+}
 
 export const unknown = (why: string): Outcome => ({ answer: 'unknown', why })
 
 export const no = (fault: Fault, problem: string, remedy: string): Faulty => ({ answer: 'no', fault, problem, remedy })
 
-export const faultsOf = (answers: readonly Answer[]): readonly No[] => answers.filter((one) => one.answer === 'no')
+const faultsOf = (answers: readonly Answer[]): readonly No[] => answers.filter((one) => one.answer === 'no')
 
-export const isAccepted = ({ fault }: No, accept: readonly string[]): boolean =>
-  fault !== 'empty-data' && accept.includes(fault)
-
-export function refusalFor({ fault, problem, remedy, server }: No): Refusal {
+/** The refusal for the first fault that is neither tolerated nor accepted. */
+export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
+  const first = faultsOf(answers).find(
+    ({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)),
+  )
+  if (first === undefined) return null
+  const { fault, problem, remedy, server } = first
   const override = fault === 'empty-data' ? '' : `. To proceed anyway, pass --accept ${fault}`
   return refusal(REFUSALS[fault], `${problem}. ${remedy}${override}`, server === null ? null : { server })
 }
 
-/** The refusal for the first fault that is not accepted. */
-export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
-  const fault = faultsOf(answers).find((one) => !isAccepted(one, accept))
-  return fault === undefined ? null : refusalFor(fault)
-}
-
-/** The accepted faults and the warnings, each as a sentence about one server or the ensemble. */
+/** The faults and the warnings, each as a sentence about one server or the ensemble. */
 export function warningsOf(answers: readonly Answer[]): readonly { server: number | null; message: string }[] {
   return answers.flatMap((one) => {
-    const message = one.answer === 'no' ? one.problem : one.answer === 'yes' ? one.warning : undefined
+    const message = one.answer === 'no' ? one.problem : one.warning
     return message === undefined ? [] : [{ server: one.server, message }]
   })
+}
+
+const serversOf = (answers: readonly Answer[]): readonly string[] => [
+  ...new Set(answers.flatMap(({ server }) => (server === null ? [] : [String(server)]))),
+]
+
+/** What was examined, if these answers pass together. Every "checked" and "passed" of the preflight is derived here. */
+export function passedOn(answers: readonly Answer[]): string | undefined {
+  const passed = answers.filter((one) => one.answer === 'yes').filter(({ warning }) => warning === undefined)
+  if (passed.length === 0 || passed.length < answers.length) return undefined
+  const ids = serversOf(passed)
+  return ids.length > 0 ? nameList(ids) : passed.flatMap(({ examined }) => examined).join(', ')
 }
 
 /** The servers whose answer is unknown, with the reasons: `servers 1, 2 (reason); server 3 (reason)`. */
 export function unknownText(answers: readonly Answer[]): string {
   const open = answers.filter((one) => one.answer === 'unknown')
   return [...groupBy(open, ({ why }) => why)]
-    .map(([why, same]) => {
-      const ids = [...new Set(same.flatMap(({ server }) => (server === null ? [] : [String(server)])))]
-      return ids.length === 0 ? why : `${nameList(ids)} (${why})`
-    })
+    .map(([why, same]) => (serversOf(same).length === 0 ? why : `${nameList(serversOf(same))} (${why})`))
     .join('; ')
 }

@@ -1,13 +1,16 @@
 /* The configuration that a member will read at its next start, from the survey of its host. Pure. */
+import { posix } from 'node:path'
 import { readEnsemble } from '../../config/ensemble.ts'
+import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { type Member, settingsOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { judge, type ServerView } from '../../config/verdict/verdict.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
+import { utf8 } from '../../net/remote/frame.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
-import { no, type Outcome, unknown, YES } from './answer.ts'
+import { need, no, noFaultIn, type Outcome, unknown } from './answer.ts'
 
 export interface NextStart {
   readonly survey: Survey
@@ -44,15 +47,37 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
     properties,
     settings,
     flags: new Map(flags.map(([key, value]) => [key, { key, value, file, line: 0 }])),
-    jvm: null,
+    jvm: launcherEnv(survey, file),
     dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: stored ?? [] },
     ensemble: readEnsemble(entries ?? []),
     myid: { state: 'id', id: BigInt(id) },
     proposed: survey.files.next?.status === 'read',
-    writable: survey.configDir?.writable !== 'no',
+    writable: survey.configDir?.writable.answer !== 'no',
   }
   const lines = entries?.map(({ key, value }) => `${key}=${value}`)
   return { survey, config, dynamic, list: lines && membershipOf(lines, 'file') }
+}
+
+function launcherEnv({ launchers }: Survey, config: string): Member['jvm'] {
+  return readLauncherEnv(posix.dirname(config), (file) =>
+    launchers
+      .filter(({ path }) => posix.normalize(path) === file)
+      .slice(0, 1)
+      .map(({ path, status, content }) => ({ file: path, text: status === 'read' ? utf8(content) : null })),
+  )
+}
+
+/** File times have a resolution of one second, and so has the boot time that dates a process. */
+export const SLACK_MS = 2000
+
+export function isAfterStart(survey: Survey | undefined, timeMs: number | undefined): boolean {
+  const started = survey?.process?.startedAtMs
+  return started !== undefined && timeMs !== undefined && timeMs > started + SLACK_MS
+}
+
+/** Whether the server was started before the last change of its zoo.cfg. */
+export function predatesConfig(survey: Survey | undefined): boolean {
+  return isAfterStart(survey, survey?.files.config?.modifiedMs)
 }
 
 function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextStart['dynamic'] {
@@ -68,8 +93,8 @@ const DEPENDS_ON_JVM = /class was not found|Multiple address feature is disabled
 /** Every name resolves to this address here, so an error that mentions it proves nothing. It is never contacted. */
 const SOME_ADDRESS = '192.0.2.1'
 
-/** Whether the release's parser accepts the files. `myid` is the first line of that file, or null if it is missing. */
-export function judgeConfig(next: NextStart, name: string, release: Release, myid: string | null): Outcome {
+/** Whether the release's parser accepts the files. `myid` is that file's first line: null if it is missing, undefined if unseen. */
+export function judgeConfig(next: NextStart, id: number, release: Release, myid: string | null | undefined): Outcome {
   const { config, dynamic, survey } = next
   if (dynamic === undefined) return unknown(`cannot read ${config.dynamic!.file}`)
   const proposed = bytesOf(survey.files.next)
@@ -80,15 +105,16 @@ export function judgeConfig(next: NextStart, name: string, release: Release, myi
       if (path === config.dynamic?.file) return dynamic ?? 'missing'
       return proposed === undefined ? 'missing' : parseProperties(proposed)
     },
-    myid: () => (myid === null ? 'missing' : { line: myid }),
+    myid: () => (myid === null ? 'missing' : { line: myid ?? String(id) }),
     lookup: () => ({ address: SOME_ADDRESS }),
     // An unwritable directory is a question of its own.
     writable: () => true,
   }
   const { serverError } = judge(config.file, view, release)
-  if (serverError === null) return YES
+  if (serverError === null)
+    return noFaultIn([{ subject: config.file }, need('myid', myid !== undefined, 'cannot read myid')])
   if (DEPENDS_ON_JVM.test(serverError)) return unknown('the result depends on the class path or JVM flags')
   if (serverError.includes(SOME_ADDRESS)) return unknown('the result depends on name resolution')
-  const problem = `${name} would not start, because ZooKeeper ${release.name} rejects ${config.file}: ${serverError}`
+  const problem = `server ${id} would not start, because ZooKeeper ${release.name} rejects ${config.file}: ${serverError}`
   return no('config.rejected', problem, 'Correct the file')
 }

@@ -1,7 +1,7 @@
 /* Whether quorum TLS handshakes succeed in every state that a change passes through. Pure. */
 import { type HandshakeFault, judgeHandshakes } from '../network/handshakes.ts'
 import type { QuorumTls } from '../network/quorum-tls.ts'
-import { type Answer, no, type Outcome, unknown, YES } from './answer.ts'
+import { type Answer, no, noFaultIn, type Outcome } from './answer.ts'
 
 export interface Restart {
   readonly id: number
@@ -25,15 +25,21 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
       ({ member, peers }) => leads || member === id || peers.includes(id),
     )
   const ids = restarts.map(({ id }) => id)
-  const last = judgeHandshakes(evidence, ids)
   const steps = restarts.map((step, i) => ({ ...step, faults: faultsOfStep(step, ids.slice(0, i)) }))
-  const faults = steps.length === 0 ? last.faults : steps.flatMap((step) => (step.serving ? step.faults : []))
+  const faults =
+    steps.length === 0
+      ? judgeHandshakes(evidence, []).faults
+      : steps.flatMap((step) => (step.serving ? step.faults : []))
   if (faults.length === 0) {
+    const states = ids.length === 0 ? [[]] : ids.map((_, i) => ids.slice(0, i + 1))
+    const gaps = states.map((restarted) => judgeHandshakes(evidence, restarted).unchecked)
+    const answers = evidence.map(({ id }) =>
+      about(id, noFaultIn(gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })))),
+    )
     // Starting a member that is not serving cannot cost the quorum.
     const [risk] = steps.flatMap((step) => step.faults)
-    const open = [...last.unchecked].map(([id, why]) => about(id, unknown(why)))
-    const warned = risk === undefined ? [] : [about(risk.member, { answer: 'yes', warning: risk.message })]
-    return { answers: [...(open.length > 0 ? open : [about(null, YES)]), ...warned], repairNeedsOutage: false }
+    if (risk !== undefined) answers.push(about(risk.member, { ...no('quorum-tls', risk.message, ''), tolerated: true }))
+    return { answers, repairNeedsOutage: false }
   }
   const lasting = faults.find(({ repairedByRestart }) => !repairedByRestart)
   const { member, message } = lasting ?? faults[0]!

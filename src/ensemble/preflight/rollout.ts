@@ -8,6 +8,7 @@ import { judgeRollingChange, listText, type RollingVerdict } from '../../quorum/
 import { nameList } from '../network/text.ts'
 import type { Survey } from '../survey/model.ts'
 import { no, type Outcome } from './answer.ts'
+import { predatesConfig, SLACK_MS } from './next-start.ts'
 import { completed, listChange, quorumList } from './server-lists.ts'
 
 export interface Rollout {
@@ -70,8 +71,7 @@ function isDeployed(list: Membership, members: readonly RolloutMember[], from: M
   const agrees = (member: RolloutMember): boolean =>
     member.deployed === undefined
       ? !stays(member)
-      : // Files may spell the hosts differently where no server reports them.
-        listChange(member.deployed, { ...list, from: from.from, version: from.version }) === undefined
+      : listChange(member.deployed, { ...list, from: from.from, version: from.version }) === undefined
   return votersOf(list).length > 1 && listed.some(stays) && listed.every(agrees)
 }
 
@@ -87,15 +87,6 @@ function unsafe(
       ? 'Restore the old list, and change the membership with "zkops reconfig"'
       : `Deploy these lists one after another, with a complete roll after each: ${lists.map(listText).join(' then ')}`
   return no('membership', problem, remedy)
-}
-
-/** File times have a resolution of one second, and so has the boot time that dates a process. */
-const SLACK_MS = 2000
-
-/** Whether the server was started before the last change of its zoo.cfg. */
-export function predatesConfig(survey: Survey | undefined): boolean {
-  const [started, changed] = [survey?.process?.startedAtMs, survey?.files.config?.modifiedMs]
-  return started !== undefined && changed !== undefined && changed > started + SLACK_MS
 }
 
 /**

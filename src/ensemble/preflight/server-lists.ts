@@ -31,27 +31,37 @@ export function completed(list: Membership, complete: Membership): Membership {
   }
 }
 
-/**
- * Which differences between hosts count. A server may report the name of an address that is written as a literal, so
- * only a difference between two names or two literals is `certain`.
- */
-type Hosts = 'any' | 'certain' | 'none'
+/** A server may report the name of an address that is written as a literal, so only `certain` differences of hosts can count. */
+type Hosts = 'certain' | 'none'
 
-/** Describes how the list `deployed` differs from `running`, or returns undefined if a restart would change nothing. */
-export function listChange(deployed: Membership, running: Membership, hosts: Hosts = 'any'): string | undefined {
-  const [next, now] = [deployed, completed(running, deployed)].map((list) => listText(quorumList(list)))
-  if (next !== now) return `the servers ${next} instead of ${now}`
-  // Only a static list that a server reports in full has the addresses of its own file.
-  if (running.version || running.from === 'voting-view' || running.from === 'file') return undefined
-  for (const [id, { addresses }] of deployed.servers) {
-    const pair = [addresses, running.servers.get(id)!.addresses]
+export interface AddressChange {
+  readonly key: string
+  readonly running: string
+  readonly deployed: string
+}
+
+/** The entries of both lists whose addresses differ. */
+export function addressChanges(deployed: Membership, running: Membership, hosts: Hosts): readonly AddressChange[] {
+  // Only a static list that a server reports has the addresses of its own file.
+  if (running.version || running.from === 'file') return []
+  return [...deployed.servers].flatMap(([id, { addresses }]) => {
+    const pair = [addresses, running.servers.get(id)?.addresses ?? addresses]
     const names = pair.flat().map(({ host }) => unbracketed(host))
     const isMixed = new Set(names.map((name) => isIP(name) === 0)).size > 1
-    const portsOnly =
-      hosts === 'none' || (hosts === 'certain' && isMixed) || names.some((name) => hostKind(name) === 'wildcard')
+    const portsOnly = hosts === 'none' || isMixed || names.some((name) => hostKind(name) === 'wildcard')
     const text = (all: typeof addresses): string => all.map(peerAddress).sort().join('|')
     const [written, used] = pair.map((all) => text(portsOnly ? all.map((one) => ({ ...one, host: '' })) : all))
-    if (written !== used) return `server.${id}=${text(pair[0]!)} instead of ${text(pair[1]!)}`
-  }
-  return undefined
+    return written === used ? [] : [{ key: `server.${id}`, deployed: text(pair[0]!), running: text(pair[1]!) }]
+  })
+}
+
+/**
+ * Describes how the list `deployed` differs from `running`. Hosts are left to the network probes. Ports are not, because
+ * nothing listens on the quorum port of a follower.
+ */
+export function listChange(deployed: Membership, running: Membership, hosts: Hosts = 'none'): string | undefined {
+  const [next, now] = [deployed, completed(running, deployed)].map((list) => listText(quorumList(list)))
+  if (next !== now) return `the servers ${next} instead of ${now}`
+  const [moved] = addressChanges(deployed, running, hosts)
+  return moved && `${moved.key}=${moved.deployed} instead of ${moved.running}`
 }

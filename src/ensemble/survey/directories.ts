@@ -1,89 +1,41 @@
 /*
  * The directories in a survey. Each is a series of sections:
  *
- *   directory present|missing|denied PATH    the real path, "UID GID MODE USER" and "+" for an ACL follow
- *   user UID writes                          the user of exec, if it may write there in the server's namespace
+ *   directory present|missing|denied PATH    its real path follows, and that of version-2 if that exists
  *   disk INODES FREE                         a line of df -Pk follows
  *   id                                       the content of myid follows
- *   files                                    "SIZE MODIFIED NAME" for each file of version-2
+ *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
  */
 import { type Section, utf8 } from '../../net/remote/frame.ts'
-import type { DataFile, Directory, DiskSpace, Owner } from './model.ts'
+import type { DataFile, Directory, DiskSpace } from './model.ts'
+import { type Permissions, UNKNOWN } from './permissions.ts'
 
-/** What decides whether a process may write. */
-export interface Credentials {
-  readonly uid: number
-  readonly groups: readonly number[]
-  /** The process has CAP_DAC_OVERRIDE. */
-  readonly overridesModes: boolean
-  /** The mounts in its namespace, in the order in which they were made. */
-  readonly mounts: readonly { readonly point: string; readonly readOnly: boolean }[]
-}
-
-type Writability = Pick<Directory, 'writable' | 'whyNotWritable'>
-
-const YES: Writability = { writable: 'yes', whyNotWritable: undefined }
-const UNKNOWN: Writability = { writable: 'unknown', whyNotWritable: undefined }
-const WRITE_AND_SEARCH = 0o3
-const CAP_DAC_OVERRIDE = 2
-
-/** `status` is /proc/PID/status, and each of `mounts` is "POINT OPTION SUPERBLOCK-OPTION". */
-export function credentialsOf(status: string, mounts: readonly string[]): Credentials | undefined {
-  const numbers = (name: string): readonly number[] =>
-    (new RegExp(`^${name}:(.*)`, 'm').exec(status)?.[1]?.match(/\d+/g) ?? []).map(Number)
-  // The fourth id is the one that file systems check.
-  const [uid, gid] = [numbers('Uid')[3], numbers('Gid')[3]]
-  if (uid === undefined || gid === undefined) return undefined
-  const capabilities = Number.parseInt(/^CapEff:\s*\w*(\w)$/m.exec(status)?.[1] ?? '0', 16)
-  return {
-    uid,
-    groups: [gid, ...numbers('Groups')],
-    overridesModes: (capabilities & CAP_DAC_OVERRIDE) !== 0,
-    mounts: mounts.map((line) => {
-      const [point = '', ...options] = line.split(' ')
-      const decoded = point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
-      return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro') }
-    }),
-  }
-}
-
-export function directoriesOf(sections: readonly Section[], server: Credentials | undefined): readonly Directory[] {
+export function directoriesOf(sections: readonly Section[], permissions: Permissions): readonly Directory[] {
   const starts = sections.flatMap(({ kind }, i) => (kind === 'directory' ? [i] : []))
   return starts.map((start, i): Directory => {
     const own = sections.slice(start, starts[i + 1])
     const part = (kind: string): Section | undefined => own.find((section) => section.kind === kind)
     const [, status, path = ''] = /^(\w+) (.*)/.exec(own[0]!.detail) ?? []
-    const [, realPath = path, uid, gid, mode, user, acl] =
-      /^(\/.*)\n(\d+) (\d+) ([0-7]+) (.*)\n(\+)?/.exec(utf8(own[0]!.body)) ?? []
-    const owner =
-      user === undefined ? undefined : { user, uid: Number(uid), gid: Number(gid), mode: Number.parseInt(mode!, 8) }
+    const [realPath, realStore] = utf8(own[0]!.body).split('\n').filter(Boolean)
+    const writable = realPath === undefined ? UNKNOWN : permissions.write(path, realPath)
+    const versioned = `${path}/version-2`
+    const dataFiles = dataFilesOf(part('files'), versioned, permissions)
     const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
     return {
       path,
       status: status === 'present' || status === 'missing' ? status : 'denied',
-      owner,
-      ...(owner && server ? writability(server, realPath, owner, acl !== undefined, part('user')?.detail) : UNKNOWN),
+      owner: permissions.inodes.get(path),
+      writable,
+      store:
+        realStore === undefined
+          ? // Without a listing, version-2 may exist and be hidden from the user of exec.
+            { path, writable: dataFiles === undefined ? UNKNOWN : writable }
+          : { path: versioned, writable: permissions.write(versioned, realStore, true) },
       disk: diskOf(part('disk')),
       myid: myid === undefined ? undefined : Number(myid),
-      dataFiles: dataFilesOf(part('files')),
+      dataFiles,
     }
   })
-}
-
-function writability(server: Credentials, path: string, owner: Owner, hasAcl: boolean, execUser = ''): Writability {
-  const no = (whyNotWritable: string): Writability => ({ writable: 'no', whyNotWritable })
-  const mount = server.mounts
-    .filter(({ point }) => `${path}/`.startsWith(`${point}/`))
-    .sort((a, b) => a.point.length - b.point.length)
-    .at(-1)
-  if (mount?.readOnly) return no(`${mount.point || '/'} is mounted read-only for the server`)
-  const isOwner = server.uid === owner.uid
-  const bits = owner.mode >> (isOwner ? 6 : server.groups.includes(owner.gid) ? 3 : 0)
-  if (server.overridesModes) return YES
-  if (hasAcl && !isOwner) return execUser === `${server.uid} writes` ? YES : UNKNOWN
-  if ((bits & WRITE_AND_SEARCH) === WRITE_AND_SEARCH) return YES
-  const name = owner.user === 'UNKNOWN' ? `uid ${owner.uid}` : owner.user
-  return no(`it belongs to ${name} with mode ${owner.mode.toString(8)}, and the server runs as uid ${server.uid}`)
 }
 
 function diskOf(section: Section | undefined): DiskSpace | undefined {
@@ -99,11 +51,21 @@ function diskOf(section: Section | undefined): DiskSpace | undefined {
 }
 
 /** If stat fails, as it does for a file that was just purged, every name is repeated without size and time. */
-function dataFilesOf(section: Section | undefined): readonly DataFile[] | undefined {
+function dataFilesOf(
+  section: Section | undefined,
+  directory: string,
+  permissions: Permissions,
+): DataFile[] | undefined {
   if (section === undefined || section.error !== undefined) return undefined
+  // Files get their ACLs from the directory, or together with it.
+  const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
   const files = new Map<string, DataFile>()
-  for (const [, bytes, seconds, name] of utf8(section.body).matchAll(/^(\d+) (\d+) (.+)$/gm)) {
-    if (!files.has(name!)) files.set(name!, { name: name!, bytes: Number(bytes), modifiedMs: 1000 * Number(seconds) })
+  const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
+  for (const [, bytes, seconds, uid, gid, mode, user = '', name = ''] of lines) {
+    if (files.has(name)) continue
+    const inode = { user, uid: Number(uid), gid: Number(gid), mode: Number.parseInt(mode!, 8), hasAcl }
+    const readable = mode ? permissions.read(`${directory}/${name}`, inode) : UNKNOWN
+    files.set(name, { name, bytes: Number(bytes), modifiedMs: 1000 * Number(seconds), readable })
   }
   return [...files.values()]
 }

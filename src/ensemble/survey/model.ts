@@ -31,6 +31,8 @@ export interface ServerProcess {
   readonly maxOpenFiles: number | undefined
   readonly cwd: string | undefined
   readonly javaVersion: string | undefined
+  /** The dataLogDir in which it has a transaction log open. */
+  readonly logDirectory: string | undefined
 }
 
 export interface Owner {
@@ -39,6 +41,18 @@ export interface Owner {
   readonly gid: number
   readonly mode: number
 }
+
+/** What the running server may do. `why` is a clause such as "/data is mounted read-only for the server". */
+export type Permission = { readonly answer: 'yes' | 'unknown' } | { readonly answer: 'no'; readonly why: string }
+
+export interface OpenedPath {
+  readonly readable: Permission
+  /** The last change of its content or attributes. Unlike the modification time, a copy does not preserve it. */
+  readonly changedMs: number
+}
+
+/** Too little for the epoch files and the first transactions. */
+export const FULL_DISK_BYTES = 1 << 20
 
 export interface DiskSpace {
   readonly totalBytes: number
@@ -53,6 +67,7 @@ export interface DataFile {
   readonly name: string
   readonly bytes: number
   readonly modifiedMs: number
+  readonly readable: Permission
 }
 
 export interface Directory {
@@ -60,9 +75,9 @@ export interface Directory {
   readonly status: 'present' | 'missing' | 'denied'
   readonly owner: Owner | undefined
   /** Whether the running server can create files in it. */
-  readonly writable: 'yes' | 'no' | 'unknown'
-  /** A clause about the directory, such as "it is on a read-only mount". */
-  readonly whyNotWritable: string | undefined
+  readonly writable: Permission
+  /** Where a server keeps its data files: version-2, or the directory itself until that is created. */
+  readonly store: { readonly path: string; readonly writable: Permission }
   readonly disk: DiskSpace | undefined
   /** The number in its myid file. */
   readonly myid: number | undefined
@@ -112,5 +127,7 @@ export interface Survey {
   readonly dataLogDir: Directory | undefined
   /** These three, and the directories that the caller gave. */
   readonly directories: readonly Directory[]
+  /** The configuration, launcher and JAAS files and the quorum TLS stores that exist. */
+  readonly paths: ReadonlyMap<string, OpenedPath>
   readonly logging: LoggingFacts
 }

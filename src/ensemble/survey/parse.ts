@@ -1,17 +1,18 @@
 /*
- * Parses the sections that templates/exec/survey.sh prints. Those of directories are described in directories.ts.
+ * Parses the sections that templates/exec/survey.sh prints. See also directories.ts and permissions.ts.
  *
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
  *   cwd PATH, stat FIELDS, descriptors COUNT     of the process, as are status, java, environment, mounts, cgroup and open
+ *   logs DIRECTORY                               where the process has a transaction log open
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
  *   paths                                        the directories of the configuration, the snapshots and the logs
  *   listing DIRECTORY                            the output of ls
  */
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { ScriptResult } from '../../net/remote/script.ts'
-import { credentialsOf, directoriesOf } from './directories.ts'
+import { directoriesOf } from './directories.ts'
 import { flagsIn, flagsOfCommand, variablesOf, withEnvironment } from './flags.ts'
 import {
   type ClockReading,
@@ -21,6 +22,7 @@ import {
   SURVEYED_FILES,
   type Survey,
 } from './model.ts'
+import { credentialsOf, permissionsOf } from './permissions.ts'
 
 /** The kernel counts a process's start in hundredths of a second since the boot. */
 const TICK_MS = 10
@@ -41,7 +43,8 @@ export function parseSurvey({ sections, startedMs }: Pick<ScriptResult, 'section
   const launcherFlags = flagsIn(launcherText, variables)
   const process = processOf(detail, text)
   const ownFlags = process === undefined ? launcherFlags : flagsOfCommand(lines('process'))
-  const directories = directoriesOf(sections, credentialsOf(text('status'), lines('mounts')))
+  const permissions = permissionsOf(sections, credentialsOf(text('status'), lines('mounts')))
+  const directories = directoriesOf(sections, permissions)
   const [configDir, dataDir, dataLogDir] = text('paths')
     .split('\n')
     .map((wanted) => directories.find(({ path }) => path === wanted))
@@ -63,6 +66,9 @@ export function parseSurvey({ sections, startedMs }: Pick<ScriptResult, 'section
     dataDir,
     dataLogDir,
     directories,
+    paths: new Map(
+      [...permissions.inodes].map(([path, { changedMs }]) => [path, { changedMs, readable: permissions.read(path) }]),
+    ),
     logging: {
       utcOffset: detail('zone'),
       zoneNames: lines('zone'),
@@ -112,6 +118,7 @@ function processOf(detail: (kind: string) => string, text: (kind: string) => str
     openFiles: Number(detail('descriptors')) || undefined,
     maxOpenFiles: field('Max open files'),
     cwd: detail('cwd') || undefined,
+    logDirectory: detail('logs') || undefined,
     javaVersion: /^JAVA_VERSION="(.*)"/m.exec(text('java'))?.[1],
   }
 }

@@ -13,6 +13,8 @@ export interface SurveyOptions extends Pick<ScriptOptions, 'signal' | 'timeoutMs
   /** The directories that the running server reports, in place of the executor's. */
   readonly dataDir?: string | null
   readonly dataLogDir?: string | null
+  /** Further files that the server would open. */
+  readonly paths?: readonly string[] | undefined
 }
 
 export interface SurveyResult {
@@ -24,9 +26,9 @@ export interface SurveyResult {
 /** The executor's `id`, `config` and directories select the server on a shared host. Throws `usage`, `interrupted`. */
 export async function surveyHost(executor: Executor, options: SurveyOptions): Promise<SurveyResult> {
   const { id, config } = executor
-  const { dataDir = executor.dataDir, dataLogDir = executor.dataLogDir, port, diagnosis } = options
+  const { dataDir = executor.dataDir, dataLogDir = executor.dataLogDir, port, diagnosis, paths = [] } = options
   const directories = [dataDir, dataLogDir].map(withoutVersion)
-  const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '']
+  const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '', ...paths]
   const result = await runScript(executor, packagedScript('survey'), { ...options, args })
   const survey = result.sections.some(({ kind }) => kind === 'host') ? parseSurvey(result) : undefined
   return { survey, failure: result.failure }

@@ -3,38 +3,35 @@
  * decides by it what a quorum is, and nothing makes the lists agree.
  */
 import { canonicalServer, type ServerLine } from '../../config/ensemble.ts'
-import { hostKind } from '../../config/topology.ts'
 import { groupBy } from '../../support/group.ts'
 import type { Membership } from './membership.ts'
 import type { ObservedMember } from './model.ts'
 
 /**
  * The entries that only one of two lists has. Client addresses are ignored, because a member may know only its own.
- * A wildcard host, which a member may use for itself, matches any host. A voting view shows only the voters.
+ * So are hosts: members may have different names for one, and only a probe shows where a name leads. A voting view shows
+ * only the voters.
  */
 export function listDifferences(own: Membership, other: Membership): readonly string[] {
   const partial = own.from === 'voting-view' || other.from === 'voting-view'
-  const entriesOf = (list: Membership, counterpart: Membership): readonly string[] => [
-    ...[...list.servers.values()]
-      .filter(({ role }) => !partial || role === 'participant')
-      .map((server) => entryOf(server, counterpart.servers.get(server.id))),
-    ...(partial ? [] : list.text.split('\n').filter((line) => !line.startsWith('server.'))),
-  ]
-  const [here, there] = [entriesOf(own, other), entriesOf(other, own)]
+  const entriesOf = (list: Membership): ReadonlyMap<string, string> =>
+    new Map([
+      ...[...list.servers.values()].filter(({ role }) => !partial || role === 'participant').map(entryOf),
+      ...list.text
+        .split('\n')
+        .flatMap((line) => (partial || line.startsWith('server.') ? [] : [[line, line] as const])),
+    ])
+  const [here, there] = [entriesOf(own), entriesOf(other)]
   return [
-    ...there.filter((entry) => !here.includes(entry)).map((entry) => `missing: ${entry}`),
-    ...here.filter((entry) => !there.includes(entry)).map((entry) => `extra: ${entry}`),
+    ...[...there].filter(([key]) => !here.has(key)).map(([, entry]) => `missing: ${entry}`),
+    ...[...here].filter(([key]) => !there.has(key)).map(([, entry]) => `extra: ${entry}`),
   ]
 }
 
-function entryOf(server: ServerLine, counterpart: ServerLine | undefined): string {
-  const addresses = server.addresses.map((address, i) => {
-    const host = counterpart?.addresses[i]?.host
-    return hostKind(address.host) === 'wildcard' && host !== undefined && hostKind(host) !== 'wildcard'
-      ? { ...address, host }
-      : address
-  })
-  return `server.${server.id}=${canonicalServer({ ...server, addresses, client: null, secureClient: null })}`
+function entryOf(server: ServerLine): readonly [compared: string, shown: string] {
+  const ports = server.addresses.map(({ quorumPort, electionPort }) => `${quorumPort}:${electionPort}`).sort()
+  const shown = `server.${server.id}=${canonicalServer({ ...server, client: null, secureClient: null })}`
+  return [`${server.id} ${server.role} ${ports}`, shown]
 }
 
 export interface ListGroup {

@@ -3,15 +3,15 @@
  * (judge.ts), and adds what needs a probe. A change runs it for its plan, and again before each step.
  */
 
+import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
-import { type Answer, no, unknown, YES } from '../../ensemble/preflight/answer.ts'
+import { type Answer, need, no, noFaultIn, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
 import { counterOf } from '../../formats/zxid.ts'
-import type { Membership } from '../../net/observe/membership.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { checkMemberData } from '../../znodes/members/gate.ts'
@@ -20,6 +20,8 @@ export interface PreflightMember extends MemberEvidence {
   readonly observed: ObservedMember
   /** Null if its files are on this machine or out of reach. */
   readonly executor: Executor | null
+  /** Its entry after a membership change. A joiner that has adopted the membership is in no other list. */
+  readonly entry?: ServerLine | undefined
 }
 
 export interface PreflightRequest {
@@ -41,8 +43,8 @@ export interface PreflightRequest {
 export type Preflight = TlsVerdict
 
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
-  const { target, members, judged, restarts, signal } = request
-  const connected = members.filter(({ id }) => restarts.length > 0 || judged.includes(id))
+  const { target, members, judged, restarts, leaving, signal } = request
+  const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
   const [evidence, data] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, signal }),
     sameData(request),
@@ -53,21 +55,16 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
 }
 
 function tlsMember(member: PreflightMember): TlsMember {
-  const { id, votes, answer, observed, expected, executor } = member
+  const { id, votes, answer, observed, expected, executor, entry } = member
   const next = nextStartFor(member)
   const lists = [answer?.membership, typeof next === 'string' ? null : next.list, expected]
-  const election = answer === null ? null : electionOf(id, lists, observed.place.host)
-  return { id, votes, executor, election, config: typeof next === 'string' ? null : next.config }
-}
-
-function electionOf(
-  id: number,
-  lists: readonly (Membership | null | undefined)[],
-  host: string,
-): TlsMember['election'] {
-  const [address] = lists.flatMap((list) => list?.servers.get(BigInt(id))?.addresses[0] ?? [])
-  if (address?.electionPort == null) return null
-  return { host: hostKind(address.host) === 'wildcard' ? host : address.host, port: address.electionPort }
+  const [address] = [...lists.map((list) => list?.servers.get(BigInt(id))), entry].flatMap(
+    (one) => one?.addresses ?? [],
+  )
+  const config = typeof next === 'string' ? null : next.config
+  if (answer === null || address?.electionPort == null) return { id, votes, executor, config, election: null }
+  const host = hostKind(address.host) === 'wildcard' ? observed.place.host : address.host
+  return { id, votes, executor, config, election: { host, port: address.electionPort } }
 }
 
 /** A session is a transaction, and after the first one a 3.4 server has a log without a snapshot, which 3.5 refuses. */
@@ -81,7 +78,6 @@ async function sameData({ target, members, auth, leaving, gaining, signal }: Pre
   if (mustStayUnwritten(members)) return { ...about, ...unknown('3.4 has no transaction in this epoch to compare at') }
   const observed = members.map((member) => member.observed)
   const { answer, detail, cures } = await checkMemberData({ target, members: observed, auth, leaving, gaining, signal })
-  if (answer !== 'no') return { ...about, ...(answer === 'yes' ? YES : unknown(detail)) }
-  if (cures) return { ...about, answer: 'yes', warning: detail }
-  return { ...about, ...no('data-differs', detail, 'Follow its advice first') }
+  if (answer === 'no') return { ...about, ...no('data-differs', detail, 'Follow its advice first'), tolerated: cures }
+  return { ...about, ...noFaultIn([need('all running members', answer === 'yes', detail)]) }
 }

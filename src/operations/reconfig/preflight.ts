@@ -7,11 +7,10 @@ import { isLocalHost } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/text.ts'
 import {
   type Answer,
-  faultsOf,
-  isAccepted,
+  firstRefusal,
+  passedOn,
   QUESTIONS,
   type Question,
-  refusalFor,
   unknownText,
   warningsOf,
 } from '../../ensemble/preflight/answer.ts'
@@ -76,6 +75,7 @@ export async function preflightChecks(
       const executor = stays ? executorFor(observed, after.lines.get(id), target) : undefined
       return {
         ...{ id, answer, observed, expected, storesMembership: true },
+        entry: after.lines.get(id),
         votes: after.servers.get(id) === 'participant',
         release: nearestRelease(answer?.version ?? '') ?? releaseOf(DEFAULT_LINE)!,
         survey: await surveyOf(observed, executor, signal),
@@ -98,7 +98,7 @@ export async function preflightChecks(
   const weighed = answers.map((one): Answer => {
     const harmless =
       one.answer === 'no' && CHECKS['next start'].includes(one.question) && before.servers.has(one.server!)
-    return harmless ? { question: one.question, server: one.server, answer: 'yes', warning: one.problem } : one
+    return harmless ? { ...one, tolerated: true } : one
   })
   return Object.entries(CHECKS).flatMap(([check, questions]) => {
     const own = weighed.filter(({ question }) => questions.includes(question))
@@ -108,7 +108,7 @@ export async function preflightChecks(
 
 const CHECKS: Readonly<Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>> = {
   PRE7: ['disk'],
-  'next start': ['config', 'membership'],
+  'next start': ['config', 'membership', 'access'],
   'dynamic file': ['config-directory'],
   'quorum TLS': ['quorum-tls'],
   data: ['data'],
@@ -121,20 +121,17 @@ function preCheck(
   accept: readonly string[],
 ): PreCheck {
   const about = questions.map((question) => QUESTIONS[question]).join('; ')
-  const fault = faultsOf(answers).find((one) => !isAccepted(one, accept))
-  if (fault !== undefined) {
-    const { code, why } = refusalFor(fault)
-    return refused(check, about, why, code)
-  }
+  const refusal = firstRefusal(answers, accept)
+  if (refusal !== null) return refused(check, about, refusal.why, refusal.code)
   const warnings = warningsOf(answers).map(({ message }) => message)
   if (warnings.length > 0) {
     const risk = check === 'PRE7' ? 'reconfig.disk' : 'reconfig.preflight'
-    return warned(check, about, warnings.join('; '), faultsOf(answers).length > 0 ? 'reconfig.accepted' : risk)
+    return warned(check, about, warnings.join('; '), firstRefusal(answers, []) !== null ? 'reconfig.accepted' : risk)
   }
-  const open = unknownText(answers)
-  if (open !== '') return notChecked(check, about, open)
-  const ids = [...new Set(answers.flatMap(({ server }) => (server === null ? [] : [String(server)])))]
-  return passed(check, about, `checked on ${ids.length === 0 ? 'all running members' : nameList(ids)}`)
+  const examined = passedOn(answers)
+  return examined === undefined
+    ? notChecked(check, about, unknownText(answers))
+    : passed(check, about, `checked on ${examined}`)
 }
 
 /** Without dynamic reconfiguration, a membership has no version and no server writes it, so the lists are compared. */

@@ -29,7 +29,7 @@ import { blockedBy, blockedInOutage, nextOf } from './gates.ts'
 import { lockCheck, lockSession } from './lock.ts'
 import { loginBaseline, loginCheck, lostLogin } from './login.ts'
 import { requirePaths } from './paths.ts'
-import { requirePreflight } from './preflight.ts'
+import { requirePreflight, surveyMembers } from './preflight.ts'
 import { type Attempt, restartMember, type Step } from './step.ts'
 import { traceOf } from './trace.ts'
 import { verifyRoll } from './verify.ts'
@@ -74,12 +74,12 @@ async function carryOut(work: RollWork, { journal, lock, steps }: Run): Promise<
   const gate = async (): Promise<StepAction> => {
     const due = left.filter(({ phase }) => phase === left[0]!.phase)
     await refuseAfter(maintenance, work.found.target)
-    const { member, view } = await untilReachable(work, due)
+    const { member, view, pid } = await untilReachable(work, due)
     const own = due.find(({ id }) => id === member.id)!
     const phase = kind.phases[own.phase]!
     const trace = await traceOf(member)
     const login = work.logins?.get(own.n) ?? (await loginBaseline(member, view, work))
-    attempt = { n: own.n, member, view, last: left.length === 1 }
+    attempt = { n: own.n, member, view, pid, last: left.length === 1 }
     let step: Step
     return {
       n: own.n,
@@ -133,16 +133,18 @@ async function carryOut(work: RollWork, { journal, lock, steps }: Run): Promise<
 type Turn = Pick<Attempt, 'member' | 'view'>
 
 /** A probe takes time, so the gates are checked again if it was slow. Throws `refused.*`. */
-async function untilReachable(work: RollWork, due: readonly RollStep[]): Promise<Turn> {
+async function untilReachable(work: RollWork, due: readonly RollStep[]): Promise<Turn & Pick<Attempt, 'pid'>> {
   for (let turn = await untilOpen(work, due); ; ) {
     const started = clock.now()
     const { view, member } = turn
     const step = due.find(({ id }) => id === member.id)!
-    await Promise.all([requirePreflight(view, step, work), requirePaths(view, member, work)])
-    if (clock.now() - started < LOOK_MS) return turn
+    const surveys = await surveyMembers(view, [member.id], work)
+    await Promise.all([requirePreflight(view, step, surveys, work), requirePaths(view, member, work, surveys)])
+    const pid = surveys.get(member.id)?.process?.pid
+    if (clock.now() - started < LOOK_MS) return { ...turn, pid }
     const probed = turn
     turn = await untilOpen(work, due)
-    if (turn.member.id === probed.member.id && turn.view.leaders[0] === probed.view.leaders[0]) return turn
+    if (turn.member.id === probed.member.id && turn.view.leaders[0] === probed.view.leaders[0]) return { ...turn, pid }
   }
 }
 

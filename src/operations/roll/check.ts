@@ -50,7 +50,10 @@ export async function checkRoll(
     (downtime ? null : infeasible)
   const idle = ids.length === 0 && kind.kind !== 'reconfig enable'
   if (refused !== null || idle) return refusedRoll(refused ?? unhealthy)
-  const [flight, paths] = await Promise.all([rollPreflight(view, steps, surveys, roll), checkPaths(view, ids, roll)])
+  const [flight, paths] = await Promise.all([
+    rollPreflight(view, steps, surveys, roll),
+    checkPaths(view, ids, roll, surveys),
+  ])
   if (unhealthy !== null && !flight.repairNeedsOutage) return refusedRoll(unhealthy)
   const answers = [...unsafe, ...flight.answers]
   const outage = downtime || flight.repairNeedsOutage

@@ -28,7 +28,7 @@ import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readThere } from './member-config.ts'
 import { notInEffectYet } from './not-in-effect.ts'
 import { checkReplaceable } from './replaceable.ts'
-import { type RollMember, WILDCARD } from './view.ts'
+import type { RollMember } from './view.ts'
 import type { KindData, RollKindOf, RollScene } from './work.ts'
 
 export interface ConfigOptions {
@@ -149,6 +149,8 @@ function movesMembers(drafts: readonly MemberDraft[]): Refusal | null {
   const why = `${changedKeys(draft).filter(isMembershipKey).join(', ')} of server ${draft.id} would change, and a rolling restart cannot safely change the membership. See: zkops help reconfig`
   return refusal('membership', why, draft)
 }
+
+const WILDCARD = /=(0\.0\.0\.0|\[[0:]+\]):/
 
 /** With reconfig enabled, all members adopt the leader's entries, including the wildcard that it uses for itself. */
 function publishesWildcard(drafts: readonly MemberDraft[]): Refusal | null {

@@ -7,6 +7,7 @@ import { idOf, placeKey, stateOf } from '../../net/observe/model.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { isLeaving, runningList, stepProblem, votesIn, wrongList } from './rollout.ts'
 import {
   canSpare,
@@ -66,6 +67,9 @@ export function noLeaderHint({ members, overview }: RollView): string {
     : noQuorumHint(overview)
 }
 
+/** The lists differ for a while in a rollout, and for good if the user has accepted that. */
+const needsOneList = ({ rollout, anyLists }: RollView): boolean => rollout === undefined && anyLists !== true
+
 /** What keeps the whole roll from beginning. `ids`: who is to be restarted. */
 export function refusalOf(view: RollView, ids: readonly number[], downtime = false): Refusal | null {
   const { members, leaders, membership, overview } = view
@@ -97,9 +101,10 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   }
   const unknown = learnersUnknown(view)
   if (unknown !== undefined) return refuse('members-unknown', unknown)
-  const differing = view.rollout === undefined ? listsDiffer(view) : undefined
+  const differing = needsOneList(view) ? listsDiffer(view) : undefined
   if (differing !== undefined) {
-    return refuse('members-differ', `${differing}. Correct that list and restart that member manually first`)
+    const remedy = 'Deploy one list on all members. To proceed anyway, pass --accept membership'
+    return refuse('members-differ', `${differing}. ${remedy}`)
   }
   const missing = votersIn(view).filter(({ ready }) => !ready)
   const outside = missing.filter(({ id }) => !ids.includes(id))
@@ -123,7 +128,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   if (vital === undefined || (downtime && missing.length === 0)) return null
   const system = membership !== null && membership.groups.size > 0 ? 'quorum of the groups' : 'majority'
   const others = votersIn(view).filter(({ ready, id }) => ready && id !== vital.id)
-  const why = `without ${vital.name}, the serving voters (${others.length}) are not a ${system}`
+  const why = `without ${vital.name}, ${plural(others.length, 'serving voter')} would remain, which is not a ${system}`
   if (missing.length === 0) return refuse('no-spare', why)
   const [{ name }] = missing as [RollMember]
   return degraded(`${name} is not serving, and ${why}: start ${name} first`)
@@ -185,10 +190,11 @@ export function blockedBy(view: RollView, id: number, config: string | null, dow
   if (downtime && onlyMissing(view, id)) return undefined
   if (leaders.length !== 1)
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
-  if (rollout === undefined && !sameConfig(now, config)) {
+  // A dynamic membership changes only by a reconfiguration, which no roll may overlook.
+  if ((needsOneList(view) || (rollout === undefined && membership?.version)) && !sameConfig(now, config)) {
     return `the membership has changed: the configuration version is now ${versionText(membership!.version)}`
   }
-  const differing = rollout === undefined ? listsDiffer(view) : undefined
+  const differing = needsOneList(view) ? listsDiffer(view) : undefined
   if (differing !== undefined) return differing
   const others = votersIn(view).filter((member) => !member.ready && member.id !== id)
   if (others.length > 0) return `${names(others)} is not serving`
@@ -221,7 +227,8 @@ export function notBack(view: RollView, id: number, before: RollView): string | 
   const leader = view.members.find((member) => member.id === leaders[0])!
   const unplanned = view.rollout && wrongList(own, view.rollout)
   if (unplanned !== undefined) return unplanned
-  if (!view.rollout && differs(own, leader, before)) return `the configuration of ${own.name} differs from the leader's`
+  if (needsOneList(view) && differs(own, leader, before))
+    return `the configuration of ${own.name} differs from the leader's`
   const lost = lostSince(before, view, id)
   if (lost.length > 0) return `${names(lost)} stopped serving`
   const counted = uncounted(view)

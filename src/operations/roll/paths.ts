@@ -17,6 +17,7 @@ import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
+import { deployedList, type Surveys } from './preflight.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { RollKind, RollScene } from './work.ts'
 
@@ -30,7 +31,12 @@ export interface PathJudgement {
 }
 
 /** `ids` are the members that are still to be restarted. */
-export async function checkPaths(view: RollView, ids: readonly number[], roll: Roll): Promise<PathJudgement> {
+export async function checkPaths(
+  view: RollView,
+  ids: readonly number[],
+  roll: Roll,
+  surveys: Surveys = new Map(),
+): Promise<PathJudgement> {
   const restarted = view.members.filter(({ id }) => ids.includes(id))
   // A member that is not serving goes first, and starting it cannot cost the quorum. The gates probe once it is back.
   if (restarted.some(({ ready, role }) => !ready && role === 'participant')) {
@@ -38,7 +44,7 @@ export async function checkPaths(view: RollView, ids: readonly number[], roll: R
     return { refused: null, findings: [], notes: restarted.length > 1 ? [later] : [] }
   }
   const voters = restarted.some(({ role }) => role === 'participant')
-  const report = await probeFor(view, restarted, roll, voters)
+  const report = await probeFor(view, restarted, surveys, roll, voters)
   const faults = relevantFaults(report, ids)
   const notes = notesOf(report)
   if (faults.length === 0) return { refused: null, findings: [], notes }
@@ -54,9 +60,14 @@ export async function checkPaths(view: RollView, ids: readonly number[], roll: R
 }
 
 /** Probes what the restart of `member` needs, which for a leader is every path. Throws `refused.blocked-path`. */
-export async function requirePaths(view: RollView, member: RollMember, roll: Roll): Promise<void> {
+export async function requirePaths(
+  view: RollView,
+  member: RollMember,
+  roll: Roll,
+  surveys: Surveys = new Map(),
+): Promise<void> {
   if (!member.ready || roll.accept.includes(BLOCKED_PATH)) return
-  const faults = relevantFaults(await probeFor(view, [member], roll, false), [member.id])
+  const faults = relevantFaults(await probeFor(view, [member], surveys, roll, false), [member.id])
   if (faults.length === 0) return
   throw new ZkopsError('refused.blocked-path', `cannot restart ${member.name}: ${faultsText(faults)}`, {
     hint: `Repair the network (zkops health network${roll.found.target.flags}), or pass --accept ${BLOCKED_PATH}.`,
@@ -78,6 +89,7 @@ function notesOf({ passed, unchecked }: PathReport): readonly string[] {
 function probeFor(
   view: RollView,
   restarted: readonly RollMember[],
+  surveys: Surveys,
   roll: Roll,
   allVoters: boolean,
 ): Promise<PathReport> {
@@ -89,18 +101,19 @@ function probeFor(
     if (!to.votes && (!from.votes || to.id > from.id)) return false
     return electing || isRestarted(from) || isRestarted(to) || (allVoters && from.votes && to.votes)
   }
-  const members = view.members.filter(({ ready }) => ready).map((member) => pathMember(member, view, roll))
+  const members = view.members.filter(({ ready }) => ready).map((member) => pathMember(member, view, surveys, roll))
   return probePaths(members, { needs, timeoutMs: roll.found.target.timeoutMs, signal: roll.signal })
 }
 
-function pathMember(member: RollMember, view: RollView, roll: Roll): PathMember {
+function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: Roll): PathMember {
   const { id, role, state } = member
   const { target } = roll.found
+  // A member that the roll restarts will use the addresses in its file.
+  const onDisk = deployedList(member, view, surveys, roll)
+  const deployed = onDisk && (view.rollout || roll.members.some((one) => one.id === id)) ? onDisk : undefined
   const reported = (of: number): readonly PeerAddress[] | undefined => {
     const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
-    const entries = [view.rollout?.files.get(id), ...lists, view.membership].flatMap(
-      (list) => list?.servers.get(BigInt(of)) ?? [],
-    )
+    const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(of)) ?? [])
     // A wildcard is valid only in the member's own entry.
     return entries.find(({ addresses }) => of === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'))
       ?.addresses

@@ -7,7 +7,8 @@ import { consumedAs } from '../../config/verdict/static-keys.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { nameList } from '../../ensemble/network/text.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
-import { predatesConfig } from '../../ensemble/preflight/rollout.ts'
+import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
+import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -37,7 +38,9 @@ export async function pendingSettings(
       const next = nextStartFor({ id: member.id, survey })
       if (typeof next === 'string' || !member.ready) return []
       const release = releaseFor(member, scene)
+      const [list, running] = [next.config.dynamic === null ? next.list : null, member.answer!.membership]
       const settings = [
+        ...(list && running ? addressChanges(list, running, 'certain') : []),
         ...reportedSettings(member, next.config, release),
         ...(await systemSettings(member, next.config, release, scene)),
       ]

@@ -3,16 +3,19 @@ import { DEFAULT_LINE, nearestRelease, type Release } from '../../config/release
 import {
   type Answer,
   firstRefusal,
+  passedOn,
   QUESTIONS,
   type Question,
   unknownText,
   warningsOf,
 } from '../../ensemble/preflight/answer.ts'
-import { adoptsMembership, nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { nextStartFor } from '../../ensemble/preflight/judge.ts'
+import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
 import { bytesOf } from '../../ensemble/preflight/next-start.ts'
 import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import type { Membership } from '../../net/observe/membership.ts'
+import { listDifferences } from '../../net/observe/server-lists.ts'
 import { type ErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
@@ -49,7 +52,12 @@ export function releaseFor(member: RollMember, { observer, found }: RollScene): 
 }
 
 /** The static list in a member's zoo.cfg, unless the member would take the membership from its peers. */
-function deployedList(member: RollMember, view: RollView, surveys: Surveys, scene: RollScene): Membership | undefined {
+export function deployedList(
+  member: RollMember,
+  view: RollView,
+  surveys: Surveys,
+  scene: RollScene,
+): Membership | undefined {
   const next = nextStartFor({ id: member.id, survey: surveys.get(member.id) })
   if (typeof next === 'string' || adoptsMembership(next, view.membership, releaseFor(member, scene))) return undefined
   return next.list ?? undefined
@@ -71,7 +79,9 @@ export function pendingRollout(view: RollView, surveys: Surveys, scene: RollScen
     deployed: deployedList(member, view, surveys, scene),
     survey: surveys.get(member.id),
   }))
-  return judgeRollout(members, leader.answer?.membership ?? listInUse(view, surveys, scene), leader.id)
+  // The list that the members are judged by has more than a voting view, unless the leader uses another one.
+  const [own, inUse] = [leader.answer?.membership, listInUse(view, surveys, scene)]
+  return judgeRollout(members, own != null && listDifferences(own, inUse).length > 0 ? own : inUse, leader.id)
 }
 
 /** `steps` are in order. Only the first step of each member is judged, and the later ones when their turn comes. */
@@ -129,8 +139,8 @@ export async function rollPreflight(
 }
 
 /** Throws `refused.*` if the preflight finds a fault that is not accepted. */
-export async function requirePreflight(view: RollView, step: RollStep, roll: Roll): Promise<void> {
-  const { answers } = await rollPreflight(view, [step], await surveyMembers(view, [step.id], roll), roll)
+export async function requirePreflight(view: RollView, step: RollStep, surveys: Surveys, roll: Roll): Promise<void> {
+  const { answers } = await rollPreflight(view, [step], surveys, roll)
   const refused = firstRefusal(answers, roll.accept)
   if (refused !== null) throw new ZkopsError(refused.code as ErrorCode, refused.why)
 }
@@ -140,7 +150,7 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   const questions = [...groupBy(answers, ({ question }) => question)]
   const clauses = (some: readonly (readonly [Question, unknown])[]): string =>
     some.map(([question]) => QUESTIONS[question]).join('; ')
-  const passed = questions.filter(([, all]) => all.every((one) => one.answer === 'yes' && one.warning === undefined))
+  const passed = questions.filter(([, all]) => passedOn(all) !== undefined)
   const open = groupBy(questions, ([, all]) => unknownText(all) || undefined)
   return [
     ...(passed.length === 0 ? [] : [`checked: ${clauses(passed)}`]),

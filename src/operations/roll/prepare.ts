@@ -53,7 +53,7 @@ const LOAD_BYTES_PER_MS = 5000
 /** Throws as findTarget does, `server.refused` when nobody answers, `usage` for unknown members and without a command. */
 export async function prepareRoll(options: RollOptions, context: RollContext, kindOf: RollKindOf): Promise<Change> {
   const found = await findTargetToChange(options.live)
-  const observer = await observerOf(found, context.signal)
+  const observer = await observerOf(found, context.signal, options.accept)
   const view = observer.first
   if (view.members.every(({ answer }) => answer === null)) {
     throw noAnswerError(targetName(found.target), view.overview, found.target.flags)

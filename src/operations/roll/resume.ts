@@ -49,7 +49,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const accept = [...new Set([...(chosen.accept ?? []), ...(options.accept ?? [])])]
   const rollback = options.rollback ?? chosen.rollback ?? true
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const observer = await afterElection(found, Math.min(waitMs, ELECTION_MS), context.signal)
+  const observer = await afterElection(found, Math.min(waitMs, ELECTION_MS), context.signal, accept)
   const listed = observer.first.members.filter(({ id }) => ids.includes(id))
   const scene = await sceneOf({
     found,
@@ -104,10 +104,15 @@ const ELECTION_MS = 15_000
 const LOOK_MS = 250
 
 /** A roll that was killed while it restarted the leader leaves an election, in which members do not even tell their ids. */
-async function afterElection(found: FoundTarget, patienceMs: number, signal: AbortSignal): Promise<Observer> {
+async function afterElection(
+  found: FoundTarget,
+  patienceMs: number,
+  signal: AbortSignal,
+  accept: readonly string[],
+): Promise<Observer> {
   const until = clock.now() + patienceMs
   for (;;) {
-    const observer = await observerOf(found, signal)
+    const observer = await observerOf(found, signal, accept)
     const { leaders, members, overview } = observer.first
     const away = members.filter(({ ready, role }) => !ready && role === 'participant')
     // One voter may have been left stopped. A voter that responds is still rejoining.
@@ -167,7 +172,7 @@ function leftOf(
 
 function movedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
   const now = configText(view.membership)
-  const moved = !sameConfig(now, planned)
+  const moved = !sameConfig(now, planned) && !(view.anyLists && !view.membership?.version)
   if (!moved && missing.length === 0 && !isCutOff(view.overview)) return null
   if (!moved && view.leaders.length === 0) {
     const why = `${noLeaderText(view)}. ${noLeaderHint(view)} Then resume`

@@ -101,7 +101,7 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
 
 /** Why a restarted member does not use the list that it should, if it reports one. */
 export function wrongList({ id, name, answer }: RollMember, rollout: Rollout): string | undefined {
-  const change = answer?.membership == null ? undefined : listChange(nextList(rollout, id), answer.membership, 'none')
+  const change = answer?.membership == null ? undefined : listChange(nextList(rollout, id), answer.membership)
   return change === undefined ? undefined : `${name} does not use its deployed list, which has ${change}`
 }
 

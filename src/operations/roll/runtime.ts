@@ -8,7 +8,7 @@ import { accessOf } from '../../ensemble/access.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { type SurveyOptions, surveyHost } from '../../ensemble/survey/survey.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { askMemberFor } from '../../net/observe/ask.ts'
 import { serverFiles } from '../../sandbox/files.ts'
@@ -33,6 +33,7 @@ export interface MemberRuntime {
 export async function surveyOf(
   member: RollMember,
   { actions, signal }: Pick<RollScene, 'actions' | 'signal'>,
+  options: Pick<SurveyOptions, 'paths' | 'timeoutMs'> = {},
 ): Promise<Survey | undefined> {
   const reported = actionMember(member)
   const { exec, values } = actions.executor(reported, 'restart')
@@ -42,8 +43,12 @@ export async function surveyOf(
   const config = values.config ?? sandbox?.config ?? null
   const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
   const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
-  return (await surveyHost({ ...values, exec, config }, { signal, port: member.place.clientPort, dataDir, dataLogDir }))
-    .survey
+  return (
+    await surveyHost(
+      { ...values, exec, config },
+      { ...options, signal, port: member.place.clientPort, dataDir, dataLogDir },
+    )
+  ).survey
 }
 
 export async function runtimesOf(members: readonly RollMember[], scene: RollScene): Promise<readonly MemberRuntime[]> {
@@ -77,7 +82,7 @@ export async function runtimesOf(members: readonly RollMember[], scene: RollScen
   return Promise.all(members.map(runtimeOf))
 }
 
-function unavailable(error: unknown): null {
+export function unavailable(error: unknown): null {
   if (!(error instanceof ZkopsError) || isCode(error, 'interrupted')) throw error
   return null
 }

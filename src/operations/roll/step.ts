@@ -4,7 +4,7 @@
  * 1. What is known of its process is kept, in the journal too.
  * 2. What stops and starts it runs; between a stop and a start its process has to be gone.
  * 3. It is back when its process is another one, it serves as the leader counts it, and nobody else has suffered
- *    (gates.ts). One that is known to have ended is not waited for.
+ *    (gates.ts). One that has exited is not waited for (failed-start.ts).
  */
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
@@ -13,6 +13,7 @@ import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { isRunning } from '../../support/process-identity.ts'
+import { causeText, type StartWatch, watchStart } from './failed-start.ts'
 import { lostSince, notBack, UNREACHED } from './gates.ts'
 import { isAnew, type Trace, traceOf } from './trace.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
@@ -31,6 +32,8 @@ export interface Attempt {
   readonly member: RollMember
   /** The ensemble before the step began. */
   readonly view: RollView
+  /** The member's process on its host, if the survey found it. */
+  readonly pid: number | undefined
   /** No step follows. */
   readonly last: boolean
 }
@@ -42,7 +45,7 @@ export interface Step {
 
 /** `trace` identifies the process before the restart. Throws `stopped.*`, `server.*`, `environment.*`, `interrupted`. */
 export async function restartMember(
-  { n, member, view: before, last }: Attempt,
+  { n, member, view: before, pid, last }: Attempt,
   trace: Trace,
   work: RollWork,
   journal: OpenJournal,
@@ -53,6 +56,7 @@ export async function restartMember(
   await phase.before?.(member)
   const started = clock.now()
   const port = watchPort(member, trace)
+  const start = watchStart(member, pid, work)
   let wasAway = false
   try {
     for (const action of steps) {
@@ -63,7 +67,7 @@ export async function restartMember(
       }
     }
     const ran = clock.now()
-    const view = await untilBack(member, before, work, last, async (now) => {
+    const view = await untilBack(member, before, work, start, last, async (now) => {
       const anew = isAnew(trace, await traceOf(now), now, wasAway || port.seenAway)
       // Without a pid or counters, only this note tells a resumed roll that the member was restarted.
       if (anew === true && trace.process === null)
@@ -90,6 +94,7 @@ export async function restartAgain(member: RollMember, before: RollView, work: R
   const { actions, signal } = work
   const own = actionMember(member)
   const trace = await traceOf(member)
+  const watch = watchStart(member, undefined, work)
   for (const action of actions.restart(own)) {
     await runAction(action, true, signal).catch((error) => {
       const start = action.does === 'restart' && isCode(error, 'stopped.command') ? actions.start(own) : null
@@ -98,7 +103,7 @@ export async function restartAgain(member: RollMember, before: RollView, work: R
     })
     if (action.does === 'stop') await untilGone(member, trace, work)
   }
-  await untilBack(member, before, work, false, async () => undefined)
+  await untilBack(member, before, work, watch, false, async () => undefined)
 }
 
 /** Looks whether somebody listens, where nothing else tells that a process went. */
@@ -134,6 +139,7 @@ async function untilBack(
   { id, name }: RollMember,
   before: RollView,
   work: RollWork,
+  start: StartWatch,
   last: boolean,
   unproved: (now: RollMember) => Promise<string | undefined>,
 ): Promise<RollView> {
@@ -153,7 +159,8 @@ async function untilBack(
       progress.finish()
       return view
     }
-    const ended = waited > APPEAR_MS && now !== undefined && (await actions.hasEnded(actionMember(now)))
+    const isSilent = waited > APPEAR_MS && now?.answer === null && !now.unreached
+    const ended = isSilent && (await (actions.sandbox ? actions.hasEnded(actionMember(now)) : start.hasExited()))
     if (away === undefined && waited > waitMs) throw notRestarted(name, why)
     const lost = lostSince(before, view, id)
     if (waited > waitMs && now?.ready === true && lost.length > 0) {
@@ -165,8 +172,9 @@ async function untilBack(
       const logs = actions.sandbox === null ? '' : ` (zkops sandbox logs ${actions.sandbox.name} ${id})`
       const also = down.length === 0 ? '' : `; ${namesOf(down)} went down in the meantime`
       const check = `Check the log of ${name}${logs}${now?.state === 'looking' || now?.unreached ? `, and ${networkCheck(work)}` : ''}.`
+      const cause = down.length === 0 && !now?.ready && !now?.unreached ? await start.cause() : undefined
       throw new ZkopsError('stopped.not-back', `${name} ${what}${also}`, {
-        hint: down.length === 0 ? check : `Start ${namesOf(down)}. ${CHECK_COMMAND}`,
+        hint: down.length === 0 ? (cause ? causeText(cause) : check) : `Start ${namesOf(down)}. ${CHECK_COMMAND}`,
       })
     }
     await clock.sleep(LOOK_MS, signal)

@@ -3,7 +3,6 @@
  * file says that it takes TLS: one that does not would take a handshake for the id of a server.
  */
 import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
-import type { AskedPort } from '../health/certs/check.ts'
 import type { RollMember, RollView } from './view.ts'
 
 export interface MemberPort extends ElectionPort {
@@ -42,12 +41,5 @@ export function memberPorts(
         ...(await probeElectionPort(place, { ...asking, expectsTls: asking.takesTls(member) })),
       }
     }),
-  )
-}
-
-/** As health certs judges them. */
-export function askedPorts(ports: readonly MemberPort[]): readonly AskedPort[] {
-  return ports.flatMap(({ member, host, port, served }) =>
-    served === null ? [] : [{ member: member.id, kind: 'election', host: host!, port: port!, certain: true, served }],
   )
 }

@@ -1,7 +1,6 @@
 /*
- * Before any member takes TLS: the key and trust stores that its new file names. On this machine they are opened and
- * held against the clock, the members' names and each other. Of members behind `exec` only what they trust is read:
- * private keys stay where they are, and the certificates are looked at as the ports show them, before anybody speaks TLS.
+ * Checks the stores that the new files name before the first phase, in which no handshake shows a fault yet. Stores on
+ * this machine are opened, and of the other members only the trust stores. The preflight takes over from the second phase.
  */
 import type { X509Certificate } from 'node:crypto'
 import { lookup, lookupService } from 'node:dns/promises'
@@ -11,15 +10,14 @@ import { openStore } from '../../config/files/open-store.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import { hasBehavior } from '../../config/patch-releases.ts'
 import { nearestRelease } from '../../config/release.ts'
-import { serverListening } from '../../datadir/server-process.ts'
-import { mayRead } from '../../io/may-read.ts'
+import { QUORUM_STORES as STORES, unreadable } from '../../ensemble/preflight/start-files.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
-import { quoted } from '../../support/shell-words.ts'
-import { type AskedPort, type OwnStore, ownStores } from '../health/certs/check.ts'
+import { type OwnStore, ownStores } from '../health/certs/check.ts'
 import { judgeCertificates } from '../health/certs/judge.ts'
 import { type MemberDraft, refusal } from './draft.ts'
-import { configOf, hostOf, readThere } from './member-config.ts'
+import { configOf, readThere } from './member-config.ts'
+import { surveyOf } from './runtime.ts'
 import type { RollMember } from './view.ts'
 import type { RollScene } from './work.ts'
 
@@ -27,8 +25,6 @@ export interface JudgedStores {
   readonly refused: Refusal | null
   readonly findings: readonly Finding[]
 }
-
-const STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
 
 export async function judgeStores(drafts: readonly MemberDraft[], scene: RollScene): Promise<JudgedStores> {
   const refuse = (why: string, draft: MemberDraft) => ({ refused: refusal('stores', why, draft), findings: [] })
@@ -40,18 +36,18 @@ export async function judgeStores(drafts: readonly MemberDraft[], scene: RollSce
     if (missing !== undefined) {
       return refuse(`${draft.file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`, draft)
     }
-    const unread = await unreadable(member, config, here, scene)
+    const unread = await inaccessible(member, config, scene)
     if (unread !== undefined) return refuse(unread, draft)
     const stranger = here ? await isStranger(member, config, quorumStores(config)) : undefined
     if (stranger !== undefined) return refuse(stranger, draft)
   }
-  const { fatal, findings } = judgedCertificates([], await storesOf(drafts, scene))
+  const { fatal, findings } = judgedCertificates(await storesOf(drafts, scene))
   if (fatal === undefined) return { refused: null, findings }
   return refuse(fatal.message, drafts.find(({ id }) => String(id) === fatal.member) ?? drafts[0]!)
 }
 
 /** All of this machine, and what the others trust. */
-export async function storesOf(drafts: readonly MemberDraft[], scene: RollScene): Promise<readonly OwnStore[]> {
+async function storesOf(drafts: readonly MemberDraft[], scene: RollScene): Promise<readonly OwnStore[]> {
   const all = drafts.map(async (draft) => {
     const member = scene.members.find(({ id }) => id === draft.id)!
     const { here } = configOf(member, scene)
@@ -82,12 +78,12 @@ function withFlags({ file, after }: MemberDraft, here: boolean): Member {
 
 const DAY_MS = 86_400_000
 /** With any of these members do not let each other in. */
-const FATAL = ['certs.expired', 'certs.store', 'certs.untrusted', 'certs.usage', 'certs.plain']
+const FATAL = ['certs.expired', 'certs.store', 'certs.untrusted', 'certs.usage']
 
 /** `fatal`: what keeps members from speaking TLS with each other. */
-export function judgedCertificates(ports: readonly AskedPort[], stores: readonly OwnStore[]) {
+function judgedCertificates(stores: readonly OwnStore[]) {
   const all = judgeCertificates({
-    ...{ ports, stores, now: Date.now(), warnMs: 30 * DAY_MS, criticalMs: 0 },
+    ...{ ports: [], stores, now: Date.now(), warnMs: 30 * DAY_MS, criticalMs: 0 },
     ...{ trusted: null, servername: null, unasked: [] },
   })
   const fatal = all.find(({ code, severity }) => FATAL.includes(code) && severity !== 'info')
@@ -95,23 +91,13 @@ export function judgedCertificates(ports: readonly AskedPort[], stores: readonly
 }
 
 /** A sentence about the first store that the server would not get at. */
-async function unreadable(
-  member: RollMember,
-  config: Member,
-  here: boolean,
-  scene: RollScene,
-): Promise<string | undefined> {
+async function inaccessible(member: RollMember, config: Member, scene: RollScene): Promise<string | undefined> {
   const files = STORES.map((key) => settingOf(config, key)!.value)
-  const { clientPort, securePort } = member.place
-  const server = here ? await serverListening(clientPort ?? securePort ?? 0) : undefined
-  for (const file of files) {
-    const sentence = `${file} cannot be read by ${member.name}`
-    if (here && server !== undefined && mayRead(server.pid, file) === false) return sentence
-    if (here) continue
-    const { exitCode } = await hostOf(member, scene).run(`test -r ${quoted(file)}`)
-    if (exitCode !== 0) return sentence
-  }
-  return undefined
+  const survey = await surveyOf(member, scene, { paths: files })
+  // A survey that was cut short has no paths at all.
+  if (!survey?.paths.size) return undefined
+  const missing = files.find((file) => file.startsWith('/') && !survey.paths.has(file))
+  return missing === undefined ? unreadable(member.id, survey, files) : `cannot find ${missing} on ${member.name}`
 }
 
 /**

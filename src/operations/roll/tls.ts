@@ -9,8 +9,7 @@
  * 1. Where each member stands is taken from its election port and its file: half-done is a beginning like any other, and
  *    a step that may be done is repeated, which does no harm.
  * 2. From there a step at a time, each on all members before the next: only neighbours understand each other.
- * 3. Nobody speaks TLS before every port has shown a certificate that the others take, and nobody ends plain or TLS
- *    before all have left it.
+ * 3. Nobody ends plaintext or TLS before all have left it. The preflight judges the handshakes before each restart.
  */
 
 import { parseProperties } from '../../config/java/properties.ts'
@@ -20,16 +19,15 @@ import { passwordIn } from '../../ensemble/inventory/target.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Check, Refusal } from '../../support/change.ts'
 import type { Count } from '../../support/json-types.ts'
-import type { OwnStore } from '../health/certs/check.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { draftPhase, type MemberDraft } from './draft.ts'
 import { keepFiles, keptDrafts, keptFolder } from './kept-files.ts'
 import { lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig } from './member-config.ts'
 import { checkReplaceable } from './replaceable.ts'
-import { askedPorts, type MemberPort, memberPorts } from './tls-ports.ts'
+import { type MemberPort, memberPorts } from './tls-ports.ts'
 import { goal, isBefore, SETTINGS, type Stage, stagesFrom, standsAt, takesTls, WORDS } from './tls-stages.ts'
-import { judgedCertificates, judgeStores, storesOf } from './tls-stores.ts'
+import { judgeStores } from './tls-stores.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { KindData, RollKind, RollKindOf, RollPhase, RollScene } from './work.ts'
 
@@ -104,13 +102,11 @@ export function resumedTls({ off, phases }: KindData['roll tls']): RollKindOf {
 const PHASE_TEXT = ['plaintext only', 'send plaintext, accept both', 'send TLS, accept both', 'TLS only'] as const
 
 function kindOf(phases: readonly Phase[], off: boolean, scene: RollScene): RollKind<'roll tls'> {
-  let read: Promise<readonly OwnStore[]> | undefined
-  const stores = () => (read ??= storesOf(lastDrafts(phases), scene))
   return {
     kind: 'roll tls',
     phases: phases.map(({ to, folder, drafts }, i): RollPhase => {
       const what = `phase ${i + 1} of ${phases.length}: ${PHASE_TEXT[to]}; `
-      return { ...draftPhase(drafts, folder, scene, what), gate: (view) => shut(view, to, off, { scene, stores }) }
+      return { ...draftPhase(drafts, folder, scene, what), gate: (view) => shut(view, to, off, scene) }
     }),
     data: { off, phases: phases.map(({ to, folder }) => ({ to, folder })) },
     undo: `zkops roll tls${off ? '' : ' --off'}${scene.flags}`,
@@ -173,18 +169,12 @@ const lastDrafts = (phases: readonly Phase[]): readonly MemberDraft[] => [
 ]
 
 /** Why a member may not go to this stage: all others have to understand it. */
-async function shut(
-  view: RollView,
-  to: Stage,
-  off: boolean,
-  { scene, stores }: { readonly scene: RollScene; readonly stores: () => Promise<readonly OwnStore[]> },
-): Promise<string | undefined> {
+async function shut(view: RollView, to: Stage, off: boolean, scene: RollScene): Promise<string | undefined> {
   if (to === 1 && !off) return undefined
   const wanted = off && to < 2 ? 'plain' : 'tls'
   const ports = await portsOf(view, scene, wanted === 'tls' ? null : SILENCE_MS, () => wanted === 'tls')
   const deaf = ports.find(({ speaks }) => speaks !== 'unseen' && speaks !== 'both' && speaks !== wanted)
-  if (deaf !== undefined) return `${deaf.member.name} does not accept ${wanted === 'tls' ? 'TLS' : 'plaintext'} yet`
-  return wanted === 'tls' ? judgedCertificates(askedPorts(ports), await stores()).fatal?.message : undefined
+  return deaf && `${deaf.member.name} does not accept ${wanted === 'tls' ? 'TLS' : 'plaintext'} yet`
 }
 
 function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] {

@@ -12,6 +12,7 @@
 
 import { isNewerLine, NEWEST_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
 import type { MemberAction } from '../../ensemble/member-actions.ts'
+import { nameList } from '../../ensemble/network/text.ts'
 import { serverFiles } from '../../sandbox/files.ts'
 import type { Installation } from '../../sandbox/locate.ts'
 import { resolveRelease } from '../../sandbox/releases.ts'
@@ -19,6 +20,7 @@ import type { SandboxSpec } from '../../sandbox/state.ts'
 import type { Check, Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { groupBy } from '../../support/group.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { compareVersions, type Version, versionOf } from '../../support/version.ts'
@@ -144,17 +146,16 @@ async function checkDirectories(
   scene: RollScene,
   progress: Progress,
 ): Promise<DataChecks> {
-  const findings: Finding[] = []
+  const findings = [
+    ...remoteData(
+      members.filter((member) => placeOf(member, scene) === undefined),
+      to,
+      scene,
+    ),
+  ]
   for (const member of members) {
     const place = placeOf(member, scene)
-    if (place === undefined) {
-      const message = `not checked whether ${member.name} starts with ${to.name}: its directories are not on this machine`
-      const finding = rollFinding('roll.data-not-seen', 'info', message, { member: String(member.id) })
-      const { dataDir, dataLogDir, config } = scene.actions.executor(actionMember(member), 'restart').values
-      const command = doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
-      findings.push(command === undefined ? finding : { ...finding, remedy: `Run on ${member.name}: ${command}` })
-      continue
-    }
+    if (place === undefined) continue
     const { diagnose } = await import('../data/doctor/doctor.ts')
     const options = { ...place, server: to.name, role: 'quorum', jvmFlags: [], peers: [] } as const
     const { prediction, loss, alternatives, unknowns } = await diagnose({ ...options, signal: scene.signal, progress })
@@ -175,6 +176,25 @@ async function checkDirectories(
     }
   }
   return { refused: null, findings }
+}
+
+/** The preflight judges the listings of these members, but not the content of their files. */
+function remoteData(members: readonly RollMember[], to: Release, { actions }: RollScene): readonly Finding[] {
+  const commands = groupBy(members, (member) => {
+    const { dataDir, dataLogDir, config } = actions.executor(actionMember(member), 'restart').values
+    return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to) ?? ''
+  })
+  return [...commands].map(([command, same]) => {
+    const names = nameList(same.map(({ id }) => String(id)))
+    const message = `not checked whether ${to.name} can load the content of the data files of ${names}: they are not on this machine`
+    const finding = rollFinding(
+      'roll.data-not-seen',
+      'info',
+      message,
+      same.length === 1 ? { member: String(same[0]!.id) } : {},
+    )
+    return command === '' ? finding : { ...finding, remedy: `Run on ${names}: ${command}` }
+  })
 }
 
 function doctorCommand(

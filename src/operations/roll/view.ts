@@ -51,6 +51,8 @@ export interface RollView {
   readonly overview: Overview
   /** Present while a deployed static server list is being brought into use. */
   readonly rollout?: Rollout
+  /** The user has accepted that members run with different server lists. */
+  readonly anyLists?: boolean
 }
 
 export interface Observer {
@@ -60,19 +62,24 @@ export interface Observer {
 }
 
 /** Throws as observeFound does. */
-export async function observerOf(found: FoundTarget, signal: AbortSignal): Promise<Observer> {
+export async function observerOf(
+  found: FoundTarget,
+  signal: AbortSignal,
+  accept: readonly string[] = [],
+): Promise<Observer> {
   const { target } = found
   const access = await accessOf(target)
   const { overview } = await observeFound(found, { access, observers: true, ownLists: true, signal })
   const places = overview.members.map(({ place }) => place)
-  const first = viewOf(overview)
+  const anyLists = accept.includes('membership')
+  const first = { ...viewOf(overview), anyLists }
   // whoever was found stays known, even while the one who told of it is away
   const look = async (lists = false) => {
     const options = { ...access, discover: false, signal }
     const observed = await observeEnsemble(places, options)
     const isStatic = first.membership !== null && !first.membership.version
     const members = lists && isStatic ? await withOwnLists(observed.members, options) : observed.members
-    return viewOf(overviewOf({ ...observed, members }), first)
+    return { ...viewOf(overviewOf({ ...observed, members }), first), anyLists }
   }
   return { first, look }
 }
@@ -156,15 +163,12 @@ export function listsDiffer({ members }: RollView): string | undefined {
   return differingLists(members.map(({ place, answer }) => ({ place, answer, failures: [] })))
 }
 
-export const WILDCARD = /=(0\.0\.0\.0|\[[0:]+\]):/
-const withoutHost = (line: string): string => line.replace(/=(\[.*?\]|[^:]*):/, '=:')
+const withoutHosts = (config: string): string =>
+  config.replace(/^server\..*/gm, (line) => line.replace(/(?<=[=|])(\[.*?\]|[^:]*):/g, ':'))
 
-/** Compares results of `configText`. A wildcard, which a member may use as its own host, matches any host. */
+/** Compares results of `configText`. Members may have different names for one host, so hosts are left to the probes. */
 export function sameConfig(...configs: readonly (string | null)[]): boolean {
-  const known = configs.flatMap((config) => (config === null ? [] : [config.split('\n')]))
-  const sameLine = (a: string, b: string) =>
-    a === b || ((WILDCARD.test(a) || WILDCARD.test(b)) && withoutHost(a) === withoutHost(b))
-  return known.every((a) => known.every((b) => a.length === b.length && a.every((line, i) => sameLine(line, b[i]!))))
+  return new Set(configs.flatMap((config) => (config === null ? [] : [withoutHosts(config)]))).size <= 1
 }
 
 function isReady(state: MemberState, answer: MemberAnswer | null): boolean {

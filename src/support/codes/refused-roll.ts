@@ -19,13 +19,13 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     remedy: 'Find the fault with "zkops health network" and repair it, or pass --accept blocked-path.',
   },
   'refused.config': {
-    summary: 'The zoo.cfg that a member would start with is invalid.',
-    cause: 'The release would reject the new file or the one on disk, or the new file has no dataDir.',
-    remedy: 'Correct the setting that the refusal names. If the file on disk is valid, pass --accept config.rejected.',
+    summary: 'The configuration that a member would start with is invalid.',
+    cause: 'The release would reject zoo.cfg, the server cannot read one of its files, or Java would reject a flag.',
+    remedy: 'Correct the file that the refusal names. If it is valid, pass the --accept value that the refusal names.',
   },
   'refused.data': {
-    summary: 'A member would not start with the new release.',
-    cause: 'A simulated start on its data directory fails.',
+    summary: 'A member would not start from its data directory.',
+    cause: 'The release that it will run rejects the data files or the epoch files, or the server cannot read them.',
     remedy: 'Run the "zkops data doctor" command that the refusal prints.',
   },
   'refused.data-differs': {

@@ -61,7 +61,7 @@ test('finds the process, its flags, files and directories from the reported data
       dynamic: { content: 'server.201=zk1:2888:3888;20181' },
       next: { status: 'missing' },
     },
-    configDir: { path: conf, writable: 'yes', owner: { uid: process.getuid!() } },
+    configDir: { path: conf, writable: { answer: 'yes' }, owner: { uid: process.getuid!() } },
     dataDir: { path: data, myid: 201, dataFiles: [{ name: 'snapshot.5', bytes: 3, modifiedMs: 1_766_000_000_000 }] },
     dataLogDir: { path: logs, status: 'present', dataFiles: [] },
   })
@@ -85,9 +85,11 @@ asRoot("tells whether the server's user can write, and does not take denied for 
   chmodSync(logs, 0o770)
   await start(config, [], NOBODY)
   expect(await survey({ config })).toMatchObject({
-    configDir: { writable: 'no', whyNotWritable: 'it belongs to root with mode 755, and the server runs as uid 65534' },
-    dataDir: { writable: 'yes' },
-    dataLogDir: { writable: 'yes' },
+    configDir: {
+      writable: { answer: 'no', why: 'it belongs to root with mode 755, and the server runs as uid 65534' },
+    },
+    dataDir: { writable: { answer: 'yes' } },
+    dataLogDir: { writable: { answer: 'yes' } },
   })
   chmodSync(data, 0o700)
   chmodSync(`${conf}/zoo.cfg.dynamic.1`, 0o600)
@@ -102,7 +104,36 @@ asRoot('sees a mount that is read-only only for the server, as with ProtectSyste
   const { config, data } = install()
   await start(config, [], `unshare -m sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "${data}"`)
   expect(await survey({ config })).toMatchObject({
-    configDir: { writable: 'yes' },
-    dataDir: { writable: 'no', whyNotWritable: `${data} is mounted read-only for the server` },
+    configDir: { writable: { answer: 'yes' } },
+    dataDir: { writable: { answer: 'no', why: `${data} is mounted read-only for the server` } },
   })
+})
+
+asRoot('judges version-2, the data files and the configuration with the credentials of the server', slow, async () => {
+  const { config, conf, data } = install()
+  const [jaas, store] = [join(conf, 'jaas'), join(conf, 'private/key.pem')]
+  mkdirSync(join(conf, 'private'), { mode: 0o700 })
+  for (const file of [jaas, store]) writeFileSync(file, 'secret')
+  writeFileSync(config, `\nssl.quorum.keyStore.location = ${store}\r\n`, { flag: 'a' })
+  chownSync(data, 65_534, 0)
+  for (const file of [config, join(data, 'version-2/snapshot.5')]) chmodSync(file, 0o640)
+  await start(config, [`-Djava.security.auth.login.config=${jaas}`], NOBODY)
+  const found = await survey({ config })
+  expect(found.dataDir).toMatchObject({
+    writable: { answer: 'yes' },
+    store: { path: `${data}/version-2`, writable: { answer: 'no' } },
+    dataFiles: [{ readable: { answer: 'no' } }],
+  })
+  expect([config, jaas, store].map((path) => found.paths.get(path)!.readable)).toEqual([
+    { answer: 'no', why: 'it belongs to root with mode 640, and the server runs as uid 65534' },
+    { answer: 'yes' },
+    { answer: 'no', why: `${conf}/private belongs to root with mode 700, and the server runs as uid 65534` },
+  ])
+  expect(JSON.stringify(found)).not.toContain('secret')
+})
+
+test('finds the directory of the log that the server has open', slow, async () => {
+  const { config, data } = install()
+  await start(config, [], `sh -c 'exec 7>"$0/version-2/log.1a" "$@"' "${data}"`)
+  expect((await survey({ config })).process!.logDirectory).toBe(data)
 })

@@ -168,9 +168,17 @@ test.each(['LFFJ', 'LFF-'])('a listed server outside the voting view is not a vo
   expect(blockedBy(viewOf({ ...overview, membership: null }, first), 2, null)).toBeUndefined()
 })
 
-test('a wildcard matches any host, but not other ports', () => {
+test('hosts do not make two lists differ, but ports and groups do', () => {
   const [any, a, b] = ['server.1=0.0.0.0:1:2', 'server.1=a:1:2', 'server.1=b:1:2'] as const
-  expect([sameConfig(any, a), sameConfig(any, a, b), sameConfig(any, 'server.1=a:1:3')]).toEqual([true, false, false])
+  expect([sameConfig(any, a), sameConfig(any, a, b), sameConfig(any, 'server.1=a:1:3')]).toEqual([true, true, false])
+  expect(sameConfig('group.1=1:3', 'group.1=2:3')).toBe(false)
+})
+
+test('lists that differ hold up no step once that is accepted', () => {
+  const view = rollView({ states: 'LFF', versions: { 1: '0', 2: '0', 3: '0\nserver.9=zk9:1:2' } })
+  const gates = (one) => [refusalOf(one, [3])?.why, blockedBy(one, 2, null), notBack(one, 3, one)]
+  expect(gates(view)).toEqual([expect.stringContaining('--accept membership'), expect.any(String), expect.any(String)])
+  expect(gates({ ...view, anyLists: true })).toEqual([undefined, undefined, undefined])
 })
 
 test('nobody is told to start a voter that is only out of reach', () => {

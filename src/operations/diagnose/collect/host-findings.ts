@@ -1,6 +1,10 @@
 /* Findings from the state of the members' hosts. */
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
+import { numberIn } from '../../../datadir/startup/epoch/files.ts'
+import { startWith } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
+import { epochIn } from '../../../ensemble/survey/epochs.ts'
+import { FULL_DISK_BYTES } from '../../../ensemble/survey/model.ts'
 import { SERVER_LOG_FINDINGS } from '../../../serverlog/findings.ts'
 import { type Finding, findingFactory } from '../../../support/finding.ts'
 import { groupBy } from '../../../support/group.ts'
@@ -16,7 +20,6 @@ import { unrecognizedLogs } from './unrecognized.ts'
 
 const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS })
 
-const FULL_DISK_BYTES = 1 << 20
 const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
   [/^no log was found/, 'Set logs in the inventory (zkops help collect), or pass an earlier --since.'],
   [/^no log record/, 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
@@ -82,14 +85,8 @@ function sourceOf({ files }: CollectedMember, wanted: MemberFile): string | unde
   return files.find(({ kind }) => kind === wanted)?.source
 }
 
-/** The number in the first line, as a server reads it. Null if there is none. */
-function numberIn(content: string | undefined): bigint | null {
-  const digits = /^([+-]?\d{1,19})(?:[\r\n]|$)/.exec(content ?? '')?.[1]
-  return digits === undefined ? null : BigInt(digits)
-}
-
 export function myidOf(bundle: Bundle, member: CollectedMember): bigint | null {
-  const id = numberIn(contentOf(bundle, member, 'myid'))
+  const id = numberIn(epochIn(contentOf(bundle, member, 'myid')))
   return id !== null && id >= 0n && id <= Number.MAX_SAFE_INTEGER ? id : null
 }
 
@@ -141,16 +138,13 @@ function fullDisks({ id, host, disks, answered }: CollectedMember): readonly Fin
 /** A running server has passed these checks, and may be writing the files. */
 function epochFaults(bundle: Bundle, member: CollectedMember): readonly Finding[] {
   if (member.process !== 'absent' || member.answered) return []
-  const where = { member: String(member.id) }
-  const kinds = ['currentEpoch', 'acceptedEpoch'] as const
-  const contents = kinds.map((kind) => contentOf(bundle, member, kind))
-  const [current = null, accepted = null] = contents.map(numberIn)
-  const invalid = kinds.find((_, i) => contents[i] !== undefined && numberIn(contents[i]) === null)
-  if (invalid !== undefined) {
-    const message = `${sourceOf(member, invalid)} on server ${member.id} does not contain a number`
-    return [knownFinding('data.epoch-unreadable', 'error', message, where)]
-  }
-  if (current === null || accepted === null || accepted >= current) return []
-  const message = `acceptedEpoch (${accepted}) is lower than currentEpoch (${current}) on server ${member.id}`
-  return [knownFinding('data.epoch-accepted', 'error', message, where)]
+  const read = (kind: MemberFile) => epochIn(contentOf(bundle, member, kind))
+  const [current, accepted] = [read('currentEpoch'), read('acceptedEpoch')]
+  const files = { current, accepted, currentTmp: epochIn(undefined), updating: false, leftovers: [] }
+  // Without the last zxid, only the rules that hold for every zxid and release apply.
+  const start = startWith(files, 0n, 'plain', posix.dirname(sourceOf(member, 'currentEpoch') ?? ''))
+  if (start.outcome === 'serves' || (start.why !== 'unreadable' && accepted.state === 'missing')) return []
+  const code = start.why === 'unreadable' ? 'data.epoch-unreadable' : 'data.epoch-accepted'
+  const message = `server ${member.id} cannot start with ${start.file}: ${start.message}`
+  return [knownFinding(code, 'error', message, { member: String(member.id) })]
 }

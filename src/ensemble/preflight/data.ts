@@ -1,0 +1,188 @@
+/* Whether a member's data directories and disks let it start and rejoin. It applies the rules of datadir/startup/. Pure. */
+import { posix } from 'node:path'
+import type { Release } from '../../config/release.ts'
+import { mixedDirectories } from '../../datadir/startup/directory-checks.ts'
+import { type Folder, logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
+import { type LoaderSettings, loaderSettings } from '../../datadir/startup/settings.ts'
+import { counterOf } from '../../formats/zxid.ts'
+import type { MemberAnswer } from '../../net/observe/model.ts'
+import { epochStartOf } from '../survey/epochs.ts'
+import { type Directory, FULL_DISK_BYTES, type Survey } from '../survey/model.ts'
+import { withoutVersion } from '../survey/survey.ts'
+import { type Need, need, no, noFaultIn, type Outcome, unknown } from './answer.ts'
+import { type NextStart, predatesConfig } from './next-start.ts'
+
+export interface DataEvidence {
+  readonly id: number
+  readonly answer: MemberAnswer | null
+  readonly release: Release
+  readonly survey: Survey
+  /** A string says why the configuration of the next start is unknown. */
+  readonly next: NextStart | string
+}
+
+const KEYS = ['dataDir', 'dataLogDir'] as const
+const FIRST_EPOCH = 1n << 32n
+const NOT_LISTED = 'cannot list the data directory'
+const MOVE_DATA = 'Restore the setting, or move the data while the server is stopped'
+
+const dataNames = (directory: Directory | undefined): readonly string[] | undefined =>
+  directory?.dataFiles?.map(({ name }) => name).filter((name) => /^(log|snapshot)\.[0-9a-f]/i.test(name))
+
+export const hasData = (directory: Directory | undefined): boolean => (dataNames(directory)?.length ?? 0) > 0
+
+/** The survey falls back on the directories in use, which prove nothing about those of the next start. */
+function configuredDirectories({ survey, next }: DataEvidence): readonly Need[] {
+  if (typeof next === 'string') return [{ subject: 'zoo.cfg', gap: next }]
+  const { settings } = next.config
+  return KEYS.map((key) => {
+    const path = (settings.get(key) ?? settings.get('dataDir'))?.value ?? key
+    const found = survey[key]?.path
+    return need(path, found === path || found?.endsWith(`/${path}`) === true, `the ${key} of zoo.cfg was not examined`)
+  })
+}
+
+/** The two version-2 directories as the server would use them. Undefined if one cannot be listed. */
+function foldersOf({ survey, release }: DataEvidence): { snapshots: Folder; logs: Folder } | undefined {
+  const [data, logs] = KEYS.map((key): Folder | undefined => {
+    const { path = '', dataFiles } = survey[key] ?? {}
+    const names = dataFiles?.map(({ name }) => name)
+    return names && { path: posix.join(path, 'version-2'), state: 'there', writable: true, names }
+  })
+  if (data === undefined || logs === undefined) return undefined
+  // Members of 3.4.11 use each directory for the other one's files (ZOOKEEPER-2960).
+  return release.name === '3.4.11' ? { snapshots: logs, logs: data } : { snapshots: data, logs }
+}
+
+function directoryInUse({ answer, survey }: DataEvidence, key: (typeof KEYS)[number]): string | undefined {
+  const reported = withoutVersion(answer?.settings.get(key) ?? null)
+  if (reported.startsWith('/')) return reported
+  return key === 'dataLogDir' && !answer?.version?.startsWith('3.4.11') ? survey.process?.logDirectory : undefined
+}
+
+/** A voter that returns without the transactions that it acknowledged can elect a leader that lacks committed ones. */
+export function judgeDataDirectory(evidence: DataEvidence): Outcome {
+  const { id, answer, survey } = evidence
+  const compared = KEYS.map((key) => {
+    const [used, next] = [directoryInUse(evidence, key), survey[key]]
+    if (used === undefined || next === undefined) return undefined
+    if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
+    const [before, after] = [survey.directories.find(({ path }) => path === used), next].map(dataNames)
+    if (before === undefined || after === undefined) return undefined
+    // Two paths with the same files lead to one directory.
+    if (before.every((name) => after.includes(name))) return 'same'
+    const problem = `server ${id} would switch its ${key} from ${used} to ${next.path}, and lose the transactions it acknowledged`
+    return no('moved-data', problem, MOVE_DATA)
+  })
+  const moved = compared.find((one) => typeof one === 'object')
+  if (moved !== undefined) return moved
+  const folders = foldersOf(evidence)
+  if (folders === undefined || survey.dataDir?.myid !== id) return unknown(NOT_LISTED)
+  const needs = configuredDirectories(evidence)
+  const zxid = answer?.zxid ?? undefined
+  // A 3.4 server has no files until the first transaction.
+  if (zxid === 0n || zxid === FIRST_EPOCH) return noFaultIn(needs)
+  if (!hasData(survey.dataDir) && !hasData(survey.dataLogDir)) {
+    return no(
+      'empty-data',
+      `the data directory of server ${id} is empty: it has lost the transactions it acknowledged`,
+      'Start the server manually with -Dzookeeper.db.autocreate=false, so that it does not vote until it is synced: zkops help replace-a-dead-disk',
+    )
+  }
+  const hasLogs = logsIn(folders.logs, true).length > 0
+  const snapshotZxid = snapshotsIn(folders.snapshots, true)[0]?.nameZxid ?? 0n
+  // A member that was synced by a snapshot has no log until the next transaction. A new epoch is no transaction.
+  const isInSnapshot = zxid !== undefined && zxid <= snapshotZxid
+  const lacksLogs = !hasLogs && zxid !== undefined && !isInSnapshot && counterOf(zxid) > 0n
+  // Without the process, the files may be those of another server than the one that reported the zxid.
+  if ((lacksLogs && survey.process !== undefined) || (!hasLogs && logsIn(folders.snapshots, true).length > 0)) {
+    const problem = `server ${id} has no transaction log in ${folders.logs.path}, and would lose the transactions it acknowledged`
+    return no('moved-data', problem, `Check dataLogDir. ${MOVE_DATA}`)
+  }
+  if (lacksLogs) return unknown('no transaction log and no process were found')
+  // Files in a directory that the server does not use may be an old copy.
+  const isUnchanged = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
+  const isStopped = answer === null && survey.state === 'absent'
+  const isCurrent = compared[1] === 'same' || isUnchanged || (hasLogs ? isStopped : isInSnapshot)
+  return noFaultIn([...needs, need(folders.logs.path, isCurrent, 'the server does not report its directories')])
+}
+
+function settingsFor({ release, next, answer }: DataEvidence): LoaderSettings {
+  const { flags, settings } = typeof next === 'string' ? { flags: [], settings: [] } : next.config
+  const properties = new Map([
+    ...[...flags.values()].map(({ key, value }) => [key, value] as const),
+    ...[...settings.values()].map(({ key, value }) => [`zookeeper.${key}`, value] as const),
+  ])
+  return loaderSettings(release, answer?.state === 'standalone' ? 'standalone' : 'quorum', properties)
+}
+
+/** The start rules that need only the names and modes of the files, and the epochs. */
+export function judgeDataFiles(evidence: DataEvidence): Outcome {
+  const { id, answer, release, survey, next } = evidence
+  const folders = foldersOf(evidence)
+  // The settings decide which directories are used, and whether logs alone are enough.
+  if (typeof next === 'string') return unknown(next)
+  if (folders === undefined) return unknown(NOT_LISTED)
+  const settings = settingsFor(evidence)
+  const doctor = `Run "zkops data doctor --config ${next.config.file} --server ${release.name}" on that host`
+  const rejected = (cause: string, remedy = doctor): Outcome =>
+    no('data-rejected', `server ${id} would not start with ${release.name}: ${cause}`, remedy)
+
+  const [mixed] = settings.checksMixed ? mixedDirectories(folders) : []
+  if (mixed !== undefined) return rejected(`${mixed.path} has ${mixed.kind}, which belong in the other directory`)
+  const [logs, snapshots] = [
+    logsIn(folders.logs, settings.longNames),
+    snapshotsIn(folders.snapshots, settings.longNames),
+  ]
+  if (snapshots.length === 0 && logs.length > 0 && !settings.trustEmpty && !settings.ignoresLogs) {
+    return rejected(`${folders.snapshots.path} has no snapshot, but there are log entries`)
+  }
+  const listed = KEYS.flatMap((key) =>
+    survey[key]!.dataFiles!.map((one) => [posix.join(survey[key]!.path, 'version-2', one.name), one.readable] as const),
+  )
+  const readable = new Map(listed)
+  // A server passes over a snapshot that it cannot open, and replays from the last log that begins before the next one.
+  const snapshot = snapshots.find(({ file }) => readable.get(file)!.answer !== 'no') ?? snapshots[0]
+  const first = logs.findLastIndex(({ nameZxid }) => nameZxid <= (snapshot?.nameZxid ?? 0n))
+  const needs = [...configuredDirectories(evidence)]
+  for (const { file } of [...(snapshot ? [snapshot] : []), ...logs.slice(Math.max(0, first))]) {
+    const permission = readable.get(file)!
+    if (permission.answer === 'no') return rejected(`cannot read ${file}: ${permission.why}`, 'Correct the owner')
+    needs.push(need(file, permission.answer === 'yes', UNKNOWN_USER))
+  }
+  if (settings.role === 'standalone') return noFaultIn(needs)
+  // The epoch files are read after the server's zxid, but before the listing, which an election may have changed.
+  const named = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
+  const epochs = epochStartOf(survey, answer?.zxid ?? named, release)
+  if (epochs?.outcome === 'refuses') return rejected(epochs.message)
+  return noFaultIn([...needs, need('the epoch files', epochs !== undefined, 'cannot read the epoch files')])
+}
+
+export const UNKNOWN_USER = 'the permissions of the server are unknown'
+
+export function judgeDisks(evidence: DataEvidence): Outcome {
+  const { id, answer, survey } = evidence
+  const directories = KEYS.flatMap((key) => survey[key] ?? [])
+  for (const { path, disk, store } of directories) {
+    if (store.writable.answer === 'no') {
+      return no(
+        'disk',
+        `server ${id} cannot write to ${store.path}: ${store.writable.why}`,
+        'Make the directory writable',
+      )
+    }
+    if (disk !== undefined && (disk.freeBytes < FULL_DISK_BYTES || disk.freeInodes === 0)) {
+      const free = disk.freeInodes === 0 ? 'no free inodes' : `${disk.freeBytes} bytes free`
+      const remedy = 'Free space first, for example with "zkops data purge" on that host'
+      return no('disk', `the disk of ${path} on server ${id} is full (${free})`, remedy)
+    }
+  }
+  const needs = directories.flatMap(({ disk, store }) => [
+    need(`the disk of ${store.path}`, disk !== undefined, 'the free space is not reported'),
+    need(store.path, store.writable.answer === 'yes', UNKNOWN_USER),
+  ])
+  const bytes = answer?.metrics.get('approximate_data_size') ?? 0
+  const free = Math.min(...directories.flatMap(({ disk }) => disk?.freeBytes ?? []))
+  const warning = free < bytes ? `server ${id} has ${free} bytes free and ${bytes} bytes of data` : undefined
+  return noFaultIn([...configuredDirectories(evidence), ...needs], warning)
+}

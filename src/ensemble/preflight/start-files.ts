@@ -1,0 +1,58 @@
+/* The files that a start depends on besides the data: whether the server can open them, and which have changed. Pure. */
+import { isOn, settingOf } from '../../config/member.ts'
+import type { Release } from '../../config/release.ts'
+import type { Survey } from '../survey/model.ts'
+import { need, no, noFaultIn, type Outcome } from './answer.ts'
+import { UNKNOWN_USER } from './data.ts'
+import { isAfterStart, type NextStart } from './next-start.ts'
+
+export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
+
+/** A leading "=" tells Java to use only this file. */
+const jaasFiles = ({ config }: NextStart): readonly string[] => {
+  const file = config.flags.get('java.security.auth.login.config')?.value.replace(/^=?(file:\/*(?=\/))?/, '')
+  return file === undefined ? [] : [file]
+}
+
+/** The first of `paths` that the server is not allowed to read, as a sentence. */
+export function unreadable(id: number, { paths }: Survey, wanted: readonly string[]): string | undefined {
+  return wanted.flatMap((path) => {
+    const permission = paths.get(path)?.readable
+    return permission?.answer === 'no' ? [`server ${id} cannot read ${path}: ${permission.why}`] : []
+  })[0]
+}
+
+/** `next` is a string if exec cannot read zoo.cfg, whose mode may still be known. */
+export function judgeAccess(id: number, survey: Survey, next: NextStart | string, release: Release): Outcome {
+  const { config, dynamic, myid } = survey.files
+  const paths = [config, dynamic, myid].flatMap((file) => (file && file.status !== 'missing' ? [file.path] : []))
+  if (typeof next !== 'string') {
+    const usesTls = release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
+    const stores = usesTls ? QUORUM_STORES.flatMap((key) => settingOf(next.config, key)?.value ?? []) : []
+    paths.push(...jaasFiles(next), ...stores)
+  }
+  const problem = unreadable(id, survey, paths)
+  if (problem !== undefined) return no('config.rejected', problem, 'Make the file readable for the server')
+  if (typeof next === 'string') return noFaultIn([{ subject: 'zoo.cfg', gap: next }])
+  return noFaultIn(paths.map((path) => need(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)))
+}
+
+/** Only Java can judge most flags, and only the peers a password. So a file passes only if the server started with it. */
+export function judgeLauncher(id: number, next: NextStart): Outcome {
+  const { survey, config } = next
+  const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)
+  const isRunning = survey.process?.startedAtMs !== undefined
+  // A server that has started despite these files has a launcher that does not read them.
+  const [fatal] = config.jvm !== null && (!isRunning || config.jvm.files.some(isChanged)) ? config.jvm.fatal : []
+  if (fatal !== undefined) {
+    const problem = `Java would not start on server ${id}: ${fatal.file}:${fatal.line}: ${fatal.message}`
+    return no('config.jvm-flag-invalid', problem, 'Correct the flag')
+  }
+  const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
+  const changed = paths.filter(isChanged)
+  return noFaultIn([
+    need('the process', isRunning, 'its process was not found'),
+    need('the time of its start', changed.length === 0, `${changed.join(', ')} changed after the start`),
+    ...paths.map((path) => need(path, survey.paths.has(path), `cannot find ${path}`)),
+  ])
+}

@@ -1,0 +1,44 @@
+/* What one member has logged since it was restarted, for a roll that waits for it in vain. */
+import { join } from 'node:path'
+import type { TargetServer } from '../../../config/inventory/target.ts'
+import { temporaryFolder } from '../../../io/temporary-folder.ts'
+import { leaderlessPeriods } from '../../../serverlog/leaderless.ts'
+import { noProgress } from '../../../support/progress.ts'
+import { timeZoneOf } from '../../../support/time-zone.ts'
+import { findInputs } from '../inputs.ts'
+import { logFindings } from '../log-findings.ts'
+import { type LogOrigin, readServerLogs } from '../logs.ts'
+import { isCause, isSymptom } from '../order.ts'
+import type { DiagnosisFinding } from '../result.ts'
+import { collectMember, secretsOf, surveyMember } from './member.ts'
+
+const TIMEOUT_MS = 10_000
+const LOG_BYTES = 1 << 20
+
+/** The likely cause of its absence, with passwords removed. Undefined if the logs show none. Throws `interrupted`. */
+export async function loggedCause(
+  server: TargetServer,
+  sinceMs: number,
+  signal: AbortSignal,
+): Promise<DiagnosisFinding | undefined> {
+  const limits = { timeoutMs: TIMEOUT_MS, signal }
+  const surveyed = await surveyMember(server, limits)
+  const { folder: directory, remove } = await temporaryFolder('zkops-logs-')
+  try {
+    const request = { ...limits, directory, sinceMs, secrets: secretsOf(surveyed), logBytes: LOG_BYTES }
+    const logs = (await collectMember(surveyed, request)).logs.filter(({ older }) => !older)
+    const origins = logs.map(({ file, timeZone: name }): [string, LogOrigin] => {
+      const zone = name === null ? undefined : timeZoneOf(name)
+      const year = new Date().getUTCFullYear()
+      return [join(directory, file), { id: server.id, timeZone: zone && { name: name!, zone }, clockOffsetMs: 0, year }]
+    })
+    const options = { timeZone: undefined, signal, progress: noProgress }
+    const { history, completeSince } = await readServerLogs(findInputs([]), options, new Map(origins))
+    const cause = logFindings(history, leaderlessPeriods(history, completeSince), undefined)
+      .map(({ finding }) => finding)
+      .find((finding) => isCause(finding) && !isSymptom(finding.code) && !finding.recovered)
+    return cause && { ...cause, file: logs.find(({ file }) => join(directory, file) === cause.file)!.source }
+  } finally {
+    await remove()
+  }
+}

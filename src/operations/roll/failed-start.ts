@@ -1,0 +1,78 @@
+/* Detects that a restarted member has exited, and explains why it is not back. */
+import type { Survey } from '../../ensemble/survey/model.ts'
+import { clock } from '../../support/clock.ts'
+import type { DiagnosisFinding } from '../diagnose/result.ts'
+import { surveyOf, unavailable } from './runtime.ts'
+import type { RollMember } from './view.ts'
+import type { RollScene } from './work.ts'
+
+export interface StartWatch {
+  /** Call it while the member does not answer. */
+  hasExited(): Promise<boolean>
+  /** The likely cause in what the member has logged since the restart. */
+  cause(): Promise<DiagnosisFinding | undefined>
+}
+
+interface StartEvidence {
+  survey(): Promise<Survey | undefined>
+  cause: StartWatch['cause']
+}
+
+const SURVEY_MS = 2000
+/** A launcher that retries has a new process by then, after any delay that its unit sets. */
+const RETRY_MS = 5000
+const SURVEY_TIMEOUT_MS = 10_000
+
+/** Call it before the restart command runs. `oldPid` is the process that the preflight found. */
+export function watchStart(member: RollMember, oldPid: number | undefined, scene: RollScene): StartWatch {
+  const sinceMs = Date.now()
+  const server = scene.found.target.servers.find(({ id }) => id === member.id)
+  return startWatch(oldPid, {
+    survey: async () =>
+      (await surveyOf(member, scene, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(unavailable)) ?? undefined,
+    async cause() {
+      if (server === undefined) return undefined
+      const { loggedCause } = await import('../diagnose/collect/since-restart.ts')
+      return (await loggedCause(server, sinceMs, scene.signal).catch(unavailable)) ?? undefined
+    },
+  })
+}
+
+/**
+ * A missing process is no proof, because the command may return before the start, or exec may not see the server. So
+ * a new process must have gone, or the log must show a failure, and the launcher must have had time for a second try.
+ */
+export function startWatch(oldPid: number | undefined, { survey, cause }: StartEvidence): StartWatch {
+  let [isVisible, hasStarted] = [oldPid !== undefined, false]
+  let [nextMs, failedMs] = [0, Number.POSITIVE_INFINITY]
+  return {
+    cause,
+    async hasExited() {
+      if (clock.now() < nextMs) return false
+      const host = await survey()
+      if (host?.process !== undefined && host.process.pid !== oldPid) hasStarted = true
+      // A member that was down is visible if its configuration is.
+      isVisible ||= hasStarted || host?.files.myid?.status === 'read'
+      const isGone = isVisible && host?.state === 'absent'
+      if (isGone && failedMs > clock.now() && (hasStarted || (await cause())?.severity === 'error')) {
+        failedMs = clock.now()
+      }
+      nextMs = clock.now() + SURVEY_MS
+      return isGone && clock.now() - failedMs >= RETRY_MS + restartDelayMs(host!)
+    },
+  }
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, m: 60_000, min: 60_000 }
+
+function restartDelayMs({ launchers }: Survey): number {
+  const units = launchers.map(({ content }) => content).join('\n')
+  const delays = [...units.matchAll(/^RestartSec=([\d.]+) *([a-z]*)/gm)]
+  return Math.max(0, ...delays.map(([, count, unit]) => Number(count) * (UNIT_MS[unit!] ?? 1000)))
+}
+
+/** As a hint: what the log says and what to do. */
+export function causeText({ code, message, excerpt, file, remedy }: DiagnosisFinding): string {
+  const quote = excerpt === undefined || message.includes(excerpt) ? '' : `: "${excerpt}"`
+  return `Likely cause: ${message} (${code}), in ${file}${quote}. ${remedy}`
+}

@@ -1,0 +1,123 @@
+/* The answers about the whole ensemble. The probes and the comparison of the data are mocks. */
+import { X509Certificate } from 'node:crypto'
+import { afterAll, expect, test, vi } from 'vitest'
+import { observeQuorumTls } from '../../../src/ensemble/network/quorum-tls.ts'
+import { firstRefusal, passedOn, warningsOf } from '../../../src/ensemble/preflight/answer.ts'
+import { judgeQuorumTls } from '../../../src/ensemble/preflight/quorum-tls.ts'
+import { preflight } from '../../../src/operations/ensemble/preflight.ts'
+import { checkMemberData } from '../../../src/znodes/members/gate.ts'
+import { createAuthority } from '../../helpers/quorum-certificates.ts'
+import { list, listing, surveyedMember } from '../../helpers/surveyed-member.ts'
+
+vi.mock('../../../src/ensemble/network/quorum-tls.ts', () => ({ observeQuorumTls: vi.fn(async () => []) }))
+vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: vi.fn(async () => ({ answer: 'yes' })) }))
+
+const authority = createAuthority()
+afterAll(() => authority[Symbol.dispose]())
+const issue = (flaw?) => [new X509Certificate(authority.issue('zk', { flaw }))]
+const [GOOD, EXPIRED, CA] = [issue(), issue('expired'), [new X509Certificate(authority.trustStore)]]
+
+function verdictOf(answers) {
+  const refused = firstRefusal(answers, [])
+  if (refused !== null) return refused.code
+  return warningsOf(answers).length > 0 ? 'warning' : passedOn(answers) === undefined ? 'not checked' : 'passed'
+}
+
+function run(members, request = {}) {
+  const all = members.map((one) => ({ observed: { place: { host: 'seen' } }, executor: null, ...one }))
+  return preflight({ target: {}, members: all, judged: [], restarts: [], leaving: [], gaining: [], ...request })
+}
+
+test.each([
+  [{ answer: 'yes' }, 'passed'],
+  [{ answer: 'unknown' }, 'not checked'],
+  [{ answer: 'no', cures: false }, 'refused.data-differs'],
+  [{ answer: 'no', cures: true }, 'warning'],
+])('the data verdict %j', async (verdict, expected) => {
+  vi.mocked(checkMemberData).mockResolvedValueOnce({ detail: 'detail', ...verdict })
+  expect(verdictOf((await run([surveyedMember()])).answers)).toBe(expected)
+})
+
+test.each([
+  ['3.4.14', 0n, 'not checked'],
+  ['3.4.14', 1n, 'passed'],
+  ['3.5.10', 0n, 'passed'],
+])('%s after %i transactions', async (version, count, expected) => {
+  const members = [1, 2, 3].map((id) => surveyedMember(id))
+  Object.assign(members[0].answer, { version, zxid: (1n << 32n) + count })
+  members[1].answer.zxid = null
+  members[2].answer = null
+  expect(verdictOf((await run(members)).answers)).toBe(expected)
+})
+
+test('every member that stays is probed at its own address, and a joiner at that of its new entry', async () => {
+  const members = [1, 2, 3, 4, 5].map((id) => surveyedMember(id))
+  members[0].answer.membership.servers.get(1n).addresses[0].host = '0.0.0.0'
+  members[1].answer = null
+  members[3].entry = list([4]).servers.get(4n)
+  const probed = async (request) => {
+    const { answers } = await run(members, request)
+    const places = vi.mocked(observeQuorumTls).mock.lastCall[0].map(({ id, election }) => `${id} ${election?.host}`)
+    return [places.join(), [...new Set(answers.map(({ server }) => server))]]
+  }
+  expect(await probed({ judged: [4], leaving: [3, 4] })).toEqual(['1 seen,2 undefined,4 zk4,5 undefined', [4, null]])
+  members[2] = { ...surveyedMember(3, listing(1, 2, 3).replace('zk3', 'new')), expected: null }
+  members[2].answer.membership = null
+  expect((await probed({ restarts: [{ id: 3 }], leaving: [3] }))[0]).toContain('3 new')
+})
+
+const UNSEEN_PORTS = { '-': null, '?': { speaks: 'unseen', served: null } }
+
+/** Each letter is a member: `G` is valid, `U` has port unification, `M` has an expired certificate in memory, `D` on disk. */
+function evidenceOf(states) {
+  return [...states].map((state, i) => ({
+    ...{ id: i + 1, votes: true },
+    port:
+      state in UNSEEN_PORTS
+        ? UNSEEN_PORTS[state]
+        : { speaks: state === 'U' ? 'both' : 'tls', served: { state: 'tls', chain: state === 'M' ? EXPIRED : GOOD } },
+    disk: {
+      ...{ sslQuorum: true, portUnification: false, verifiesClients: true, hasClientStore: false },
+      keyStore: { state: 'read', file: '/key.pem', certificates: state === 'D' ? EXPIRED : GOOD },
+      trustStore: { state: 'read', file: '/trust.pem', certificates: CA },
+    },
+  }))
+}
+
+const follower = (id) => ({ id, leads: false, serving: true })
+const leader = (id) => ({ id, leads: true, serving: true })
+const ROLL = [follower(1), follower(2), leader(3)]
+const REFUSED = 'refused.quorum-tls'
+
+test.each([
+  ['GGG', [], 'passed'],
+  ['GGG', ROLL, 'passed'],
+  ['GGM', [], REFUSED, 'restart server 3 first'],
+  ['GGD', [], 'passed'],
+  ['GGD', ROLL, REFUSED, 'Correct the stores or settings of server 3'],
+  ['GGD', [follower(1)], 'passed'],
+  ['MGG', ROLL, 'passed'],
+  ['GMG', ROLL, REFUSED, 'restart server 2 first'],
+  ['MMM', ROLL, REFUSED, 'restarting all members repairs this', true],
+  ['DMM', ROLL, REFUSED, 'Correct the stores or settings of server 1'],
+  ['DGG', [{ ...follower(1), serving: false }], 'warning'],
+  ['GG-', [], 'not checked'],
+  ['GGU', [], 'not checked'],
+  ['-GG', [{ ...follower(1), serving: false }], 'passed'],
+  ['GG?', ROLL, 'not checked'],
+])('quorum TLS of %s with the restarts %j: %s', (states, restarts, expected, remedy = '', outage = false) => {
+  const { answers, repairNeedsOutage } = judgeQuorumTls(evidenceOf(states), restarts)
+  expect([verdictOf(answers), repairNeedsOutage]).toEqual([expected, outage])
+  expect(firstRefusal(answers, [])?.why ?? '').toContain(remedy)
+})
+
+test('a fault between two other members matters only to the restart of the leader', () => {
+  const evidence = evidenceOf('GMG').with(0, { ...evidenceOf('G')[0], votes: false, id: 9 })
+  evidence[1].votes = false
+  const verdict = (step) => verdictOf(judgeQuorumTls(evidence, [step]).answers)
+  expect([verdict(follower(9)), verdict(leader(9))]).toEqual(['passed', REFUSED])
+})
+
+test('without quorum TLS there is no answer', () => {
+  expect(judgeQuorumTls([], ROLL)).toEqual({ answers: [], repairNeedsOutage: false })
+})

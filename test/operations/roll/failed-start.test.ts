@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest'
+import { startWatch } from '../../../src/operations/roll/failed-start.ts'
+import { clock } from '../../../src/support/clock.ts'
+import { useTestClock } from '../../helpers/clock.ts'
+
+useTestClock()
+
+/** Each character is a mock survey, two seconds after the last: a pid, `-` without a process, `?` without access. */
+async function secondsUntilExit(surveys, { unit = '', logged = false, oldPid = 1 } = {}) {
+  let at = 0
+  const watch = startWatch(oldPid ?? undefined, {
+    async survey() {
+      const seen = surveys[at]
+      const process = seen === '-' ? undefined : { pid: Number(seen) }
+      const launchers = [{ content: unit }]
+      return seen === '?' ? undefined : { state: process ? 'running' : 'absent', process, files: {}, launchers }
+    },
+    cause: async () => (logged ? { severity: 'error' } : undefined),
+  })
+  for (; at < surveys.length; at++) {
+    if (await watch.hasExited()) return 2 * at
+    await clock.sleep(2000, new AbortController().signal)
+  }
+  return undefined
+}
+
+const unit = 'Restart=on-failure\nRestartSec=10\n'
+
+test.each([
+  ['a new process that is gone', '2--------', {}, 8],
+  ['a failure that only the log shows', '---------', { logged: true }, 6],
+  ['a command that returns long before the start', '11------------22', {}, undefined],
+  ['a second try that succeeds', '2-----3333333', { unit }, undefined],
+  ['a second try that fails', '2-----3------', { unit }, 18],
+  ['a host that does not answer', '2????????', { logged: true }, undefined],
+  ['an exec that does not see the server', '---------', { logged: true, oldPid: null }, undefined],
+])('%s', async (_, surveys, options, seconds) => {
+  expect(await secondsUntilExit(surveys, options)).toBe(seconds)
+})
