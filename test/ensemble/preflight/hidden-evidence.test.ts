@@ -115,7 +115,7 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
   const { answers } = await preflight({
     target: {},
     members,
-    judged: [1],
+    judged: usesTls ? [1, 2, 3] : [1],
     restarts: [],
     leaving: [],
     gaining: [],
