@@ -79,3 +79,84 @@ test('the writes of a standalone server were committed', () => {
   tally.add('/x', znode(5n), null)
   expect(tally.result()).toMatchObject({ differs: true, lacking: [{ path: '/x', zxid: 5n }] })
 })
+
+/** Judges any znodes, each given as its path and its copies. By default both members are in the first epoch. */
+function judge(znodes, { deletions = [], ...options } = {}) {
+  const tally = historyTally({ ownZxid: E1 + 10n, otherZxid: E1 + 50n, exactPzxid: true, ...options })
+  for (const [path, own, other] of znodes) tally.add(path, own, other)
+  const { differs, lacking, altered, isLinked } = tally.result(new Map(deletions))
+  return { differs, lacking: lacking.map(({ path }) => path), altered, isLinked }
+}
+
+const at = (counter, more = {}) => znode(E1 + BigInt(counter), more)
+const EPHEMERAL = { ephemeral: true }
+const NOTHING = { differs: false, lacking: [], altered: [] }
+const SKIPPED = { differs: true, lacking: ['/x'] }
+
+test.each([
+  ['another time of its last write', at(5), at(5, { mtime: 2n }), SKIPPED],
+  ['another creation zxid', at(5), at(4, { mzxid: E1 + 5n }), SKIPPED],
+  ['another creation time', at(5), at(5, { created: { zxid: E1 + 5n, timeMs: 2n } }), SKIPPED],
+  ['an older value', at(5, { mzxid: E1 + 7n, version: 1 }), at(5), SKIPPED],
+  ['an older value with a higher version', at(5, { mzxid: E1 + 7n }), at(5, { version: 1 }), SKIPPED],
+  ['a later value without a higher version', at(5), at(5, { mzxid: E1 + 7n }), SKIPPED],
+  ['a later value', at(5, { value: 1 }), at(5, { mzxid: E1 + 7n, version: 1, value: 2 }), NOTHING],
+  ['a later ACL', at(5, { acl: 'a', checksum: 'a' }), at(5, { aversion: 1, acl: 'b', checksum: 'b' }), NOTHING],
+  ['later children', at(5, { checksum: 'a' }), at(5, { pzxid: E1 + 20n, checksum: 'b' }), NOTHING],
+  ['older children', at(5, { pzxid: E1 + 7n }), at(5), SKIPPED],
+  ['an unread value', at(5, { value: 1 }), at(5), NOTHING],
+  ['a value that this member has not read', at(5), at(5, { value: 1 }), NOTHING],
+  ['the same content', at(5, { value: 1, checksum: 'a' }), at(5, { value: 1, checksum: 'a' }), NOTHING],
+  ['another checksum', at(5, { checksum: 'a' }), at(5, { checksum: 'b' }), { differs: true, altered: ['/x'] }],
+  ['another set ACL', at(5, { aversion: 1, acl: 'a' }), at(5, { aversion: 1, acl: 'b' }), { altered: ['/x'] }],
+  [
+    'the change that this member has after damage',
+    at(5, { created: null, pzxid: 0n }),
+    at(3, { mzxid: E1 + 5n }),
+    NOTHING,
+  ],
+  ['only a change after damage', at(5), at(5, { created: null }), SKIPPED],
+  ['an earlier ephemeral znode', at(5, EPHEMERAL), at(3, EPHEMERAL), NOTHING],
+  ['the same creation as a persistent znode', at(5, EPHEMERAL), at(5), NOTHING],
+  ['lost an ephemeral znode', at(5, EPHEMERAL), null, { differs: true, lacking: [] }],
+  ['an unreadable ephemeral znode', at(5, EPHEMERAL), undefined, NOTHING],
+  ['a znode that this member lacks', null, at(5), NOTHING],
+])('the other member has %s', (_, own, other, expected) => {
+  expect(judge([['/x', own, other]])).toMatchObject(expected)
+})
+
+test('before 3.6, an older pzxid is a lacking write only if the other member has not passed it', () => {
+  const znodes = [['/x', at(5, { pzxid: E1 + 7n }), at(5)]]
+  expect(judge(znodes, { exactPzxid: false })).toMatchObject(NOTHING)
+  expect(judge(znodes, { exactPzxid: false, otherZxid: E1 + 6n })).toMatchObject({ differs: false, lacking: ['/x'] })
+})
+
+test.each([
+  ['before its last write', E1 + 5n, SKIPPED],
+  ['at a zxid that this member has passed', E1 + 10n, { differs: true, lacking: [] }],
+  ['after this member stopped', E1 + 11n, NOTHING],
+])('the other log deletes a znode %s', (_, zxid, expected) => {
+  expect(judge([['/x', at(5), null]], { deletions: [['/x', zxid]] })).toMatchObject(expected)
+})
+
+test.each([
+  ['changed after this member stopped', at(1, { pzxid: E1 + 11n }), NOTHING],
+  ['last changed when this member stopped', at(1, { pzxid: E1 + 10n }), { differs: true, lacking: ['/a/b', '/a/b/c'] }],
+  ['may not be read', undefined, { differs: false, lacking: ['/a', '/a/b', '/a/b/c'] }],
+])('a subtree is absent, and its parent %s', (_, parent, expected) => {
+  const znodes = [
+    ['/a', at(1, { pzxid: E1 + 2n }), parent],
+    ['/a/b', at(2, { pzxid: E1 + 3n }), null],
+    ['/a/b/c', at(3), null],
+  ]
+  expect(judge(znodes)).toMatchObject(expected)
+})
+
+test.each([
+  ['a creation', at(5), at(5, { mzxid: E1 + 7n, version: 1 }), true],
+  ['a change', at(5, { created: null }), at(3, { mzxid: E1 + 5n }), true],
+  ['only a znode of zxid 0', znode(0n), znode(0n), false],
+  ['nothing', at(5), at(4), false],
+])('trees that share %s', (_, own, other, isLinked) => {
+  expect(judge([['/x', own, other]]).isLinked).toBe(isLinked)
+})

@@ -87,7 +87,9 @@ test.each([
 ])('a member with %s is odd, and replaceable only if nothing is lost', (_, own, others, replaceable) => {
   const judged = judgeData(three({ 128: 1 }), trees([[others, others, own]]))
   expect(judged).toMatchObject({ verdict: 'different', odd: ['3'], replaceable })
-  expect(judgeData(three({ 128: 1 }), trees([[others, others, own]], false)).replaceable).toEqual([])
+  // The digests keep the member odd if the trees are incomplete.
+  const partly = judgeData(three({ 1000: 1 }), trees([[others, others, own]], false))
+  expect(partly).toMatchObject({ odd: ['3'], replaceable: [] })
 })
 
 test('a member that may have deleted a persistent znode is not replaceable', () => {
@@ -98,4 +100,93 @@ test('a member that may have deleted a persistent znode is not replaceable', () 
 
 test('an unreadable copy is no difference', () => {
   expect(judgeData(three(), trees([[copy(), copy(), undefined]], false)).verdict).toBe('unknown')
+})
+
+/** Complete trees of two members at `zxid`. */
+function pairOf(a, b, znodes = [], zxid = 1000n) {
+  const tally = treeTally([a, b])
+  for (const copies of znodes) tally.add(copies, [0n, 0n])
+  return tally.evidence(zxid, true)
+}
+const OLDER = [[copy(), copy({ mzxid: 2n })]]
+
+test('"same" covers ACLs only if trees link every member', () => {
+  const all = ['1', '2', '3']
+  const examined = (...evidence) => judgeData(three({ 128: 1 }), ...evidence).examined
+  expect(examined()).toEqual({ members: all, acls: false })
+  expect(examined(pairOf('1', '2'))).toEqual({ members: all, acls: false })
+  expect(examined(pairOf('1', '2'), pairOf('2', '3'))).toEqual({ members: all, acls: true })
+  expect(judgeData(three()).examined).toEqual({ members: [], acls: false })
+})
+
+test('equal trees of two followers do not clear the counters that their leader has caused', () => {
+  const members = [member('1', { 128: 1 }), ...['2', '3'].map((name) => member(name, { 128: 1 }, { mismatches: 4 }))]
+  const { verdict, doubts } = judgeData(members, pairOf('2', '3'))
+  expect([verdict, doubts.map(({ member }) => member)]).toEqual(['unknown', ['2', '3']])
+})
+
+test('a digest at the last zxid needs no counter, and a member without a zxid has an unchecked tail', () => {
+  expect(judgeData(three({ 1000: 1 }, { mismatches: undefined })).verdict).toBe('same')
+  expect(judgeData(three({ 128: 1 }, { zxid: null })).verdict).toBe('unknown')
+})
+
+test('the largest agreeing group is the examined one, and the others are not compared', () => {
+  const members = ['1', '2', '3', '4', '5'].map((name, i) =>
+    member(name, i < 2 ? { 128: 1 } : { 1000: 2 }, { mismatches: undefined }),
+  )
+  expect(judgeData(members)).toMatchObject({
+    examined: { members: ['3', '4', '5'] },
+    doubts: ['1', '2'].map((member) => ({ member, reason: 'not-compared' })),
+  })
+})
+
+test('a group that contains a difference is no majority', () => {
+  const judged = judgeData(three(), pairOf('1', '2'), pairOf('2', '3'), pairOf('1', '3', OLDER))
+  expect(judged).toMatchObject({ verdict: 'different', majority: [], odd: [], outliers: [] })
+})
+
+test.each([
+  ['trees at the same zxid', {}, [pairOf('1', '2')], ['3']],
+  ['trees before the difference', {}, [pairOf('1', '2', [], 999n)], []],
+  ['digests, which omit ACLs', { 1000: 1 }, [], []],
+])('a member that differs from one of two that agree by %s', (_, digests, agreement, odd) => {
+  const members = [member('1', digests), member('2', digests), member('3')]
+  expect(judgeData(members, ...agreement, pairOf('1', '3', OLDER))).toMatchObject({
+    odd,
+    outliers: odd,
+    replaceable: odd,
+  })
+})
+
+test.each([
+  ['ephemerals', { znodes: 5, ephemerals: 1 }, 'different'],
+  ['unknown ephemerals', { znodes: 5, ephemerals: null }, 'unknown'],
+])('counts with %s', (_, counts, verdict) => {
+  const one = member('1', {}, { counts: { znodes: 5, ephemerals: 0 } })
+  expect(judgeData([one, member('2', {}, { counts })]).verdict).toBe(verdict)
+})
+
+test.each([
+  ['another creation time', { ctime: 2n, content: 'other' }, 1],
+  ['a later change of its children', { pzxid: 2n }, 1],
+  ['an earlier change of its children', { pzxid: 0n }, 0],
+  ['an older value', { mzxid: 2n, value: 'old' }, 0],
+  ['an older ACL', { aversion: -1, acl: 'old' }, 0],
+])('a copy with %s', (_, own, exclusive) => {
+  const evidence = pairOf('1', '2', [[copy(own), copy()]])
+  expect([evidence.differing[0][1], evidence.exclusive[0][1]]).toEqual([1, exclusive])
+})
+
+test.each([
+  [undefined, 1],
+  [2n, 1],
+  [1n, 0],
+])('a missing znode whose parent last changed at %s', (pzxid, exclusive) => {
+  const tally = treeTally(['1', '2', '3'])
+  tally.add([null, copy(), null], [pzxid])
+  const evidence = tally.evidence(1000n, true)
+  expect([evidence.differing[0], evidence.exclusive[0]]).toEqual([
+    [0, 1, 0],
+    [0, exclusive, 0],
+  ])
 })

@@ -7,7 +7,7 @@
  */
 
 import { epochOf } from '../../formats/zxid.ts'
-import { ascending, maxOf, minOf } from '../../support/bigint.ts'
+import { ascending, minOf } from '../../support/bigint.ts'
 import type { TreeEvidence } from './znodes.ts'
 
 export interface MemberEvidence {
@@ -49,8 +49,18 @@ export interface Doubt {
   readonly reason: 'not-compared' | 'mismatches' | 'unchecked-tail'
 }
 
+/** What an agreement rests on. */
+export interface Examined {
+  /** The largest group of members that the evidence shows to agree; empty if no two members do. */
+  readonly members: readonly string[]
+  /** Whether complete trees link all of them. Otherwise the agreement rests on digests, which omit ACLs. */
+  readonly acls: boolean
+}
+
 export interface DataVerdict {
+  /** Same only if `examined` has every member, and covers the last transaction of each. */
   readonly verdict: Sameness
+  readonly examined: Examined
   /** Same: all members agree up to this zxid. Different: the lowest zxid among the differing pairs. Otherwise null. */
   readonly zxid: bigint | null
   /** The pairs for which there is evidence. */
@@ -59,6 +69,11 @@ export interface DataVerdict {
   readonly majority: readonly string[]
   /** The members whose digests or trees differ from the majority. They may still have the only copy of a write. */
   readonly odd: readonly string[]
+  /**
+   * The odd members, and those that differ from most voters; empty unless a majority remains. Taking them out of service
+   * loses no data, so the others need not be shown to agree.
+   */
+  readonly outliers: readonly string[]
   /** The odd members whose complete trees have no write that the majority lacks. Only these may be wiped. */
   readonly replaceable: readonly string[]
   readonly doubts: readonly Doubt[]
@@ -82,9 +97,16 @@ export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvi
     .map(({ name }) => name)
     .filter((name) => !majority.includes(name) && differsFromGroup(name, majority, byContent))
   const replaceable = odd.filter((name) => majority.some((other) => isContained(name, other, treesOf(name, other))))
-  const doubts = members.flatMap((member) => doubtAbout(member, groups, pairs))
+  const [agreeing = []] = groups
+  const byTrees = agreeingGroups(
+    members,
+    pairs.filter(({ by }) => by === 'trees'),
+  )
+  const acls = byTrees.some((group) => agreeing.every((name) => group.includes(name))) && agreeing.length > 0
+  const examined = { members: agreeing, acls }
+  const doubts = members.flatMap((member) => doubtAbout(member, examined, pairs))
   const differing = pairs.filter(({ verdict }) => verdict === 'different')
-  const found = { pairs, majority, odd, replaceable, doubts }
+  const found = { examined, pairs, majority, odd, outliers: outliersOf(members, odd, differing), replaceable, doubts }
   if (differing.length > 0) return { verdict: 'different', zxid: differing.map(zxidOf).reduce(minOf), ...found }
   if (pairs.length === 0 || doubts.length > 0) return { verdict: 'unknown', zxid: null, ...found }
   return { verdict: 'same', zxid: pairs.map(zxidOf).reduce(minOf), ...found }
@@ -153,7 +175,24 @@ function differsFromGroup(name: string, group: readonly string[], byContent: rea
   if (own.length === 0 || own.some(({ verdict }) => verdict === 'same')) return false
   const since = own.map(zxidOf).reduce(minOf)
   const inside = byContent.filter(({ a, b, zxid }) => group.includes(a) && group.includes(b) && zxid >= since)
-  return group.every((other) => inside.some((pair) => involves(pair, other)))
+  // Equal digests do not show on which side a member is if the difference may be in an ACL.
+  const isKnownToDiffer = (other: string): boolean => own.some((pair) => pair.by === 'digests' || involves(pair, other))
+  return group.every((other) =>
+    inside.some((pair) => involves(pair, other) && (pair.by === 'trees' || isKnownToDiffer(other))),
+  )
+}
+
+function outliersOf(
+  members: readonly MemberEvidence[],
+  odd: readonly string[],
+  differing: readonly PairVerdict[],
+): readonly string[] {
+  const names = members.map(({ name }) => name)
+  const rivalsOf = (name: string): readonly string[] =>
+    differing.filter((pair) => involves(pair, name)).map(({ a, b }) => (a === name ? b : a))
+  const outliers = names.filter((name) => odd.includes(name) || isMajority(rivalsOf(name), members))
+  const rest = names.filter((name) => !outliers.includes(name))
+  return isMajority(rest, members) ? outliers : []
 }
 
 function isContained(name: string, other: string, trees: TreeEvidence | undefined): boolean {
@@ -162,14 +201,16 @@ function isContained(name: string, other: string, trees: TreeEvidence | undefine
 
 function doubtAbout(
   { name, zxid, mismatches }: MemberEvidence,
-  groups: readonly (readonly string[])[],
+  examined: Examined,
   pairs: readonly PairVerdict[],
 ): readonly Doubt[] {
-  const own = pairs.filter((pair) => involves(pair, name))
-  if (own.some(({ verdict }) => verdict === 'different')) return []
-  if (!groups[0]?.includes(name)) return [{ member: name, reason: 'not-compared' }]
-  const agreed = own.map(zxidOf).reduce(maxOf)
-  if (own.some(({ by }) => by === 'trees') || agreed === zxid) return []
+  if (pairs.some((pair) => pair.verdict === 'different' && involves(pair, name))) return []
+  if (!examined.members.includes(name)) return [{ member: name, reason: 'not-compared' }]
+  if (examined.acls) return []
+  // Equal trees or newer digests within a part of the group do not link that part to the rest.
+  const links = pairs.filter(({ by, a }) => by === 'digests' && examined.members.includes(a))
+  const agreed = links.map(zxidOf).reduce(minOf)
+  if (agreed === zxid) return []
   // A counter shows agreement with the leader that wrote the tail. Two histories can reuse an epoch number, so only a
   // common digest in that epoch shows that the members had the same leader.
   if (mismatches === 0 && zxid !== null && epochOf(agreed) === epochOf(zxid)) return []

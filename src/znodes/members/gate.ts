@@ -31,38 +31,29 @@ export interface DataAnswer {
 }
 
 export async function checkMemberData(request: DataRequest): Promise<DataAnswer> {
-  const { target, members, auth, leaving, gaining, signal } = request
+  const { target, members, auth, gaining, signal } = request
   const joiners = members.filter((member) => gaining.includes(idOf(member)!))
-  const comparison = await compareMembers(members, { target, depth: 'small-trees', joiners, auth, signal })
-  const { verdict, zxid } = comparison.verdict
-  if (verdict === 'same') {
-    return { answer: 'yes', detail: `equal up to ${hex64(zxid!)}`, differing: [], cures: false }
-  }
-  const findings = dataFindings(comparison, target)
-  const next = `To compare the znodes, run "${treesCommand(target)}"`
-  if (verdict === 'unknown') {
-    return {
-      answer: 'unknown',
-      detail: findings[0]?.message ?? 'there is only one member',
-      differing: [],
-      cures: false,
-    }
-  }
-  const differing = outliers(comparison)
-  const cures =
-    leaving.length > 0 && leaving.every((id) => differing.includes(id)) && !gaining.some((id) => differing.includes(id))
-  return { answer: 'no', detail: `${findings[0]!.message}. ${next}`, differing, cures }
+  return answerFor(await compareMembers(members, { target, depth: 'small-trees', joiners, auth, signal }), request)
 }
 
-/** Taking a member out loses no data, so it needs less proof than a wipe: the others need not be shown to agree. */
-function outliers({ members, evidence, verdict }: MemberComparison): readonly number[] {
-  const voters = evidence.filter(({ observer }) => !observer).map(({ name }) => name)
-  const isMost = (names: readonly string[]): boolean => 2 * names.length > voters.length
-  const differ = (x: string, y: string): boolean =>
-    verdict.pairs.some(({ a, b, verdict }) => verdict === 'different' && [a, b].includes(x) && [a, b].includes(y))
-  const names = evidence
-    .map(({ name }) => name)
-    .filter((name) => verdict.odd.includes(name) || isMost(voters.filter((one) => one !== name && differ(name, one))))
-  if (!isMost(voters.filter((name) => !names.includes(name)))) return []
-  return members.flatMap((member) => (names.includes(memberKey(member)) ? (idOf(member) ?? []) : []))
+/** What a comparison means for a change. It sends no request. */
+export function answerFor(
+  comparison: MemberComparison,
+  { target, leaving, gaining }: Pick<DataRequest, 'target' | 'leaving' | 'gaining'>,
+): DataAnswer {
+  const { members } = comparison
+  const { verdict, zxid, examined, outliers } = comparison.verdict
+  const nobody = { differing: [], cures: false }
+  if (verdict === 'same') {
+    const detail = `equal up to ${hex64(zxid!)}${examined.acls ? '' : '; ACLs were not compared'}`
+    return { answer: 'yes', detail, ...nobody }
+  }
+  const [first] = dataFindings(comparison, target)
+  if (verdict === 'unknown')
+    return { answer: 'unknown', detail: first?.message ?? 'there is only one member', ...nobody }
+  const differing = members.flatMap((member) => (outliers.includes(memberKey(member)) ? (idOf(member) ?? []) : []))
+  const cures =
+    leaving.length > 0 && leaving.every((id) => differing.includes(id)) && !gaining.some((id) => differing.includes(id))
+  const detail = `${first!.message}. To compare the znodes, run "${treesCommand(target)}"`
+  return { answer: 'no', detail, differing, cures }
 }
