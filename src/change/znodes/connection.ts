@@ -20,6 +20,8 @@ export interface Connection {
   readonly systemPath: string
   readonly signal: AbortSignal
   readonly chroot: string | null
+  /** An internal error of the server on one znode is returned as the `fault` of that znode, and not thrown. */
+  readonly keepsFaults?: boolean
   /** The path on the servers. */
   real(path: string): string
   /** The current session, which `recover` may replace. */

@@ -20,7 +20,7 @@ export interface Content {
 /** A znode on a running ensemble. */
 export interface LiveZnode {
   readonly path: string
-  /** `denied`: neither the ACL nor the stat may be read. `missing`: it does not exist, or was deleted during a walk. */
+  /** `denied`: neither the ACL nor the stat can be read. `missing`: it does not exist, or was deleted during a walk. */
   readonly state: 'found' | 'denied' | 'missing'
   readonly stat?: ZnodeStat
   readonly acl?: readonly Acl[]
@@ -28,6 +28,8 @@ export interface LiveZnode {
   readonly data?: Uint8Array | null
   /** The data or the child list may not be read. */
   readonly unreadable?: boolean
+  /** The error with which the server failed to serve a `denied` znode; see `Connection.keepsFaults`. */
+  readonly fault?: string
 }
 
 export interface FoundZnode extends LiveZnode {

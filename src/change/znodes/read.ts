@@ -19,17 +19,26 @@ const REQUEST_BYTES = 32 << 10
 /** With this many paths in memory, the garbage that V8 allows beside them becomes significant. */
 export const MANY_PATHS = 1 << 18
 
-function absent(path: string, error: unknown): LiveZnode {
+/** A server answers with a marshalling error if a request throws, as it does for a znode whose ACL it has lost. */
+export const FAULTS = [
+  'server.marshalling-error',
+  'server.system-error',
+  'server.runtime-inconsistency',
+  'server.data-inconsistency',
+]
+
+function absent({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
   if (isCode(error, 'server.no-node')) return { path, state: 'missing' }
   if (isCode(error, 'server.no-auth')) return { path, state: 'denied', unreadable: true }
+  if (keepsFaults && isCode(error, ...FAULTS)) return { path, state: 'denied', fault: error.code }
   throw error
 }
 
 /** One getACL request returns both the ACL and the stat. */
-function statOf(session: Session, { real }: Connection, path: string): Promise<LiveZnode> {
-  return session.acl(real(path)).then(
+function statOf(session: Session, connection: Connection, path: string): Promise<LiveZnode> {
+  return session.acl(connection.real(path)).then(
     ({ acl, stat }) => ({ path, state: 'found', stat, acl }),
-    (error) => absent(path, error),
+    (error) => absent(connection, path, error),
   )
 }
 
@@ -55,7 +64,7 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
     if (result.type === 'getData') return { path, state: 'found', stat: result.stat, data: result.data }
     const code = result.type === 'error' ? result.code : 'server.answer'
     if (code === 'server.no-node') return { path, state: 'missing' }
-    return absent(path, new ZkopsError(code, `cannot read ${path} (${code})`))
+    return absent(connection, path, new ZkopsError(code, `cannot read ${path} (${code})`))
   }
   return connection.read(async (session) =>
     (await Promise.all(requests.map((ops) => session.multiRead(ops)))).flat().map(znodeOf),
@@ -69,7 +78,8 @@ async function addValues(connection: Connection, znodes: readonly LiveZnode[]): 
   let next = 0
   return znodes.map((znode) => {
     if (!isFound(znode)) return znode
-    const { state, stat, data = null } = values[next++]!
+    const { state, stat, fault, data = null } = values[next++]!
+    if (fault !== undefined) return { path: znode.path, state, fault }
     if (state === 'denied') return { ...znode, unreadable: true }
     // A znode that was replaced between the two reads counts as deleted.
     if (stat?.czxid !== znode.stat.czxid) return { path: znode.path, state: 'missing' }
@@ -181,8 +191,8 @@ export async function* walk(
       const listed = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
       return { znode: { ...znode, stat: listed }, names: kept.toSorted() }
     } catch (error) {
-      const failed = absent(znode.path, error)
-      return { znode: failed.state === 'missing' ? failed : { ...znode, unreadable: true }, names: NO_NAMES }
+      const failed = absent(connection, znode.path, error)
+      return { znode: failed.unreadable ? { ...znode, unreadable: true } : failed, names: NO_NAMES }
     }
   }
   const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly Listed[]> => {

@@ -13,8 +13,8 @@ const EXIT_CODES = { same: ExitCode.Ok, diverged: ExitCode.Findings, unknown: Ex
 export default class EnsembleDivergence extends ZkopsCommand {
   static override summary = 'Check running members for data divergence.'
   static override description = [
-    'Compare the digests that servers (3.6 and later) record every 128 transactions, their mismatch counters and their znode counts. Digests require the AdminServer or the four-letter command hash. If these suggest a difference, a small tree is compared znode by znode.',
-    'With --trees, read every znode from each member and name those that differ. This works on 3.4 and later with default settings, also under writes. Known secrets are redacted. Use it after a crash, restore or repair. For data directories, use "zkops data compare".',
+    'Read a tree of up to 10,000 znodes from each member, and name the znodes that differ in value, ACL or stat. For a larger tree, compare digests (3.6 and later), mismatch counters and znode counts. Digests omit ACLs, and require the AdminServer or the four-letter command hash.',
+    'With --trees, read every znode of a large tree too. This works on 3.4 and later with default settings, also under writes. Known secrets are redacted. Use it after a crash, restore or repair. For data directories, use "zkops data compare".',
     'Exit codes: 0 if the data is the same, 1 if it differs, 4 if not everything could be compared.',
   ].join('\n\n')
   static override examples = [
@@ -31,7 +31,7 @@ export default class EnsembleDivergence extends ZkopsCommand {
   static override related = ['log diff', 'data compare', 'znode export']
   static override needsServer = true
   static override flags = {
-    trees: Flags.boolean({ summary: 'Read the znodes from each member and name those that differ.' }),
+    trees: Flags.boolean({ summary: 'Read every znode from each member, however large the tree is.' }),
     path: Flags.string({
       summary: 'Subtree to compare; implies --trees (default: the whole tree).',
       helpValue: '<path>',

@@ -57,6 +57,11 @@ export interface Divergence {
    * @optional
    */
   readonly zxid: bigint | null
+  /**
+   * @description Whether all ACLs of all members were compared. If not, "same" rests on digests, which omit ACLs.
+   * @optional
+   */
+  readonly aclsCompared: boolean
   /** @description Number of zxids at which the digests of at least two members could be compared. */
   readonly compared: Count
   readonly firstDifference: DigestDifference | null
@@ -88,7 +93,7 @@ export async function findDivergence(
   const auth = request && (await authOf(target, request.ask))
   const { overview } = await assessEnsemble(found, { signal })
   const path = request?.path === undefined ? '/' : behind(target.chroot, request.path)
-  const depth = request === undefined ? 'digests' : { ...request, path }
+  const depth = request === undefined ? 'small-trees' : { ...request, path }
   const comparison = await compareMembers(overview.members, { target, depth, auth, signal })
   const { evidence, trees, verdict } = comparison
   if (trees?.znodes === 0 && trees.evidence.complete && trees.evidence.members.length > 1) {
@@ -96,11 +101,13 @@ export async function findDivergence(
       hint: 'Check --path.',
     })
   }
+  const isAllRead = trees?.evidence.complete === true && trees.evidence.members.length === evidence.length
   return {
     ensemble: targetName(target),
     at: overview.at.toISOString(),
     verdict: verdict.verdict === 'different' ? 'diverged' : verdict.verdict,
     zxid: verdict.zxid,
+    aclsCompared: verdict.verdict === 'same' ? verdict.examined.acls : isAllRead,
     compared: commonZxids(evidence),
     firstDifference: verdict.verdict === 'different' ? firstDigestDifference(evidence) : null,
     trees: trees && treesOf(trees),

@@ -75,9 +75,10 @@ function raised({ members }: Divergence, made: readonly MadeFolder[]): Check {
   return { check, ok: epochOf(zxid) > accepted, detail: `${detail}, the epoch was raised to ${accepted}` }
 }
 
-function same({ verdict, zxid }: Divergence): Check {
+function same({ verdict, zxid, aclsCompared }: Divergence): Check {
   const check = 'no divergence'
-  if (verdict === 'same') return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}` }
+  const caveat = aclsCompared ? '' : '; ACLs were not compared'
+  if (verdict === 'same') return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}${caveat}` }
   if (verdict === 'unknown')
     return { check, ok: null, detail: 'to compare the znodes, run zkops ensemble divergence --trees' }
   return { check, ok: false, detail: `the data of the members differs at ${hex64(zxid!)}` }

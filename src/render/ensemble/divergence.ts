@@ -27,11 +27,12 @@ export function divergenceText(result: Divergence, terminal: Look): string {
   const isSame = result.verdict === 'same'
   const below = isSame && trees?.complete && trees.path !== '/' ? ` in ${printable(trees.path)}` : ''
   const sentence = `${SENTENCES[result.verdict]}${below}${isSame && zxid !== null ? ` up to ${hex64(zxid)}` : ''}`
+  const caveat = isSame && !result.aclsCompared ? color.yellow(', but ACLs were not compared') : ''
   const compared = trees?.znodes ? znodesText(trees) : `compared at ${countText(result.compared)} zxids`
   const shown = trees?.differences.slice(0, SHOWN_ZNODES) ?? []
   const more = (trees?.differing ?? 0) - shown.length
   return [
-    `${color.bold(printable(result.ensemble))}: ${paint(sentence)}; ${compared}\n`,
+    `${color.bold(printable(result.ensemble))}: ${paint(sentence)}${caveat}; ${compared}\n`,
     ...shown.map((znode) => znodeText(znode, style)),
     more > 0
       ? `${countText(more)} more znodes differ; --json lists the first 1,000, and --path selects a subtree\n`
@@ -57,8 +58,8 @@ function znodeText({ path, parts, copies }: DifferingZnode, style: Style): strin
 }
 
 function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style): string {
-  const { state, stat, acl = '' } = copy
-  if (stat === undefined) return state
+  const { state, stat, error, acl = '' } = copy
+  if (stat === undefined) return error === undefined ? state : `cannot be served (${error})`
   const owner = stat.ephemeralOwner === 0n ? '' : `, owner ${hex64(stat.ephemeralOwner)}`
   const texts = {
     existence: `czxid ${hex64(stat.czxid)}, ctime ${stat.ctime.toISOString()}${owner}`,

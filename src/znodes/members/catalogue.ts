@@ -39,6 +39,21 @@ export const DIVERGENCE_FINDINGS = {
     remedy: COMPARE,
     source: 'DataTree.compareDigest (3.6 and later)',
   },
+  'divergence.unservable': {
+    summary: 'A member fails to serve a znode.',
+    cause:
+      'The member has lost the ACL of the znode, typically in a restart from a snapshot that was taken under writes.',
+    evidence: 'The number of znodes, and the first 1000 paths. Each failed in three reads.',
+    remedy: 'Run "zkops data doctor" on the data directory of that member.',
+    source: 'ReferenceCountedACLCache.convertLong; ZOOKEEPER-4689',
+  },
+  'divergence.acls-not-compared': {
+    summary: 'The members have equal digests, but their ACLs were not compared.',
+    cause: 'Digests omit ACLs. The tree has more than 10,000 znodes or 32 MiB, or a member accepted no session.',
+    evidence: 'The members that could not be read, if any.',
+    remedy: 'Compare the znodes themselves: zkops ensemble divergence --trees',
+    source: 'DigestCalculator covers the path, the value and the stat',
+  },
   'divergence.unreadable': {
     summary: 'Some znodes could not be compared.',
     cause: 'Their ACL denies READ, or the server masks password hashes because it denies ADMIN.',

@@ -16,7 +16,7 @@ export interface CompareOptions {
    * What is read even if nothing suggests a difference; a suspicion raises it to `small-trees`. That level reads a small
    * tree completely, and the top of a large one. A scope names a subtree to read whatever its size.
    */
-  readonly depth: 'counts' | 'digests' | 'small-trees' | TreeScope
+  readonly depth: 'counts' | 'small-trees' | TreeScope
   /** Servers that are not members yet, and so do not count toward a majority. */
   readonly joiners?: readonly ObservedMember[]
   /** The digest login. If it is undefined, a stored password is used, and there is no prompt. */
@@ -65,7 +65,7 @@ export async function compareMembers(
   })
   const verdict = withTrees(evidence, sampled, trees)
   // Equal digests do not stand in for znodes that were asked for: they omit ACLs and the latest transactions.
-  const isPartial = scope === depth && verdict.verdict === 'same' && verdict.pairs.some(({ by }) => by !== 'trees')
+  const isPartial = scope === depth && verdict.verdict === 'same' && !verdict.examined.acls
   const withoutDigests = evidence.map((one) => ({ ...one, digests: undefined }))
   return { members, evidence, sampled, trees, verdict: isPartial ? withTrees(withoutDigests, sampled, trees) : verdict }
 }

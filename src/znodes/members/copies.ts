@@ -11,7 +11,7 @@ import { createHash } from 'node:crypto'
 import { aclSummary, isMasked, sameAcl } from '../../change/znodes/acl.ts'
 import { type FoundZnode, isFound, type LiveZnode, SYSTEM_PATH, sameData } from '../../change/znodes/model.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
-import type { ZnodeCopy } from '../../tree/verdict/znodes.ts'
+import type { ZnodeCopy, ZnodeVersion } from '../../tree/verdict/znodes.ts'
 
 /** `existence` covers the creation: czxid, ctime and the ephemeral owner. */
 export type ZnodePart = 'existence' | 'data' | 'acl' | 'children'
@@ -25,6 +25,8 @@ export interface Settled {
   readonly copies: readonly ZnodeCopy[]
 }
 
+const READ = 1
+
 export const checksumOf = (data: Uint8Array): string => createHash('sha256').update(data).digest('hex')
 
 /** The fast test of a first round. A znode that fails it must be read again before it counts as different. */
@@ -34,7 +36,7 @@ export function looksEqual(round: Round): boolean {
 }
 
 function isEqual(a: LiveZnode, b: LiveZnode): boolean {
-  if (!isFound(a) || !isFound(b)) return a.state === b.state
+  if (!isFound(a) || !isFound(b)) return a.state === b.state && a.fault === undefined && b.fault === undefined
   const [x, y] = [a.stat, b.stat]
   return (
     x.czxid === y.czxid &&
@@ -57,6 +59,19 @@ function isEqual(a: LiveZnode, b: LiveZnode): boolean {
 export const isHidden = (znode: LiveZnode | undefined): boolean =>
   znode !== undefined && (znode.unreadable === true || (znode.acl !== undefined && isMasked(znode.acl)))
 
+/** Every session may read such a znode, so a member that denies it has another ACL. */
+const isPublic = ({ acl }: FoundZnode): boolean =>
+  acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & READ) !== 0)
+
+/** Stands for a copy that differs from every readable one. Its content is unknown, so it may have any write. */
+const opaque = (content: string): ZnodeVersion => ({ czxid: -1n, mzxid: -1n, pzxid: -1n, aversion: -1, content })
+
+export const isOpaque = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
+
+/** The members that failed to serve the znode in all three rounds. */
+export const faultyIn = (rounds: readonly Round[]): readonly number[] =>
+  [...rounds[0]!.keys()].filter((i) => rounds.every((round) => round[i]?.fault !== undefined))
+
 /** Returns null if no difference is proven. `comparePzxid` is false for releases that can lose it in a restart. */
 export function settle(path: string, rounds: readonly [Round, Round, Round], comparePzxid: boolean): Settled | null {
   const [first, second, third] = rounds
@@ -68,16 +83,25 @@ export function settle(path: string, rounds: readonly [Round, Round, Round], com
       if (before === undefined || after === undefined || !isFound(before) || !isFound(after)) return false
       const state = stateOf[part](before)
       if (before.stat.czxid !== after.stat.czxid || state !== stateOf[part](after)) return false
-      return second.some((other) =>
-        other !== undefined && isFound(other)
-          ? stateOf[part](other) !== state
-          : part === 'existence' && other?.state === 'missing',
-      )
+      return second.some((other) => {
+        if (other === undefined || other.fault !== undefined) return false
+        if (isFound(other)) return stateOf[part](other) !== state
+        return other.state === 'missing' ? part === 'existence' : part === 'acl' && isPublic(before)
+      })
     })
-  const parts = (['existence', 'data', 'acl', 'children'] as const).filter(differs)
+  const faulty = faultyIn(rounds)
+  const isServedElsewhere =
+    faulty.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
+  const parts = (['existence', 'data', 'acl', 'children'] as const).filter(
+    (part) => differs(part) || (part === 'acl' && isServedElsewhere),
+  )
   if (parts.length === 0) return null
-  const copies = second.map((znode): ZnodeCopy => {
-    if (znode === undefined || !isFound(znode)) return znode?.state === 'missing' ? null : undefined
+  // Otherwise a member may deny the znode because it sees another identity or address of this client.
+  const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
+  const copies = second.map((znode, i): ZnodeCopy => {
+    if (faulty.includes(i)) return opaque('fault')
+    if (znode === undefined || znode.fault !== undefined) return undefined
+    if (!isFound(znode)) return znode.state === 'missing' ? null : isDenialProof ? opaque('denied') : undefined
     const { czxid, mzxid, pzxid, ctime, aversion, cversion, ephemeralOwner } = znode.stat
     return {
       czxid,

@@ -6,11 +6,16 @@ import { isFound, type LiveZnode, record, type Tally, tally, type ZnodeStat } fr
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
-import { checksumOf, type Round, type Settled, type ZnodePart } from './copies.ts'
+import { checksumOf, isOpaque, type Round, type Settled, type ZnodePart } from './copies.ts'
 
 export interface MemberCopy {
   readonly member: string
   readonly state: 'found' | 'missing' | 'unreadable'
+  /**
+   * @description The error with which the member fails to serve the znode.
+   * @optional
+   */
+  readonly error?: string
   readonly stat?: CopyStat
   /** @description Without password hashes. */
   readonly acl?: string
@@ -63,7 +68,8 @@ export function differences(members: readonly string[]): Differences {
       const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
       record(znodes, { path, parts, copies: members.map((member, i) => copyOf(member, round[i], secret)) })
       for (const [i, own] of copies.entries()) {
-        if (own == null || !copies.some((other) => other !== undefined && hasExclusiveWrite(own, other))) continue
+        if (own == null || isOpaque(own)) continue
+        if (!copies.some((other) => other !== undefined && !isOpaque(other) && hasExclusiveWrite(own, other))) continue
         const known = exclusive.get(members[i]!) ?? { znodes: tally<string>(), root: path }
         exclusive.set(members[i]!, known)
         record(known.znodes, path)
@@ -75,7 +81,11 @@ export function differences(members: readonly string[]): Differences {
 
 function copyOf(member: string, znode: LiveZnode | undefined, secret: boolean): MemberCopy {
   if (znode === undefined || !isFound(znode)) {
-    return { member, state: znode?.state === 'missing' ? 'missing' : 'unreadable' }
+    return {
+      member,
+      state: znode?.state === 'missing' ? 'missing' : 'unreadable',
+      ...(znode?.fault && { error: znode.fault }),
+    }
   }
   const { ctime, mtime, ephemeralOwner } = znode.stat
   const stat = {

@@ -26,16 +26,38 @@ export const treesCommand = ({ flags }: Target): string => `zkops ensemble diver
 
 /** Differences come first. */
 export function dataFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
-  const { verdict, trees } = comparison
+  const { verdict } = comparison
   const differences = verdict.verdict === 'different' ? differenceFindings(comparison, target) : []
   const doubts = verdict.doubts.flatMap((doubt) => doubtFindings(doubt, comparison, target))
-  if (trees === null || trees.unreadable.count === 0) return [...differences, ...doubts]
-  const { count, first } = trees.unreadable
-  const message = `${znodesText(count, first)} and the znodes below could not be compared completely: access is denied`
-  // Equal digests cover the hidden znodes.
-  const severity = verdict.verdict === 'same' ? 'info' : 'warning'
-  const details = { path: first[0], evidence: { count, paths: first } }
-  return [...differences, finding('divergence.unreadable', severity, message, details), ...doubts]
+  return [...unservableFindings(comparison), ...differences, ...unreadFindings(comparison, target), ...doubts]
+}
+
+function unservableFindings({ members, trees, verdict }: MemberComparison): readonly Finding[] {
+  return members.flatMap((member) => {
+    const { count, first } = trees?.unservable.get(memberKey(member)) ?? { count: 0, first: [] }
+    if (count === 0) return []
+    const message = `${memberName(member)} cannot serve ${znodesText(count, first)}: the server answers with an internal error`
+    const remedy = `Run "zkops data doctor" on the data directory of ${memberName(member)}.`
+    const details = { member: memberKey(member), evidence: { count, paths: first }, remedy }
+    // A znode that fails on every member is no difference.
+    return [finding('divergence.unservable', verdict.verdict === 'different' ? 'error' : 'warning', message, details)]
+  })
+}
+
+/** What the reading of the znodes has left out. Equal digests cover that, except for the ACLs. */
+function unreadFindings({ trees, verdict }: MemberComparison, target: Target): readonly Finding[] {
+  const isSame = verdict.verdict === 'same'
+  if (trees !== null && trees.unreadable.count > 0) {
+    const { count, first } = trees.unreadable
+    const message = `${znodesText(count, first)} and the znodes below could not be compared completely: access is denied`
+    const details = { path: first[0], evidence: { count, paths: first } }
+    return [finding('divergence.unreadable', isSame ? 'info' : 'warning', message, details)]
+  }
+  if (!isSame || verdict.examined.acls || trees === null || trees.unservable.size > 0) return []
+  const failed = [...trees.failures].map(([member, why]) => `cannot read ${memberName(member)}: ${why}`)
+  const message = `the digests are equal, but omit ACLs; ${failed[0] ?? 'the tree is too large to be read by default'}`
+  const details = { evidence: { failures: failed }, remedy: `Compare the znodes themselves: ${treesCommand(target)}` }
+  return [finding('divergence.acls-not-compared', 'info', message, details)]
 }
 
 function znodesText(count: number, first: readonly string[]): string {
@@ -49,7 +71,15 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
   const advice = isWhole
     ? 'Keep the data of every member. Save the znodes that only some members have, then decide which history to keep: see "zkops help ensembles".'
     : `Keep the data of every member until all znodes are compared: ${treesCommand(target)}`
-  const odd = members.filter((member) => verdict.odd.includes(memberKey(member)))
+  // A member that differs only in znodes that it cannot serve has its own finding.
+  const isExplained = (name: string): boolean => {
+    const faults = trees?.unservable.get(name)?.count
+    return (
+      faults !== undefined &&
+      trees!.evidence.differing[trees!.evidence.members.indexOf(name)]!.every((count) => count <= faults)
+    )
+  }
+  const odd = members.filter((member) => verdict.odd.includes(memberKey(member)) && !isExplained(memberKey(member)))
   const named = odd.map((member) => {
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
@@ -64,7 +94,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
       remedy: verdict.replaceable.includes(key) ? resync : otherwise,
     })
   })
-  const isNamed = (name: string): boolean => verdict.odd.includes(name)
+  const isNamed = (name: string): boolean => verdict.odd.includes(name) || isExplained(name)
   const hasUnnamed = verdict.pairs.some(({ a, b, verdict }) => verdict === 'different' && !isNamed(a) && !isNamed(b))
   const { code, text, ...details } = proofOf(comparison)
   const unnamed = hasUnnamed ? [finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice })] : []
@@ -162,7 +192,7 @@ function doubtFindings(
   const [member, own] = [members[index]!, evidence[index]!]
   const isRead = trees?.evidence.members.includes(name) === true && !trees.failures.has(member)
   // The finding about the unreadable znodes already explains it.
-  if (isRead && reason === 'not-compared' && trees.unreadable.count > 0) return []
+  if (isRead && reason === 'not-compared' && trees.unreadable.count + trees.unservable.size > 0) return []
   if (members.length === 1) {
     const message = `cannot compare ${memberName(member)}: no other member is known`
     const remedy = 'If the server belongs to an ensemble, list all members in --connect.'

@@ -43,7 +43,7 @@ export async function withReaders<T>(
   const open = (member: ObservedMember): Promise<MemberReader> =>
     new Promise((resolve, reject) => {
       const hold = (connection: Connection): Promise<void> => {
-        resolve({ member, connection })
+        resolve({ member, connection: { ...connection, keepsFaults: true } })
         return released
       }
       sessions.push(withMember(member, options, hold).catch(reject))

@@ -1,7 +1,7 @@
 /* Compares the trees of running members: one ordered walk per member, merged by path, with each difference confirmed. */
 
 import { comparePaths, type LiveZnode, record, SYSTEM_PATH, type Tally, tally } from '../../change/znodes/model.ts'
-import { batchesOf, readStats, walk, withValues } from '../../change/znodes/read.ts'
+import { batchesOf, FAULTS, readStats, walk, withValues } from '../../change/znodes/read.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { isCode } from '../../support/errors.ts'
@@ -10,7 +10,7 @@ import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { childPath, isWithin } from '../../support/znode-path.ts'
 import type { TreeEvidence } from '../../tree/verdict/znodes.ts'
-import { isHidden, looksEqual, type Round, settle } from './copies.ts'
+import { faultyIn, isHidden, looksEqual, type Round, settle } from './copies.ts'
 import { type Differences, differences } from './differences.ts'
 import { attempt, catchUp, type MemberReader, type ReaderOptions, type ReadFailures, withReaders } from './readers.ts'
 
@@ -32,6 +32,8 @@ export interface TreeComparison extends Pick<Differences, 'exclusive'> {
   readonly differing: Differences['znodes']
   /** Znodes whose value, ACL hashes or children are hidden. */
   readonly unreadable: Tally<string>
+  /** The znodes that a member fails to serve, by member. Its znodes below them are not compared. */
+  readonly unservable: ReadonlyMap<string, Tally<string>>
   readonly failures: ReadFailures
 }
 
@@ -67,17 +69,16 @@ export function compareTrees(
       .filter(({ member }) => !failures.has(member))
       .map((reader): Source => ({ ...reader, rate: rateLimiter(scope.rate, options.signal) }))
     const found = differences(sources.map(({ member }) => memberKey(member)))
-    const { znodes, unreadable } = await compare(sources.length < 2 ? [] : sources, scope, found, failures)
+    const { isPartial, ...read } = await compare(sources.length < 2 ? [] : sources, scope, found, failures)
     options.signal.throwIfAborted()
-    const complete = !scope.shallow && unreadable.count === 0 && !sources.some(({ member }) => failures.has(member))
+    const complete = !scope.shallow && !isPartial && !sources.some(({ member }) => failures.has(member))
     const evidence = found.tally.evidence(zxid, complete)
     return {
       path: scope.path,
       evidence,
-      znodes,
+      ...read,
       differing: found.znodes,
       exclusive: found.exclusive,
-      unreadable,
       failures,
     }
   })
@@ -88,9 +89,11 @@ async function compare(
   scope: TreeScope,
   found: Differences,
   failures: ReadFailures,
-): Promise<Pick<TreeComparison, 'znodes' | 'unreadable'>> {
+): Promise<Pick<TreeComparison, 'znodes' | 'unreadable' | 'unservable'> & { readonly isPartial: boolean }> {
   const { path: root, progress = noProgress } = scope
   const unreadable = tally<string>()
+  const unservable = new Map<string, Tally<string>>()
+  let isPartial = false
   let znodes = 0
   // Before 3.6, replaying a log over a fuzzy snapshot can leave a healthy member with another pzxid (ZOOKEEPER-3125).
   const comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
@@ -125,7 +128,13 @@ async function compare(
       const second = await readAgain(rows)
       const third = await readAgain(rows)
       for (const [i, { path, round, ancestorPzxids }] of rows.entries()) {
-        const settled = settle(path, [round, second[i]!, third[i]!], comparePzxid)
+        const rounds = [round, second[i]!, third[i]!] as const
+        const settled = settle(path, rounds, comparePzxid)
+        const faulty = faultyIn(rounds).map((member) => memberKey(sources[member]!.member))
+        for (const key of faulty) record(unservable.get(key) ?? unservable.set(key, tally()).get(key)!, path)
+        // A single member with a lasting fault differs from all others, so no agreement depends on what it has hidden.
+        const hiding = round.filter((_, member) => rounds.some((one) => one[member]?.fault !== undefined)).length
+        isPartial ||= hiding > (settled === null ? 0 : Math.min(faulty.length, 1))
         if (settled !== null) found.add(path, second[i]!, settled, ancestorPzxids)
         if (!round.some(isHidden) && [...second[i]!, ...third[i]!].some(isHidden)) record(unreadable, path)
       }
@@ -133,7 +142,7 @@ async function compare(
   } finally {
     progress.finish()
   }
-  return { znodes, unreadable }
+  return { znodes, unreadable, unservable, isPartial: isPartial || unreadable.count > 0 }
 }
 
 const nearestPzxid = (ancestors: readonly Row[], member: number): bigint | undefined =>
@@ -171,6 +180,8 @@ async function* merged(sources: readonly Source[], scope: TreeScope, failures: R
     const result = await attempt(sources[i]!.member, failures, () => stream.batches.next())
     Object.assign(stream, { batch: result?.value ?? [], next: 0, done: result?.done ?? true })
   }
+  /** For each member, the last znode that it failed to serve. Its walk has skipped the descendants. */
+  const skipped: (string | undefined)[] = []
   for (;;) {
     if (streams.some(({ done, next, batch }) => !done && next === batch.length)) await Promise.all(streams.map(refill))
     let path: string | undefined
@@ -182,7 +193,9 @@ async function* merged(sources: readonly Source[], scope: TreeScope, failures: R
     const absent: LiveZnode = { path, state: 'missing' }
     const round = streams.map((stream, i) => {
       const znode = stream.batch[stream.next]?.path === path ? stream.batch[stream.next++]! : absent
-      return failures.has(sources[i]!.member) ? undefined : znode
+      const isSkipped = znode === absent && skipped[i] !== undefined && isWithin(absent.path, skipped[i])
+      if (znode.fault !== undefined) skipped[i] = znode.path
+      return isSkipped || failures.has(sources[i]!.member) ? undefined : znode
     })
     if (round.some((znode) => znode !== undefined && znode.state !== 'missing')) yield { path, round }
   }
@@ -200,7 +213,7 @@ async function topPaths(sources: readonly Source[], root: string, failures: Read
         const children = (await session.exists(root))?.numChildren ?? 0
         return children === 0 || children > SHALLOW_CHILDREN ? [] : (await session.children(root)).names
       })
-      .catch((error) => (isCode(error, 'server.no-auth', 'server.no-node') ? [] : Promise.reject(error)))
+      .catch((error) => (isCode(error, 'server.no-auth', 'server.no-node', ...FAULTS) ? [] : Promise.reject(error)))
   const lists = await Promise.all(sources.map((source) => attempt(source.member, failures, () => list(source))))
   const names = new Set(lists.flatMap((names) => names ?? []))
   return [root, ...[...names].sort().map((name) => childPath(root, name))]

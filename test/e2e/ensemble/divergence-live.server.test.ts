@@ -1,11 +1,13 @@
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
+import { OPEN_ACL } from '../../../src/formats/snapshot/acls.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { divergence, loseTransactions, resync, session, underWrites } from '../../helpers/divergence.ts'
 import { startEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { health } from '../../helpers/health.ts'
+import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
 
 vi.setConfig({ testTimeout: 400_000 })
 
@@ -22,8 +24,7 @@ test.each(FULL ? ['3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.9'])(
     const { connect } = ensemble
     const one = connect.split(',')[0]!
     const early = await divergence(one)
-    expect(early).toMatchObject({ exitCode: 4, verdict: 'unknown', result: { compared: 0, trees: null } })
-    expect(early.result.findings[0]!.remedy).toContain(`zkops ensemble divergence --trees --connect ${one}`)
+    expect(early).toMatchObject({ ...SAME, result: { compared: 0, aclsCompared: true, trees: { complete: true } } })
     await session(connect, (client) => client.create('/busy', null))
     await write(connect, 135)
     await session(connect, async (client) => {
@@ -32,7 +33,7 @@ test.each(FULL ? ['3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.9'])(
     })
     await write(connect, 5)
     const healthy = await divergence(one)
-    expect(healthy).toMatchObject({ ...SAME, result: { zxid: '0x100000080', firstDifference: null } })
+    expect(healthy).toMatchObject({ ...SAME, result: { compared: 1, firstDifference: null } })
     const check = ['--connect', connect, '--only', 'digest-mismatches', 'znodes-differ']
     expect((await health(check)).codes).toEqual([])
 
@@ -69,6 +70,39 @@ test.each(FULL ? ['3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.9'])(
     expect((await health(check)).codes).toEqual([])
   },
 )
+
+test('ACLs, which digests omit, are compared in a small tree, and named as not compared in a large one', async () => {
+  await using ensemble = await startEnsemble({ zookeeper: '3.8', members: 3 })
+  const { connect } = ensemble
+  await ensemble.stop()
+  // Server 1 has lost the ACL of /lost, and server 2 has another one for /other.
+  const acls = [[1n, OPEN_ACL] as const, [2n, [{ ...OPEN_ACL![0]!, perms: 1 }]] as const]
+  for (const { id, dataDir, logDir } of ensemble.status.servers) {
+    for (const directory of [dataDir, logDir].map((one) => join(one, 'version-2')))
+      for (const name of readdirSync(directory)) if (!name.endsWith('Epoch')) rmSync(join(directory, name))
+    const own = [node('/lost', { aclRef: id === 1 ? 7n : 1n }), node('/other', { aclRef: id === 2 ? 2n : 1n })]
+    const nodes = [...BASE, node('/zookeeper/config', { aclRef: -1n }), node('/busy'), ...own]
+    const blocks = { digest: { zxid: 0n, version: 2, value: 0n }, lastZxid: null }
+    writeFileSync(join(dataDir, 'version-2/snapshot.100000001'), snapshot(nodes, { acls, blocks }))
+  }
+  await ensemble.start()
+  await write(connect, 135)
+  const small = await divergence(connect)
+  expect(small).toMatchObject({ exitCode: 1, codes: expect.arrayContaining(['divergence.unservable 1']) })
+  expect(small.result.trees!.differences).toMatchObject([
+    { path: '/lost', copies: [{ error: 'server.marshalling-error' }, { state: 'found' }, { state: 'found' }] },
+    { path: '/other', parts: ['acl'] },
+  ])
+
+  for (const id of [1, 2]) await resync(ensemble, id)
+  await session(connect, (client) =>
+    Promise.all(Array.from({ length: 10_001 }, (_, i) => client.create(`/busy/${i}`, null))),
+  )
+  const large = await divergence(connect)
+  expect(large).toMatchObject({ exitCode: 0, codes: ['divergence.acls-not-compared'], result: { aclsCompared: false } })
+  const { stdout } = await zkops(['ensemble', 'divergence', '--connect', connect])
+  expect(stdout).toMatch(/have the same data up to \w+, but ACLs were not compared/)
+})
 
 test.runIf(FULL).each(['3.4', '3.5', '3.9', '3.10'])('%s: --trees with default settings', async (zookeeper) => {
   const defaults: Record<string, string> =

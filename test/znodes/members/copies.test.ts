@@ -87,6 +87,6 @@ test('what a session may not read, and the pzxid of old releases, are no differe
   const login = (id: string) => changed(znode, {}, { acl: [{ perms: 1, scheme: 'digest', id }] })
   expect(thrice([login('ann:x'), login('ann:aGFzaA==')])).toBeNull()
   expect(thrice([login('ann:b3RoZXI='), login('ann:aGFzaA==')])?.parts).toEqual(['acl'])
-  expect(thrice([znode, { path, state: 'denied', unreadable: true }, undefined])).toBeNull()
+  expect(thrice([login('ann:x'), { path, state: 'denied', unreadable: true }, undefined])).toBeNull()
   expect(thrice([znode, changed(znode, { pzxid: 9n })], false)).toBeNull()
 })
