@@ -18,6 +18,7 @@ import { realpath, stat, unlink } from 'node:fs/promises'
 import { basename, dirname } from 'node:path'
 import { aloneIn } from '../../change/files/change-lock.ts'
 import { type LogFile, listLogs, rootOf } from '../../datadir/log-files.ts'
+import { openFileCheck } from '../../datadir/open-file-check.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import type { DataPlace } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
@@ -28,7 +29,6 @@ import { zxidAtTime } from '../../datadir/startup/moments.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
-import { findOpenFile } from '../../io/open-files.ts'
 import { syncFolder } from '../../io/replace-file.ts'
 import { type Applied, type Change, idleChange, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
@@ -197,26 +197,20 @@ function lossOf(going: readonly Going[], dropped: VerifyLogResult | undefined) {
   }
 }
 
-function applied(stepsDone: number, verified: Applied['verified'] = []): Applied {
-  return { stepsDone, verified, journal: null, undo: null }
-}
-
 async function apply(going: readonly Going[], anchor: SnapshotFile, place: DataPlace): Promise<Applied> {
   if ((await stat(anchor.file).catch(() => undefined)) === undefined) {
     throw new ZkopsError('refused.moved', `${anchor.file} no longer exists: nothing was deleted`, {
       file: anchor.file,
     })
   }
+  const isOpen = openFileCheck()
   let done = 0
   for (const { file, inode, changedMs } of going) {
     const now = await stat(file).catch(() => undefined)
     if (now !== undefined && (now.ino !== inode || now.mtimeMs !== changedMs))
       stopped(file, 'was modified during the purge', done)
-    const real = await realpath(file).catch(() => file)
-    // a server that sends old transactions to a learner reads them
-    if (findOpenFile((one) => one.file === real).found !== undefined) {
-      stopped(file, 'is open in another process', done)
-    }
+    // A server that sends old transactions to a learner reads them.
+    if (isOpen(await realpath(file).catch(() => file))) stopped(file, 'is open in another process', done)
     try {
       await unlink(file)
     } catch (error) {
@@ -235,7 +229,7 @@ async function apply(going: readonly Going[], anchor: SnapshotFile, place: DataP
   }
   const there = snapshotsIn(readFolder(place.snapshots), true).some(({ file }) => file === anchor.file)
   const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
-  return applied(done, [{ check: 'the window', ok: there, detail }])
+  return { stepsDone: done, verified: [{ check: 'the window', ok: there, detail }], journal: null, undo: null }
 }
 
 function stopped(file: string, why: string, done: number, cause?: unknown): never {

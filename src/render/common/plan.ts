@@ -1,9 +1,13 @@
+import { basename } from 'node:path'
 import type { ChangeResult, Loss, PlanResult } from '../../support/change.ts'
+import { groupBy } from '../../support/group.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { findingText } from './findings.ts'
 import { printable, type Style } from './style.ts'
 
 const SHOWN_ZNODES = 20
+const SHOWN_DELETIONS = 10
 
 /** Check names are fixed in the JSON output. Text output shows these ones in standard terms. */
 const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
@@ -37,9 +41,13 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style):
 function stepsText(plan: PlanResult['plan'], style: Style): string {
   if (plan.steps.length === 0) return ''
   const width = Math.max(...plan.steps.map(({ action }) => action.length))
-  const steps = plan.steps.map(
-    ({ n, action, target, detail }) => `  ${n}. ${action.padEnd(width)}  ${printable(target)}  ${printable(detail)}\n`,
-  )
+  const isLongPurge = plan.kind === 'data purge' && plan.steps.length > SHOWN_DELETIONS
+  const steps = isLongPurge
+    ? purgeLines(plan.steps)
+    : plan.steps.map(
+        ({ n, action, target, detail }) =>
+          `  ${n}. ${action.padEnd(width)}  ${printable(target)}  ${printable(detail)}\n`,
+      )
   return [
     `${style.color.bold(`Plan: ${plan.kind}`)}\n`,
     ...steps,
@@ -47,6 +55,15 @@ function stepsText(plan: PlanResult['plan'], style: Style): string {
     `  loses: ${plan.kind.startsWith('znode ') ? lostZnodesText(plan.loses) : lossText(plan.loses)}\n`,
     `  undo:  ${printable(plan.undo)}\n`,
   ].join('')
+}
+
+/** One line for the snapshots and one for the logs, each of which a purge deletes oldest first. */
+function purgeLines(steps: PlanResult['plan']['steps']): readonly string[] {
+  return [...groupBy(steps, ({ target }) => basename(target).split('.')[0]!)].map(([kind, files]) => {
+    const [first, last] = [files[0]!.target, files.at(-1)!.target]
+    const range = files.length === 1 ? first : `${first} to ${basename(last)}`
+    return `  delete ${plural(files.length, kind)}: ${printable(range)}\n`
+  })
 }
 
 /** What was verified, a line for each. */
