@@ -111,6 +111,8 @@ async function expectRefusedResync(ensemble: TestEnsemble, id: number, paths: re
   const files = folders(member).map((folder) => readdirSync(folder))
   const { exitCode, message, stdout } = await planResync(ensemble, id, '--execute')
   expect([exitCode, message], stdout).toEqual([5, expect.stringContaining(`in ${paths.length - 1} znodes`)])
+  expect(message).toContain('zkops data compare')
+  expect(JSON.parse(stdout).plan.loses.znodes).toEqual(paths.toSpliced(5, 1).sort())
   expect(folders(member).map((folder) => readdirSync(folder))).toEqual(files)
   expect((await save(/run "(.*)"/.exec(message)![1]!)).paths).toEqual(expect.arrayContaining(paths.toSpliced(5, 1)))
 }

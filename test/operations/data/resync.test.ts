@@ -25,3 +25,28 @@ test('a resync names --connect as the proof, and reports no zxid for the empty m
   const { verified } = await (await plan(true)).apply()
   expect(verified[0]!.detail).toBe('quorum, starts without data and waits for a full copy from the leader')
 })
+
+test('a refused resync asks only for the writes in doubt, and stops if others come into doubt', {
+  tags: ['slow'],
+}, async () => {
+  const root = isolatedCopy(join(FIXTURES, '3.8.6/ensemble/server.3'))
+  const given = { dir: join(root, 'data'), logDir: join(root, 'datalog'), jvmFlags: [], peers: [], server: undefined }
+  const item = { path: '/queue/item', zxid: 0x200000020n }
+  // The proof is a mock; histories.server.test.ts has a real one.
+  const lacking = [item, item]
+  const proof = async () => ({ safe: false, evidence: 'in doubt', lacking: [...lacking] })
+  const work = { signal: new AbortController().signal, progress: noProgress }
+  const { change, typed } = await planRepair({
+    ...given,
+    ...work,
+    role: 'quorum',
+    remedy: 'data.resync',
+    acceptLoss: true,
+    proof,
+  })
+  expect([typed, change.plan.loses]).toMatchObject(['0x200000020..0x200000020', { txns: 1, znodes: [item.path] }])
+  lacking.push({ path: '/other', zxid: 0x200000021n })
+  await expect(change.apply()).rejects.toMatchObject({ code: 'refused.loss' })
+  lacking.pop()
+  expect((await change.apply()).verified[0]!.ok).toBe(true)
+})

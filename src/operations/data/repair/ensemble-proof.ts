@@ -14,7 +14,7 @@ import { isKind } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { readMemberTree } from '../member-tree.ts'
-import { objectionsTo } from './live-history.ts'
+import { type Objection, objectionsTo } from './live-history.ts'
 import { ownMembership } from './own-membership.ts'
 import type { Work } from './treated.ts'
 
@@ -25,9 +25,8 @@ export type EnsembleProof = (member: {
   readonly examination: Examination
 }) => Promise<EnsembleEvidence>
 
-export interface EnsembleEvidence {
+export interface EnsembleEvidence extends Objection {
   readonly safe: boolean
-  readonly evidence: string
 }
 
 /** Asks the running members, anew each time. The proof throws `usage.*` and `input.*` of the inventory. */
@@ -68,8 +67,11 @@ export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
       const objections = await objectionsTo(current, { tree, myid, lastZxid }, target, work)
       const holders = current.filter((member) => !objections.has(member))
       const leader = current.find((member) => stateOf(member) === 'leading' && objections.has(member))
-      if (leader !== undefined) return no(objections.get(leader)!)
-      if (!isQuorum(voters, new Set(idsOf(holders)))) return no([...objections.values()][0]!)
+      if (leader !== undefined || !isQuorum(voters, new Set(idsOf(holders)))) {
+        const all = [...objections.values()]
+        const lacking = all.every((one) => one.lacking) ? all.flatMap((one) => one.lacking!) : undefined
+        return { ...no((leader === undefined ? all[0]! : objections.get(leader)!).evidence), lacking }
+      }
       return {
         safe: true,
         evidence: `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}: ${listed(holders)}`,

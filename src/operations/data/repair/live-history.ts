@@ -13,7 +13,12 @@ import { idOf, type ObservedMember } from '../../../net/observe/model.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { pipelined } from '../../../support/pipelined.ts'
 import { childPath, parentPath } from '../../../support/znode-path.ts'
-import { type HistoryComparison, historyTally, type ZnodeState } from '../../../tree/verdict/history.ts'
+import {
+  type HistoryComparison,
+  historyTally,
+  type LackingWrite,
+  type ZnodeState,
+} from '../../../tree/verdict/history.ts'
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
@@ -46,13 +51,19 @@ export interface StoppedMember {
   readonly lastZxid: bigint
 }
 
+export interface Objection {
+  readonly evidence: string
+  /** Set if the server is proven to have every write except these. */
+  readonly lacking?: readonly LackingWrite[] | undefined
+}
+
 /** Why each server cannot vouch for the member's writes; those that can are omitted. Throws `server.*` and `input.*`. */
 export async function objectionsTo(
   servers: readonly ObservedMember[],
   { tree, myid, lastZxid }: StoppedMember,
   target: Target,
   work: Work,
-): Promise<ReadonlyMap<ObservedMember, string>> {
+): Promise<ReadonlyMap<ObservedMember, Objection>> {
   // The command cannot prompt for a password. Znodes that need one count as unreadable.
   const login = target.auth?.password.kind === 'prompt' ? { ...target, auth: null } : target
   const access = await sessionAccess(login, () => Promise.resolve(''))
@@ -64,10 +75,10 @@ export async function objectionsTo(
     gaining: [],
     signal: work.signal,
   })
-  const objections = new Map<ObservedMember, string>()
+  const objections = new Map<ObservedMember, Objection>()
   for (const server of servers) {
     if (answer === 'no' && (differing.length === 0 || differing.includes(idOf(server)!))) {
-      objections.set(server, `the other members do not have the same data: ${detail}`)
+      objections.set(server, { evidence: `the other members do not have the same data: ${detail}` })
       continue
     }
     const { lacking, isLinked } = await historyOnServer(tree, server, access, work)
@@ -76,15 +87,11 @@ export async function objectionsTo(
       const commands = saveCommands(tree, paths, `saved-${myid}`).join('; ')
       const next =
         commands === '' ? 'This member lacks them, and may have deleted them' : `To save them, run "${commands}"`
-      objections.set(
-        server,
-        `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. ${next}`,
-      )
+      const evidence = `${memberName(server)} is not proven to have the writes of this member in ${znodesText(paths)}. The logs may settle this: run zkops data compare on this directory and copies of the other members' directories. ${next}`
+      objections.set(server, { evidence, lacking: tree.restored === null ? undefined : lacking })
     } else if (tree.restored === null && lastZxid > 0n && !isLinked) {
-      objections.set(
-        server,
-        `no snapshot of this member can be loaded, and ${memberName(server)} has no znode that its logs write`,
-      )
+      const evidence = `no snapshot of this member can be loaded, and ${memberName(server)} has no znode that its logs write`
+      objections.set(server, { evidence })
     }
   }
   return objections

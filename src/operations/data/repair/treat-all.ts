@@ -16,7 +16,7 @@ import type { Examination } from '../doctor/doctor.ts'
 import { heldUpTo } from '../doctor/reached.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, moveAway, onceMore, refusedTreatment, type Treated, type Work } from './treated.ts'
+import { lossOf, lossOfWrites, moveAway, onceMore, refusedTreatment, type Treated, type Work } from './treated.ts'
 
 /** One snapshot of what a start reaches takes the place of a broken chain. */
 export async function treatRebuild(examination: Examination, work: Work, folder: string): Promise<Treated> {
@@ -118,12 +118,12 @@ export async function treatResync(
   const { txns } = lossAfter(first - 1n, [...named, last])
   const asked = await proof?.({ lastZxid: last, examination })
   const away = [...files, ...marked]
+  const proven = asked?.safe ? LOSES_NOTHING : asked?.lacking && lossOfWrites(asked.lacking)
   return {
     steps: away.map((file) =>
       moveAway(file, basename(file) === 'initialize' ? 'allows voting without data' : 'resynced from the leader'),
     ),
-    loses:
-      asked?.safe || away.length === 0 || last === 0n ? LOSES_NOTHING : lossOf(first, last, { txns, znodes, bytes }),
+    loses: away.length === 0 || last === 0n ? LOSES_NOTHING : (proven ?? lossOf(first, last, { txns, znodes, bytes })),
     findings: [
       {
         code: 'data.resync',
@@ -140,7 +140,7 @@ export async function treatResync(
     reaches: null,
     heals: false,
     writes: false,
-    ...(asked?.safe ? { stillSafe: onceMore(proof!, { lastZxid: last, examination }) } : {}),
+    ...(proven && { stillSafe: onceMore(proof!, { lastZxid: last, examination }, asked?.lacking) }),
     make: () => Promise.resolve(away.map((target): FileChange => ({ kind: 'remove', target }))),
   }
 }

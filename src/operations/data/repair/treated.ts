@@ -1,8 +1,10 @@
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
+import { ascending } from '../../../support/bigint.ts'
 import type { Loss, PlanStep, Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Progress } from '../../../support/progress.ts'
+import type { LackingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 
 export interface Work {
@@ -51,13 +53,22 @@ export function lossOf(first: bigint, last: bigint, more: Partial<Loss> = {}): L
   return { txns: known, firstZxid: first, lastZxid: last, znodes: [], bytes: 0, ...more }
 }
 
-/** The question of `stillSafe`. */
+/** The loss of these writes and no others. Of several writes to one znode, only the last is counted. */
+export function lossOfWrites(writes: readonly LackingWrite[]): Loss {
+  const zxids = [...new Set(writes.map(({ zxid }) => zxid))].sort(ascending)
+  const znodes = [...new Set(writes.map(({ path }) => path))].sort().slice(0, 1000)
+  return lossOf(zxids[0]!, zxids.at(-1)!, { txns: zxids.length, znodes })
+}
+
+/** The question of `stillSafe`. The user has accepted the loss of the writes in `accepted`. */
 export function onceMore(
   proof: EnsembleProof,
   member: Parameters<EnsembleProof>[0],
+  accepted: readonly LackingWrite[] = [],
 ): () => Promise<string | undefined> {
   return async () => {
-    const { safe, evidence } = await proof(member)
-    return safe ? undefined : evidence
+    const { safe, evidence, lacking } = await proof(member)
+    const paths = new Set(accepted.map(({ path }) => path))
+    return safe || lacking?.every(({ path }) => paths.has(path)) ? undefined : evidence
   }
 }
