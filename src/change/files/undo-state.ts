@@ -4,7 +4,7 @@ import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileError, systemErrorCode } from '../../support/errors.ts'
-import { type Bundle, type BundleEntry, type BundleFolder, type Content, LEFTOVER } from './undo-bundle.ts'
+import { type Bundle, type BundleEntry, type BundleFolder, type Content, LEFTOVER, listBundles } from './undo-bundle.ts'
 
 /** How far a change, or taking it back, has come: `other` when a file is neither what it was nor what it was to be. */
 export type BundleState = 'old' | 'half' | 'new' | 'other'
@@ -19,6 +19,16 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
     else fresh++
   }
   return { state: fresh === 0 ? 'old' : old === 0 ? 'new' : 'half' }
+}
+
+/** The bundles in one of these states, oldest first, without those whose directories have changed in any other way. */
+export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
+  const current: Bundle[] = []
+  for (const bundle of await listBundles(root).catch(() => [])) {
+    if (states.includes((await bundleState(bundle)).state) && (await changedBeside(bundle)) === undefined)
+      current.push(bundle)
+  }
+  return current
 }
 
 /** `directory`: of the bundle. */

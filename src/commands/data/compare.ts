@@ -12,7 +12,7 @@ import { dataCompareText } from '../../render/data/compare.ts'
 export default class DataCompare extends ZkopsCommand {
   static override summary = "Compare members' data directories and find the authoritative one."
   static override description =
-    'Run this when members disagree, before wiping any of them. It compares the logs record by record, and the restored trees. Pass the directories of all members, or copies of them; observers do not count toward a majority.\n\nThe report shows whether the data is the same, conflicting and missing transactions, uncommitted tails, and who would win an election. A directory is recommended only if it is proven to have the committed writes of all others. Otherwise the report names the znodes at risk and the commands that save them.\n\nExits with 0 if all directories have the same tree at the same zxid and there is no warning. Otherwise exits with 1.'
+    'Run this when members disagree, before wiping any of them. It compares the logs record by record, and the restored trees. Pass the directories of all members, or copies of them; observers do not count toward a majority.\n\nThe report shows whether the data is the same, conflicting and missing transactions, uncommitted tails, and who would win an election. A directory is recommended only if it is proven to have the committed writes of all others. Otherwise the report names the znodes at risk and the commands that save them.\n\nExits with 0 if all directories have the same tree at the same zxid and there is no warning. Otherwise exits with 1, also for copies that only end at different zxids.'
   static override examples = [
     { description: 'Compare two members.', command: '<%= config.bin %> <%= command.id %> members/1 members/2' },
     {

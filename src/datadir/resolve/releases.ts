@@ -8,7 +8,7 @@
  */
 import { basename } from 'node:path'
 import { isTrue } from '../../config/java/values.ts'
-import { RELEASE_LINES, type ReleaseLine } from '../../config/release.ts'
+import { DEFAULT_LINE, RELEASE_LINES, type ReleaseLine } from '../../config/release.ts'
 import { adler32 } from '../../formats/checksum/adler32.ts'
 import { FormatError } from '../../formats/errors.ts'
 import { SEAL_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
@@ -57,6 +57,11 @@ export async function inferReleases(
     ...((hasDigests || isOff('digest')) && isOff('serializeLastProcessedZxid') ? WITH_LAST_ZXID : []),
   ]
   return { ...found, value: ALL.filter((line) => found.value.includes(line) || disguised.includes(line)) }
+}
+
+/** The release to predict for among the possible lines: the default one, or else the newest. */
+export function assumedLine(lines: readonly string[]): string {
+  return lines.includes(DEFAULT_LINE) ? DEFAULT_LINE : lines[0]!
 }
 
 /** Damaged files are skipped here, and reported by the command that reads them. */

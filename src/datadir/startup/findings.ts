@@ -114,10 +114,10 @@ export const DATA_FINDINGS = {
   'data.no-logs': {
     summary: 'A snapshot exists, but no transaction log.',
     cause:
-      'The dataLogDir disk is not mounted, or dataLogDir is unset or wrong. This is normal after a snapshot sync with no later writes, and after a repair that left a single snapshot.',
+      'The logs were deleted, the dataLogDir disk is not mounted, or dataLogDir is unset or wrong. This is normal after a snapshot sync with no later writes, and after a repair that left a single snapshot.',
     evidence: 'The log directory and the zxid of the snapshot.',
     remedy:
-      'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. Starting without them creates a divergent history.',
+      'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. If they were deleted, restore a backup. Starting without them loses every write after the snapshot.',
     source: 'FileTxnSnapLog.restore replays only the logs that it finds',
   },
   'data.no-snapshot': {

@@ -10,22 +10,22 @@
  *    continue with (compare/choose.ts).
  */
 
-import { join } from 'node:path'
 import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { isDirectory, listLogs, rootOf } from '../../datadir/log-files.ts'
+import { isDirectory, listLogs } from '../../datadir/log-files.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { resolveMyid } from '../../datadir/resolve/server.ts'
+import { type MemberFaults, memberFaults } from '../../datadir/startup/member-start.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { LIMITS } from '../../support/limits.ts'
 import { noProgress } from '../../support/progress.ts'
-import { readTextInput } from '../../support/read-file.ts'
 import type { DataVerdict } from '../../tree/verdict/verdict.ts'
 import { type CompareLogsResult, compareLogs } from '../log/diff/compare.ts'
 import { chooseMember } from './compare/choose.ts'
 import { judgeMembers } from './compare/judge-members.ts'
+import { withPrefixesExplained } from './compare/prefixes.ts'
 import { type ComparedTree, commonDigests, compareTrees } from './compare/trees.ts'
 import { configIn } from './config-znode.ts'
 import { type EpochOptions, type EpochRow, type MemberEpochs, readMembers, rowOf } from './epoch/inspect.ts'
@@ -54,11 +54,11 @@ export interface ComparedDirectory extends EpochRow {
   readonly snapshot: string | null
   readonly firstLoggedZxid: bigint | null
   readonly loggedRecords: Count
-  /** @description The logs are readable to the end and have no gap that another directory fills. */
+  /** @description A server starts and serves every znode, and the logs have no damage and no gap that another directory fills. */
   readonly sound: boolean
   /** @description A majority of the directories has the same transactions up to this zxid. */
   readonly agreedTo: bigint | null
-  /** What it has beyond; never committed if the directories are all members. */
+  /** What it has beyond; never committed if these are all members, and they stopped before they were read. */
   readonly tail: { readonly fromZxid: bigint; readonly toZxid: bigint } | null
 }
 
@@ -108,6 +108,8 @@ export interface ComparedMember extends MemberEpochs {
   readonly myid: number | null
   readonly role: MemberRole | null
   readonly row: EpochRow
+  /** What the doctor predicts for a start on these files. */
+  readonly start: MemberFaults['start']
 }
 
 export interface MemberPair {
@@ -136,6 +138,7 @@ export async function compareMembers(
 ): Promise<CompareDataResult> {
   const findings: Finding[] = []
   const members: ComparedMember[] = []
+  const survivors = options.survivors === true
   const ensemble = await ensembleOf(read, options)
   for (const member of read) {
     const found = rowOf(
@@ -143,24 +146,23 @@ export async function compareMembers(
       read.filter((other) => other !== member),
     )
     findings.push(...found.findings)
-    const myid = await myidOf(member)
+    const myid = member.place.layout === undefined ? null : resolveMyid(member.place.layout).value
     const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
-    members.push({ ...member, directory: member.place.directory, myid, role, row: found.row })
+    // A recovery builds a new snapshot, so no server starts on the files of a survivor.
+    const { start = 'serves', faults = [] } = survivors ? {} : await memberFaults(member.place, options)
+    findings.push(...faults.filter(({ code }) => !found.findings.some((known) => known.code === code)))
+    members.push({ ...member, directory: member.place.directory, myid, role, row: found.row, start })
   }
   const compared = await compareTrees(members, options)
   const pairs = await comparePairs(members, compared.verdict, options, findings)
   const judged = judgeMembers(members, pairs)
   const { verdict, zxid, odd } = compared.verdict
-  const survivors = options.survivors === true
   const { wouldWin, directories: rows } = judged
   const choice = await chooseMember({ members, rows, compared, wouldWin, survivors })
   const commonZxid = members.map(({ reach }) => reach.lastZxid).reduce(minOf)
   const trees = options.trees ? await commonDigests(compared, commonZxid, options, findings) : null
-  const differences = pairs.flatMap(({ logs: { firstDifference } }) =>
-    firstDifference === null ? [] : [firstDifference],
-  )
-  const first = differences.sort((x, y) => (x.zxid < y.zxid ? -1 : 1))[0]
-  return {
+  const [first] = pairs.flatMap(({ logs }) => logs.firstDifference ?? []).sort((x, y) => (x.zxid < y.zxid ? -1 : 1))
+  const result: CompareDataResult = {
     verdict: worst(pairs, findings.some(({ code }) => code === 'compare.no-logs') ? 'prefix' : 'identical'),
     data: { verdict, zxid, odd: odd.map((name) => members[Number(name)]!.directory) },
     common: commonOf(pairs),
@@ -183,6 +185,7 @@ export async function compareMembers(
       ({ code }) => verdict !== 'same' || code !== 'diff.nothing-common',
     ),
   }
+  return survivors ? result : withPrefixesExplained(result)
 }
 
 /** The members as the snapshot of whoever has the most tells them (3.5 and later), else a zoo.cfg that was named. */
@@ -257,17 +260,9 @@ function worst(pairs: readonly MemberPair[], least: CompareLogsResult['verdict']
 }
 
 function commonOf(pairs: readonly MemberPair[]): CompareLogsResult['common'] {
-  let common: CompareLogsResult['common'] = pairs[0]?.logs.common ?? null
-  for (const { logs } of pairs.slice(1)) {
-    if (common === null || logs.common === null) return null
-    const fromZxid: bigint = maxOf(logs.common.fromZxid, common.fromZxid)
-    const toZxid: bigint = minOf(logs.common.toZxid, common.toZxid)
-    common = { fromZxid, toZxid }
-  }
-  return common === null || common.toZxid < common.fromZxid ? null : common
-}
-
-async function myidOf({ place }: MemberEpochs): Promise<number | null> {
-  const text = await readTextInput(join(rootOf(place.snapshots), 'myid'), LIMITS.myid).catch(() => '')
-  return /^\d{1,10}\s*$/.test(text) ? Number(text) : null
+  const ranges = pairs.flatMap(({ logs }) => logs.common ?? [])
+  if (ranges.length === 0 || ranges.length < pairs.length) return null
+  const fromZxid = ranges.map((range) => range.fromZxid).reduce(maxOf)
+  const toZxid = ranges.map((range) => range.toZxid).reduce(minOf)
+  return toZxid < fromZxid ? null : { fromZxid, toZxid }
 }

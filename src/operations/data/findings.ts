@@ -89,13 +89,21 @@ export const COMPARE_FINDINGS = {
     source: 'QuorumCnxManager: one connection for each id',
   },
   'compare.tail': {
-    summary: 'The last transactions of a history are in too few directories to have been committed.',
-    cause: 'Leaders and followers log a transaction before a quorum has acknowledged it.',
+    summary: 'The last transactions of a history are not in a majority of the directories.',
+    cause:
+      'The directories were copied at different times, or a member logged the transactions before a quorum had them.',
     evidence:
       'The zxid range. Each directory counts as one member, so the result is inconclusive if the ensemble has more members.',
     remedy:
       'No action is needed. A leader without these transactions discards them (TRUNC), and a leader that has them commits them. Never copy them to other members manually.',
     source: 'Zab: a transaction is committed when a quorum has logged it',
+  },
+  'compare.prefix': {
+    summary: 'Each history is a prefix of the next.',
+    cause: 'A member lags, or the directories of running members were copied or read at different times.',
+    evidence: 'The lowest and the highest last zxid.',
+    remedy: 'No action is needed. A member that is behind catches up with the leader.',
+    source: 'LearnerHandler.syncFollower (DIFF)',
   },
   'compare.given-up': {
     summary: 'A member discarded transactions in a snapshot sync, and they may have been committed.',
@@ -109,7 +117,8 @@ export const COMPARE_FINDINGS = {
     summary: 'The member that would win the election does not have the correct data.',
     cause: 'A currentEpoch that is ahead of the data, a gap in the logs, or a divergent history.',
     evidence: "The member's currentEpoch and last zxid.",
-    remedy: 'Start the member with the correct data first, as part of a quorum. Then wipe and resync the other member.',
+    remedy:
+      'Start the member with the correct data first, as part of a quorum. Wipe and resync the other member only if its tree differs.',
     source: 'FastLeaderElection.totalOrderPredicate: currentEpoch, last zxid, id',
   },
   'compare.no-tree': {

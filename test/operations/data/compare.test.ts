@@ -13,6 +13,7 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { dataCompareText } from '../../../src/render/data/compare.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { writes } from '../../helpers/backup.ts'
 import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures.ts'
 import { creates, log } from '../../helpers/log-builder.ts'
 import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
@@ -74,7 +75,7 @@ describe.each(FIXTURE_RELEASES)('members of %s', (release) => {
   })
 })
 
-test('a tail that one member alone has was never committed', async () => {
+test('a tail that one member alone has is reported', async () => {
   const members = stage('3.8.6')
   cut(members[1]!, 'log.200000023', 7)
   const last = readdirSync(join(members[2]!.logs, 'version-2')).find((name) => name.startsWith('log.2'))!
@@ -238,7 +239,7 @@ test('observers have no vote: neither in what was committed nor in an election',
   expect(result.directories.map(({ agreedTo }) => agreedTo! & 0xffn)).toEqual([20n, 20n, 10n, 10n])
   const full = await compareData({ ...options, directories, trees: false })
   expect([basename(full.wouldWin!), basename(full.truth!)]).toEqual(['2', '2'])
-  expect(full.findings.filter(({ code }) => code.startsWith('compare.'))).toEqual([])
+  expect(codes(full)).toEqual(['compare.prefix'])
   expect(dataCompareText(full, PLAIN)).toContain('5 observer')
 })
 
@@ -294,4 +295,28 @@ test('a member that was just sent a snapshot, before the first write of an epoch
   expect(result.directories.map(({ tail }) => tail)).toEqual([null, null, null])
   expect(basename(result.wouldWin!)).toBe('3')
   expect(codes(result).filter((code) => code.startsWith('compare.'))).toEqual(['compare.no-logs'])
+})
+
+test.each([
+  ['the leader', [10, 15, 20], 'compare.tail'],
+  ['an observer', [10, 15, 20, 25], 'compare.tail'],
+  ['two voters', [10, 20, 20], 'compare.prefix'],
+])('copies of running members, of which %s came last, are one note', async (_, lengths, code) => {
+  const directories = membersWith(lengths.map((length) => [0n, writes(1, 1, length)]))
+  const result = await compareData({ ...options, directories, trees: false })
+  expect(result.findings).toMatchObject([
+    { code, severity: 'info', message: expect.stringContaining('different times') },
+  ])
+  expect(result.truth).toBe(directories.at(-1))
+  expect(dataCompareText(result, PLAIN)).not.toMatch(/wipe|never committed|save/)
+})
+
+test('no wipe is advised for a wrong winner with the same tree, and an observer is not told to lead', async () => {
+  const directories = membersWith([10, 10, 15, 20].map((length) => [0n, writes(1, 1, length)]))
+  for (const name of ['currentEpoch', 'acceptedEpoch']) writeFileSync(join(directories[0]!, 'version-2', name), '2')
+  for (const count of [3, 4]) {
+    const { findings } = await compareData({ ...options, directories: directories.slice(0, count), trees: false })
+    const { remedy } = findings.find(({ code }) => code === 'compare.wrong-winner')!
+    expect([/wipe/.test(remedy!), /is the leader/.test(remedy!)]).toEqual([false, count === 3])
+  }
 })

@@ -304,10 +304,9 @@ test('a snapshot without logs: an error where they should lie elsewhere', async 
   }
   expect(await told(logDir)).toEqual(['serves', undefined, true])
   expect(await told(join(v.dir, 'unmounted'))).toEqual(['serves', 'error', false])
-  // as of a member that nobody has written to since it came
   mkdirSync(join(v.dir, 'fresh/version-2'), { recursive: true })
-  expect(await told(join(v.dir, 'fresh'))).toEqual(['serves', 'warning', true])
-  expect(await told(v.dir)).toEqual(['serves', 'warning', true])
+  expect(await told(join(v.dir, 'fresh'))).toEqual(['serves', 'error', false])
+  expect(await told(v.dir)).toEqual(['serves', 'error', false])
   expect(await told()).toEqual(['serves', undefined, true])
   // a young server: only its first snapshot lies here
   for (const name of v.snapshots.filter((one) => one !== 'snapshot.0')) rmSync(join(v.version2, name))

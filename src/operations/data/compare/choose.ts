@@ -37,12 +37,14 @@ export async function chooseMember(evidence: ChoiceEvidence): Promise<Choice> {
     objections.push(objection)
   }
   const findings = [...treeFindings(evidence, chosen), ...(await exclusiveFindings(evidence, chosen))]
-  if (chosen !== undefined && wouldWin !== undefined) {
-    findings.push(...wrongWinner(wouldWin, rows[chosen]!, differ(rows.indexOf(wouldWin), chosen, evidence)))
+  if (chosen !== undefined) {
+    const row = rows[chosen]!
+    if (wouldWin) findings.push(...wrongWinner(wouldWin, row, differ(rows.indexOf(wouldWin), chosen, evidence)))
+    return { truth: row.directory, why: reasonFor(row, rows.length), findings }
   }
-  if (chosen !== undefined)
-    return { truth: rows[chosen]!.directory, why: reasonFor(rows[chosen]!, rows.length), findings }
-  const why = [...new Set(objections)].slice(0, 2).join('; ') || 'no directory is intact: each has damage or a gap'
+  const why =
+    [...new Set(objections)].slice(0, 2).join('; ') ||
+    'no directory is intact: each has damage or a gap, or does not start'
   return { truth: null, why, findings }
 }
 

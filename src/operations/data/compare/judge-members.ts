@@ -1,6 +1,5 @@
 /* What the logs and epoch files of members show: who would win an election, and what was never committed. */
 
-import { DAMAGED_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
@@ -38,7 +37,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
     const committedTo =
       epochOf(sharedTo) === 0n ? maxOf(sharedTo, minOf(reach.lastZxid, LAST_STANDALONE_ZXID)) : sharedTo
     const lacks = own.some(({ logs }) => logs.only.some(({ kind, where }) => kind === 'hole' && where !== place.logs))
-    const damaged = hasError(reach.findings)
+    const damaged = hasError(reach.findings) || member.start !== 'serves'
     const side = own[0]?.logs.sides.find(({ where }) => where === place.logs)
     return {
       ...row,
@@ -57,9 +56,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
           : null,
     }
   })
-  const wouldWin = best(
-    rows.filter(({ verdict }, i) => voters.includes(members[i]!) && verdict !== 'refuses' && !stopsIn(members[i]!)),
-  )
+  const wouldWin = best(rows.filter((_, i) => voters.includes(members[i]!) && members[i]!.start !== 'refuses'))
   return {
     wouldWin,
     directories: rows,
@@ -80,13 +77,6 @@ function sameIds(rows: readonly ComparedDirectory[]): readonly Finding[] {
     const message = `myid is ${myid}, the same as in ${first.directory}: one directory is a copy of the other, but each is counted as a member`
     return [{ code: 'compare.same-id', severity: 'warning', message, file: directory }]
   })
-}
-
-/** What in a log a server does not start with; with a hole it does. */
-const STOPS: ReadonlySet<string> = new Set([...DAMAGED_LOGS, 'log.header-short', 'log.unknown-type'])
-
-function stopsIn({ reach }: ComparedMember): boolean {
-  return reach.findings.some(({ code, severity }) => severity === 'error' && STOPS.has(code))
 }
 
 /** Up to where both have the same transactions. */
@@ -133,7 +123,7 @@ function tails(rows: readonly ComparedDirectory[], majority: number, voters: num
     const meaning =
       role === 'observer'
         ? 'committed anyway, because observers receive only committed transactions: the voters have lost them, or other voters have them'
-        : 'never committed, if these are all of the members and none was restored from a copy'
+        : 'never committed, if these are all of the members, all were stopped, and none was restored from a copy'
     return [
       {
         code: 'compare.tail',
@@ -184,10 +174,13 @@ export function wrongWinner(winner: ComparedDirectory, right: ComparedDirectory,
     {
       code: 'compare.wrong-winner',
       severity: 'error',
-      message: `this member would win an election against ${truth}, and the others would follow it`,
+      message: `this member would win an election although ${truth} has the data to continue with, and the others would follow it`,
       file: winner.directory,
       evidence: { sound: winner.sound, currentEpoch: winner.currentEpoch, lastZxid: winner.lastZxid },
-      remedy: `Keep this member stopped until ${truth} is the leader, then wipe and resync it.`,
+      remedy:
+        right.role === 'observer'
+          ? `Keep this member stopped. ${truth} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
+          : `Keep this member stopped until ${truth} is the leader, then ${differs ? 'wipe and resync it' : 'run "zkops data doctor" on it'}.`,
     },
   ]
 }

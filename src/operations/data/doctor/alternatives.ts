@@ -1,6 +1,7 @@
 /* Simulates the start for each possible release and role, so that a verdict does not rest on an assumed one. */
-import { DEFAULT_LINE, type Release, releaseRanges, releasesIn } from '../../../config/release.ts'
+import { type Release, releaseRanges, releasesIn } from '../../../config/release.ts'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
+import { assumedLine } from '../../../datadir/resolve/releases.ts'
 import { type ServerFacts, systemProperties } from '../../../datadir/resolve/server.ts'
 import { storeAt } from '../../../datadir/resolve/stores.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
@@ -43,7 +44,7 @@ type Outcome = Omit<Alternative, 'servers'>
 const SWAPS_DIRECTORIES = '3.4.11'
 
 export async function tryStarts(options: Options, { releases, role }: ServerFacts): Promise<Trials> {
-  const assumed = releaseFor(releases.value.includes(DEFAULT_LINE) ? DEFAULT_LINE : releases.value[0])
+  const assumed = releaseFor(assumedLine(releases.value))
   const first = await tryStart(options, assumed)
   const certain: Trials = { chosen: first, alternatives: [], unknown: undefined }
   if (first.places.layout.unknowns.length > 0 || isRoutine(first)) return certain

@@ -15,6 +15,7 @@ import type { Layout } from '../../../datadir/resolve/layout.ts'
 import { resolveServer, type ServerFacts } from '../../../datadir/resolve/server.ts'
 import { heapFindings, heapRefusal, treeSizeOf } from '../../../datadir/startup/heap.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
+import { missingLogs } from '../../../datadir/startup/no-logs.ts'
 import type { PlaceOptions, Places } from '../../../datadir/startup/places.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { LoaderSettings, Role } from '../../../datadir/startup/settings.ts'
@@ -37,7 +38,7 @@ import { withPeers } from './peers.ts'
 import { proposalsFor } from './remedies.ts'
 import type { Proposal, Remedy } from './remedy.ts'
 import { qualify } from './uncertainty.ts'
-import { unfinishedRepairs } from './unfinished.ts'
+import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
 
 export interface DoctorOptions extends PlaceOptions {
   /** A release or a line; undefined: every release that could have written the files. */
@@ -165,7 +166,8 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
   const { loss, findings } = await withPeers(refusal === null ? losses : [], options.peers, judging)
   const unfinished = await unfinishedRepairs(places, options)
   const doubts = [...(await epochDoubts(start, places, given.peers, judging)), ...(await idDoubts(places, given.peers))]
-  const harmful = doubts.filter((doubt) => !isHarmless(doubt))
+  const noLogs = await missingLogs(start, places, () => hasQuarantinedLogs(places.dataDir))
+  const harmful = [...doubts, ...(noLogs.losses.length > 0 ? noLogs.findings : [])].filter((one) => !isHarmless(one))
   const found = { start, losses: loss, doubts: new Set(harmful.map(({ code }) => code)) }
   const possible = [
     ...unfinished.proposals,
@@ -175,11 +177,12 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
   const { proposals } = qualified
   const result = {
     prediction: predictionOf(start, settings),
-    loss,
+    loss: [...loss, ...noLogs.losses],
     findings: [
       ...unfinished.findings,
       ...qualified.findings,
       ...findingsOf(start, loss, places, settings),
+      ...noLogs.findings,
       ...heapFindings(size, places.heapBytes),
       ...(await historyFindings(started, judging, options.checkHistory)),
       ...mountFindings(places, assumeWritable),

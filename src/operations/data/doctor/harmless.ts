@@ -7,7 +7,7 @@ const HARMLESS_WARNINGS: ReadonlySet<string> = new Set([
   'data.elsewhere',
   // The server is new, or was emptied for a resync.
   'data.empty-start',
-  // The member has received a snapshot and no transaction since.
+  // A snapshot sync, a build or a repair has left the snapshot; otherwise `missingLogs` reports a loss.
   'data.no-logs',
   // The peer may be a copy of this member.
   'data.other-id',

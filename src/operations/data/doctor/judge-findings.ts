@@ -1,8 +1,6 @@
 /* Every finding of a start that was predicted: about the directory, the snapshots, the logs. */
 
 import { nameFindings, strayFindings } from '../../../datadir/read/file-findings.ts'
-import { storeAt } from '../../../datadir/resolve/stores.ts'
-import { isUnusedRestore } from '../../../datadir/resolve/unused-restore.ts'
 import { uncheckedFindings } from '../../../datadir/startup/directory-checks.ts'
 import { type DATA_FINDINGS, dataFinding } from '../../../datadir/startup/findings.ts'
 import { limitFindings, oversizedFindings, raiseLimit } from '../../../datadir/startup/length-limit.ts'
@@ -36,7 +34,6 @@ export function findingsOf(
     ...refusalFindings(start, told),
     ...folderFindings(start),
     ...uncheckedFindings(start, losses),
-    ...noLogsFindings(start, places),
     ...elsewhereFindings(start, places),
     ...spaceFindings(start, places, settings),
     ...(start.picked?.passed ?? []).filter(({ how }) => how !== 'refuses').map(passedFinding),
@@ -94,27 +91,6 @@ function folderFindings({ folders, empty }: Start): readonly Finding[] {
         ]
       : []),
   ]
-}
-
-/**
- * Ordinary for a member that got a snapshot and nothing since. Or the logs are elsewhere, and a second history begins: where
- * they lie apart a server has made a version-2 for them, which a disk that is not mounted lacks. Nor has a new server any
- * before its first transaction, which as a rule comes before a second election.
- */
-function noLogsFindings({ picked, logs, folders, refusal, epochs }: Start, { dataDir }: Places): readonly Finding[] {
-  const { path, state } = folders.logs
-  const zxid = picked?.snapshot?.nameZxid ?? -1n
-  const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
-  const isNew = zxid === 0n && state === 'there' && elections <= 1n
-  if (refusal !== null || zxid < 0n || isNew || logs.length > 0) return []
-  if (isUnusedRestore(storeAt(dataDir))) {
-    const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
-    const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
-    return [{ ...dataFinding('data.no-logs', 'info', message, { file: path, zxid }), remedy }]
-  }
-  const severity = state === 'there' ? 'warning' : 'error'
-  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}`
-  return [dataFinding('data.no-logs', severity, message, { file: path, zxid })]
 }
 
 /** A compressed log stops only a start that opens it. */

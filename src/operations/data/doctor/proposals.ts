@@ -8,6 +8,7 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import { isReadOnlyMount, may, type NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
+import { epochObjection } from '../../../datadir/startup/member-start.ts'
 import type { Places } from '../../../datadir/startup/places.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
@@ -134,7 +135,9 @@ export function moreHeap({ given, start }: Case): Proposal {
   return shell(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or more`)
 }
 
-export async function epochs({ places, members, given, options }: Case): Promise<Proposal> {
+export async function epochs({ start, places, members, given, options }: Case): Promise<readonly Proposal[]> {
+  // An earlier remedy quarantines a damaged snapshot.
+  if (![undefined, 'data.snapshot-failed'].includes(epochObjection(start)?.code)) return []
   const { snapshots, logs } = places
   const others = (await membersAt(members, options)).map(({ place }) => place)
   const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
@@ -142,7 +145,7 @@ export async function epochs({ places, members, given, options }: Case): Promise
   const logDirs = all.some((one) => one.snapshots !== one.logs) ? all.map((one) => one.logs) : undefined
   const command = repairCommand(given, 'epoch.repair', members)
   const why = 'writes the epoch derived from the data and keeps the old file'
-  return { code: 'epoch.repair', command, loses: NOTHING, why, does: { kind: 'epochs', directories, logDirs } }
+  return [{ code: 'epoch.repair', command, loses: NOTHING, why, does: { kind: 'epochs', directories, logDirs } }]
 }
 
 export function resync(one: Pick<Case, 'places' | 'given'>): readonly Proposal[] {

@@ -68,11 +68,10 @@ async function forRefusal(refusal: Refusal, one: Case): Promise<readonly Proposa
   if (code === 'data.heap') return [moreHeap(one)]
   if (code.startsWith('data.epoch-')) {
     const damaged = damagedLogs(start)
-    // only whole data proves an epoch
     if (damaged.length === 0 && (start.replayed?.holes.length ?? 0) === 0) {
       const passed = (start.picked?.passed ?? []).map(({ file }) => file)
       const move = passed.length === 0 ? [] : [moveSnapshots(one, 'data.snapshot-failed', passed)]
-      return [...move, ...(await renamed(one)), await epochs(one), ...resync(one)]
+      return [...move, ...(await renamed(one)), ...(await epochs(one)), ...resync(one)]
     }
     return [...(await mended(one, damaged)), ...(await bridged(one)), ...resync(one), ...truncated(one)]
   }
@@ -164,10 +163,11 @@ async function forStart(one: Case): Promise<readonly Proposal[]> {
     ...unpacked(one),
     ...(await mended(one, hidden)),
     ...(losses.length === 0 ? [] : await bridged(one)),
-    ...(doubts.has('epoch.tmp-too-low') ? [await epochs(one)] : []),
+    ...(doubts.has('epoch.tmp-too-low') ? await epochs(one) : []),
   ]
   if (losses.length === 0) {
     const repairs = [...lossless, ...(await forRisks(one))]
+    if (doubts.has('data.no-logs')) return [...repairs, save(one.places)]
     return repairs.length > 0 ? repairs : forDigestMismatch(one)
   }
   if (unlistable.length > 0) return lossless

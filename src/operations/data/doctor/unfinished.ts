@@ -1,21 +1,21 @@
 /* A repair that was interrupted: some files are old, some new. */
-import { type Bundle, listBundles, undoCommand, unreadableBundles } from '../../../change/files/undo-bundle.ts'
-import { bundleState, changedBeside } from '../../../change/files/undo-state.ts'
+import { basename } from 'node:path'
+import { type Bundle, undoCommand, unreadableBundles } from '../../../change/files/undo-bundle.ts'
+import { currentBundles } from '../../../change/files/undo-state.ts'
 import type { Places } from '../../../datadir/startup/places.ts'
+import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import type { Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { type Given, NOTHING, type Proposal, repairCommand } from './remedy.ts'
 
 /** Oldest first: changes that were begun and are neither done nor taken back, while nothing else was changed there. */
-export async function unfinishedBundles(root: string): Promise<readonly Bundle[]> {
-  const unfinished: Bundle[] = []
-  for (const bundle of await listBundles(root).catch(() => [])) {
-    const { state } = await bundleState(bundle)
-    if (state !== 'half' && state !== 'old') continue
-    if ((await changedBeside(bundle)) === undefined) unfinished.push(bundle)
-  }
-  return unfinished
+export const unfinishedBundles = (root: string): Promise<readonly Bundle[]> => currentBundles(root, ['half', 'old'])
+
+/** Whether a finished repair has quarantined a log with records, and nothing has changed the directory since. */
+export async function hasQuarantinedLogs(root: string): Promise<boolean> {
+  const entries = (await currentBundles(root, ['new'])).flatMap((bundle) => bundle.entries)
+  return entries.some(({ target, old }) => basename(target).startsWith('log.') && (old?.bytes ?? 0) > LOG_HEADER_BYTES)
 }
 
 /** Why no other change is begun in a data directory: one has to be finished or taken back first. */

@@ -89,8 +89,8 @@ export function rowOf(
     ...leftovers(member),
     ...layoutFindings(place.layout),
   ]
-  const verdict =
-    start.outcome === 'refuses' ? 'refuses' : findings.some(isDoubt) ? ('suspicious' as const) : ('consistent' as const)
+  const isDoubtful = findings.some(({ severity }) => severity !== 'info')
+  const verdict = start.outcome === 'refuses' ? 'refuses' : isDoubtful ? 'suspicious' : 'consistent'
   const number = (value: bigint | null) => (value === null ? null : Number(value))
   const row = {
     directory: place.directory,
@@ -103,10 +103,6 @@ export function rowOf(
     message: start.outcome === 'refuses' ? start.message : null,
   } as const
   return { row, findings }
-}
-
-function isDoubt({ severity }: Finding): boolean {
-  return severity !== 'info'
 }
 
 const SUMMARIES = {

@@ -2,8 +2,8 @@
  * epoch repair:
  *
  * 1. What values the data and the other members prove (values.ts); nothing to write is nothing to do.
- * 2. Before currentEpoch gets the epoch of the data, the data is proved: the snapshot and the logs behind it are restored
- *    as a server does, without damage, gaps or digests that do not fit, and end at the zxid that was seen.
+ * 2. Before currentEpoch gets the epoch of the data, the predicted start must reach the last zxid without damage,
+ *    gaps or digest mismatches.
  * 3. Old files go into an undo bundle; each new one appears as a whole; then the server's rules are asked again.
  */
 
@@ -14,15 +14,14 @@ import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap } from '../../../change/files/swap-files.ts'
 import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
-import { restore } from '../../../datadir/read/restore.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { startWith } from '../../../datadir/startup/epoch/start.ts'
+import { epochObjection, predictMember } from '../../../datadir/startup/member-start.ts'
 import { serverPlaces } from '../../../input/directories.ts'
 import { type Check, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
-import { isKind, ZkopsError } from '../../../support/errors.ts'
+import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
-import { verifyLogs } from '../../log/verify.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { type EpochOptions, type MemberEpochs, readMembers } from './inspect.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
@@ -89,33 +88,13 @@ function guard({ place }: MemberEpochs): Promise<Refusal | undefined> {
 
 /** Why the last zxid, and so its epoch, cannot be trusted. */
 async function unproven({ place, reach }: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
-  const { juteMaxbuffer, signal, progress } = options
-  const common = { juteMaxbuffer, signal, progress }
-  const no = (why: string, counterexample: Refusal['counterexample'] = null): Refusal => {
-    return { code: 'refused.unproven', why: `${place.directory}: ${why}`, counterexample }
-  }
-  if (reach.empty) return no('there is no data from which to derive an epoch')
-  const logs = reach.logs.map(({ file }) => file)
-  if (logs.length > 0) {
-    const { findings } = await verifyLogs({ ...common, places: logs })
-    const problem = findings.find(({ severity }) => severity === 'error')
-    if (problem !== undefined)
-      return no(`${problem.message}: repair the data first`, { finding: problem.code, file: problem.file })
-  }
-  try {
-    const restored = await restore({ ...common, snapshots: [place.snapshots], logs, trustEmpty: true })
-    const { rejected, proof } = restored
-    if (rejected.length > 0) return no(`${rejected[0]!.file} is damaged: quarantine it first`, { ...rejected[0]! })
-    if (proof.firstMismatch !== null) {
-      const { zxid } = proof.firstMismatch
-      return no(`digests do not match from ${hex64(zxid)} on: the logs may be from another history`, { zxid })
-    }
-    if (proof.toZxid !== reach.lastZxid) return no(`replaying the logs reaches only ${hex64(proof.toZxid)}`)
-  } catch (error) {
-    if (isKind(error, 'input')) return no(error.message)
-    throw error
-  }
-  return undefined
+  const { start } = await predictMember(place, options)
+  const reached = start.replayed?.lastZxid
+  const objection = epochObjection(start)
+  if (objection === undefined && reached === reach.lastZxid) return undefined
+  const why = `${place.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(reached!)}`}`
+  const counterexample = objection?.file === undefined ? null : { finding: objection.code, file: objection.file }
+  return { code: 'refused.unproven', why, counterexample }
 }
 
 interface Turn {

@@ -1,0 +1,92 @@
+/* The predicted start of a member, for commands that judge its files without knowing its release or its host. */
+
+import { releaseOf } from '../../config/release.ts'
+import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
+import type { Finding } from '../../support/finding.ts'
+import { hex64 } from '../../support/hex.ts'
+import { quoted } from '../../support/shell-words.ts'
+import type { ReadLogsOptions } from '../read/read-logs.ts'
+import type { DataPlace } from '../resolve/input.ts'
+import { resolveLayout } from '../resolve/layout.ts'
+import { assumedLine } from '../resolve/releases.ts'
+import { resolveServer } from '../resolve/server.ts'
+import { findPlaces } from './places.ts'
+import { predictStart, type Start } from './predict.ts'
+import { type LoaderSettings, loaderSettings } from './settings.ts'
+import { riskFindings } from './tree-risks.ts'
+
+interface MemberStart {
+  readonly start: Start
+  readonly settings: LoaderSettings
+}
+
+/** Predicts the start as the doctor does, but excuses what a copy or another possible release explains. Throws `input.*`. */
+export async function predictMember(
+  place: DataPlace,
+  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'places'>,
+): Promise<MemberStart> {
+  const { directory: dir, snapshots, logs, layout = resolveLayout({ directory: snapshots, logDir: logs }) } = place
+  const jvmFlags = juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : [`jute.maxbuffer=${juteMaxbuffer}`]
+  const { releases } = await resolveServer(layout, { jvmFlags, signal })
+  const release = releaseOf(assumedLine(releases.value))!
+  const places = { ...findPlaces({ dir, layout, jvmFlags, role: 'quorum' }, release), snapshots, logs }
+  const exact = loaderSettings(release, 'quorum', places.properties)
+  const trustEmpty = exact.trustEmpty || releases.value.includes('3.4')
+  const settings = { ...exact, trustEmpty, checksWritable: false, newTypes: true }
+  return { start: await predictStart(places, { settings, signal, progress }), settings }
+}
+
+export interface MemberFaults {
+  readonly start: 'serves' | 'breaks-znodes' | 'refuses'
+  /** The doctor's findings, except those about the epoch files, which the caller reads itself. */
+  readonly faults: readonly Finding[]
+}
+
+/** Throws `input.*`. */
+export async function memberFaults(place: DataPlace, options: Omit<ReadLogsOptions, 'places'>): Promise<MemberFaults> {
+  const { directory, snapshots, logs } = place
+  const { start, settings } = await predictMember(place, options)
+  const remedy = `Run: zkops data doctor ${quoted(directory)}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`
+  const broken = riskFindings(start, settings).filter(({ code }) => code === 'data.acl-undefined')
+  const faults = broken.slice(0, 1).map((finding): Finding => ({ ...finding, remedy }))
+  if (start.refusal === null) return { start: faults.length === 0 ? 'serves' : 'breaks-znodes', faults }
+  const { code, file = directory, message } = start.refusal
+  const text = `a server of ${settings.release.name} does not start: ${message}`
+  if (!isEpochRefusal(start)) faults.unshift({ code, severity: 'error', message: text, file, remedy })
+  return { start: 'refuses', faults }
+}
+
+const isEpochRefusal = ({ epochs }: Start): boolean => epochs?.outcome === 'refuses'
+
+/** Why the last zxid of the start, and so its epoch, cannot be trusted. Undefined if the data proves the epoch. */
+export function epochObjection(start: Start): Pick<Finding, 'code' | 'message' | 'file'> | undefined {
+  const { refusal, empty, picked, replayed } = start
+  if (refusal !== null && !isEpochRefusal(start))
+    return { ...refusal, message: `${refusal.message}: repair the data first` }
+  if (empty || replayed === null)
+    return { code: 'data.empty-start', message: 'there is no data from which to derive an epoch' }
+  const damaged = replayed.logs.find(({ tail }) => tail === 'damaged')
+  if (damaged !== undefined) {
+    const { file } = damaged.log
+    return {
+      code: damaged.findings.at(-1)?.code ?? 'data.hole',
+      message: `${file} is damaged: repair the data first`,
+      file,
+    }
+  }
+  const [hole] = replayed.holes
+  if (hole !== undefined) {
+    const message = `${hex64(hole.first)} to ${hex64(hole.last)} are missing: repair the data first`
+    return { code: 'data.hole', message, file: hole.file }
+  }
+  const mismatch = replayed.digests.firstMismatch
+  if (mismatch !== null) {
+    const message = `digests do not match from ${hex64(mismatch.zxid)} on: the logs may be from another history`
+    return { code: 'data.digest-mismatch', message }
+  }
+  // A crash leaves an incomplete snapshot, which is harmless if the logs reach it.
+  const file = picked?.passed.find(({ how, nameZxid }) => how !== 'skips' || nameZxid > replayed.lastZxid)?.file
+  return file === undefined
+    ? undefined
+    : { code: 'data.snapshot-failed', message: `${file} is damaged: quarantine it first`, file }
+}

@@ -1,0 +1,53 @@
+/* A snapshot without transaction logs. It is harmless only if the files show why nothing was logged after it. */
+
+import type { Finding } from '../../support/finding.ts'
+import { hex64 } from '../../support/hex.ts'
+import { storeAt } from '../resolve/stores.ts'
+import { isUnusedRestore } from '../resolve/unused-restore.ts'
+import { dataFinding } from './findings.ts'
+import { snapshotFilesIn } from './listing.ts'
+import type { Loss } from './loss.ts'
+import type { Places } from './places.ts'
+import type { Start } from './predict.ts'
+
+export interface MissingLogs {
+  readonly findings: readonly Finding[]
+  /** Not empty if the server must have had logs. */
+  readonly losses: readonly Loss[]
+}
+
+/** `wereQuarantined` tells whether a repair has moved logs away, and no server has run since. */
+export async function missingLogs(
+  { picked, logs, folders, refusal, epochs }: Start,
+  places: Places,
+  wereQuarantined: () => Promise<boolean>,
+): Promise<MissingLogs> {
+  const { path: file, state } = folders.logs
+  const zxid = picked?.snapshot?.nameZxid ?? -1n
+  // A new server has no log before its first transaction, which as a rule precedes a second election.
+  const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
+  const isNew = zxid === 0n && state === 'there' && elections <= 1n
+  if (refusal !== null || zxid < 0n || isNew || logs.length > 0) return { findings: [], losses: [] }
+  if (isUnusedRestore(storeAt(places.dataDir))) {
+    const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
+    const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
+    return { findings: [{ ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }], losses: [] }
+  }
+  // Without a leader, a server gets from one snapshot to the next only by logging transactions.
+  const hasAdvanced = snapshotFilesIn(folders.snapshots).some(({ nameZxid }) => nameZxid < zxid)
+  const isLost = hasAdvanced && !mayHaveSynced(places) && !(await wereQuarantined())
+  // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
+  const severity = isLost || state !== 'there' ? 'error' : 'warning'
+  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}`
+  const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
+  const unknown = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
+  return {
+    findings: [dataFinding('data.no-logs', severity, message, { file, zxid })],
+    losses: isLost && places.layout.unknowns.length === 0 ? [{ file, ...unknown, silent: true, why }] : [],
+  }
+}
+
+/** Only a member with a leader other than itself receives snapshots, and it writes its epoch files when it does. */
+function mayHaveSynced({ role, config, snapshots }: Places): boolean {
+  return role === 'quorum' && config?.member.ensemble.servers.size !== 1 && storeAt(snapshots).hasEpochs
+}

@@ -1,0 +1,29 @@
+/* Copies of running members differ only in how far they reach. That needs neither a wipe nor a rescue of znodes. */
+
+import { ascending } from '../../../support/bigint.ts'
+import type { Finding } from '../../../support/finding.ts'
+import { hex64 } from '../../../support/hex.ts'
+import type { CompareDataResult } from '../compare.ts'
+
+/** The findings that assume that all members stopped together. */
+const EXPLAINED = ['compare.tail', 'compare.exclusive', 'compare.wrong-winner', 'diff.behind']
+
+/** Replaces those findings by one, if each history is a prefix of the next and the longest voter would win an election. */
+export function withPrefixesExplained(result: CompareDataResult): CompareDataResult {
+  const { verdict, data, truth, wouldWin, directories, findings } = result
+  const rows = directories.toSorted((a, b) => ascending(a.lastZxid, b.lastZxid))
+  const [shortest, longest] = [rows[0]!, rows.at(-1)!]
+  const winner = rows.find(({ directory }) => directory === wouldWin)
+  const isChain = ['identical', 'prefix'].includes(verdict) && shortest.lastZxid < longest.lastZxid
+  const isSafe = rows.every(
+    ({ sound, loggedRecords, role, lastZxid }) =>
+      sound && loggedRecords > 0 && (role === 'observer' || lastZxid <= (winner?.lastZxid ?? -1n)),
+  )
+  if (!isChain || !isSafe || data.verdict !== 'same' || truth === null) return result
+  const message = `each history is a prefix of the next, as in copies taken at different times or on members that lag: they end at ${hex64(shortest.lastZxid)} to ${hex64(longest.lastZxid)}, and ${longest.directory} has the most`
+  const tail = rows.findLast((row) => row.tail !== null)
+  const details = tail && { file: tail.directory, zxid: tail.tail!.fromZxid, evidence: { ...tail.tail } }
+  const code = tail === undefined ? 'compare.prefix' : 'compare.tail'
+  const finding: Finding = { code, severity: 'info', message, ...details }
+  return { ...result, findings: [...findings.filter((one) => !EXPLAINED.includes(one.code)), finding] }
+}
