@@ -13,7 +13,7 @@ export const BACKUP_FINDINGS = {
   'backup.discarded': {
     summary: 'Archived proposals were discarded by the ensemble.',
     cause:
-      'A member logged them, but the next leader continued from an earlier zxid. After an election, no client saw them succeed. A rollback of the members to older data looks the same, unless a snapshot or the backups of a majority confirm them.',
+      'A member logged them, but the next leader continued from an earlier zxid. After an election, no client saw them succeed. A rollback of the members to older data, or a clone that shares the repository, looks the same, unless a snapshot or the backups of a majority confirm them.',
     evidence: 'The discarded zxid range.',
     remedy:
       'None needed after an election. After a rollback, pass the last of these zxids and --accept-loss to "zkops backup restore".',
@@ -89,7 +89,8 @@ export const BACKUP_FINDINGS = {
     summary: 'Replaying the backup does not produce the tree that the servers had.',
     cause: "The member's snapshot or logs were already inconsistent when they were backed up.",
     evidence: 'The first zxid at which the replay fails.',
-    remedy: 'Run "zkops data doctor" on the member, and back up another member.',
+    remedy:
+      'Run "zkops data doctor" on the member, and back up another member. The finding ends when "zkops backup expire" deletes the affected range.',
     source,
   },
   'backup.skipped-file': {
@@ -105,6 +106,13 @@ export const BACKUP_FINDINGS = {
       'The data was restored, edited, rolled back or cloned, or nothing proves that it continues the stored history.',
     evidence: 'The timeline that it branches from.',
     remedy: 'Earlier timelines stay restorable with --timeline.',
+    source,
+  },
+  'backup.other-timelines': {
+    summary: 'The result covers one of several timelines.',
+    cause: 'A restore, an edit, a rollback or a clone has started a new timeline, and the command reads only one.',
+    evidence: 'The timeline that was read, and the others.',
+    remedy: 'To read another one, such as the history before a restore, pass --timeline.',
     source,
   },
   'backup.unreferenced': {

@@ -12,6 +12,7 @@ import type { Finding } from '../support/finding.ts'
 import type { Moment } from '../support/moment.ts'
 import { Catalog } from './catalog.ts'
 import { type FetchedMoment, type FetchedRange, fetchMoment, fetchRange } from './fetch.ts'
+import { backupFinding } from './findings.ts'
 import { lossAfter } from './loss.ts'
 import type { FetchContext } from './materialize.ts'
 import { errorForPath, findingForPath } from './path-hints.ts'
@@ -99,15 +100,25 @@ async function withEarlierLogs(
   }
 }
 
+function unreadTimelines(catalog: Catalog, timeline: number): Finding[] {
+  const others = catalog.timelines
+    .map(({ id }) => id)
+    .filter((id) => id !== timeline && catalog.history(id).headZxid !== undefined)
+  if (others.length === 0) return []
+  const message = `only timeline ${timeline} was read, and not ${others.length === 1 ? 'timeline' : 'timelines'} ${others.join(', ')}`
+  const remedy = `For changes on the other side of a restore or rollback, pass ${others.map((id) => `--timeline ${id}`).join(' or ')}.`
+  return [backupFinding('backup.other-timelines', 'info', message, { evidence: { timeline, others }, remedy })]
+}
+
 async function withCatalog(
   source: RepositorySource,
   context: FetchContext,
   fetch: (catalog: Catalog) => Promise<FetchedRange & Pick<DataInput, 'refusal' | 'point'>>,
 ): Promise<FetchedSource> {
   const fetched = withRepository(await backupSettings(source), context, async (repository) => {
-    const { directory, timeline, juteMaxbuffer, findings, refusal, point } = await fetch(
-      await new Catalog(repository).refresh(),
-    )
+    const catalog = await new Catalog(repository).refresh()
+    const { directory, timeline, juteMaxbuffer, findings: own, refusal, point } = await fetch(catalog)
+    const findings = source.timeline === undefined ? [...own, ...unreadTimelines(catalog, timeline)] : own
     registerTemporaryName(directory, `${repository.store.location}@timeline-${timeline}`)
     return { place: directory, juteMaxbuffer: Math.max(juteMaxbuffer, source.juteMaxbuffer), findings, refusal, point }
   })

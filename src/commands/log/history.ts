@@ -83,7 +83,10 @@ export default class LogHistory extends ZkopsCommand {
       else {
         document.end(part)
         if (!json) this.reportBehind(part.findings)
-        if (part.kind === 'done') return document.result(part)
+        if (part.kind === 'done') {
+          const result = document.result(part)
+          return { ...result, findings: [...logs.findings, ...result.findings] }
+        }
         if (!part.readable) process.exitCode = ExitCode.Input
       }
     }

@@ -3,7 +3,6 @@ import type { Catalog } from '../../backup/catalog.ts'
 import { Compressor } from '../../backup/compressor.ts'
 import { mergeFacts } from '../../backup/facts.ts'
 import type { LogEntry, SnapshotEntry } from '../../backup/format.ts'
-import { timelineFindings } from '../../backup/history-findings.ts'
 import { rivalFindings } from '../../backup/live-timelines.ts'
 import { requirePresent } from '../../backup/repository.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
@@ -17,6 +16,7 @@ import { SourceChanged } from './ship/permit.ts'
 import { Shipper } from './ship/shipper.ts'
 import { SnapshotQueue } from './ship/snapshot-queue.ts'
 import type { Listing, Source } from './source/source.ts'
+import { sourceFindings } from './source-findings.ts'
 
 export interface ArchiverOptions {
   readonly timeline: number | undefined
@@ -117,7 +117,8 @@ export class Archiver {
       await recordReplay(this.#catalog, 'archive', this.#replay.mark!, true)
       this.#hasNewData = true
     }
-    if (this.#hasNewData && snapshots.isIdle) findings.push(...timelineFindings(this.#catalog, id))
+    if (this.#hasNewData && snapshots.isIdle)
+      findings.push(...sourceFindings(this.#catalog, id, this.#source.label, listing))
     findings.push(...rivalFindings(this.#catalog))
     for (const finding of findings) this.report(finding)
     const isComplete = logs.complete && !hasError(listing.findings)

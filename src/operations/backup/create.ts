@@ -8,7 +8,7 @@ import { checkObject } from '../../backup/download.ts'
 import { backupFinding } from '../../backup/findings.ts'
 import { encodeDocument, type LogEntry, type SnapshotEntry, type TimelineDocument } from '../../backup/format.ts'
 import { countOf, spanOf } from '../../backup/history.ts'
-import { damagedFindings, timelineFindings } from '../../backup/history-findings.ts'
+import { damagedFindings } from '../../backup/history-findings.ts'
 import { rivalFindings } from '../../backup/live-timelines.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
@@ -29,6 +29,7 @@ import { SourceChanged } from './ship/permit.ts'
 import { Shipper } from './ship/shipper.ts'
 import { openSource, type SourceOptions } from './source/open.ts'
 import type { Listing, Source } from './source/source.ts'
+import { sourceFindings } from './source-findings.ts'
 import { summaryOf, type TimelineSummary } from './summary.ts'
 
 export interface CreateOptions extends SourceOptions, LiveContext, FetchContext {
@@ -152,7 +153,7 @@ async function backUp(
   ])
   if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
   const isFailed = replay?.mark?.failed === true
-  const stored = timelineFindings(catalog, timeline, history).filter(
+  const stored = sourceFindings(catalog, timeline, source.label, listing).filter(
     ({ code }) => code !== 'backup.digest' || !isFailed,
   )
   findings.push(...(replay?.findings ?? []), ...stored, ...rivalFindings(catalog))

@@ -1,11 +1,13 @@
 /* Replays every range of a repository from each snapshot to the next, and compares the digests. */
 import { Catalog } from '../../backup/catalog.ts'
 import { type Base, type History, historyOf } from '../../backup/history.ts'
+import { liveTimelines } from '../../backup/live-timelines.ts'
 import { type FetchContext, materialize } from '../../backup/materialize.ts'
+import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { minOf } from '../../support/bigint.ts'
 import type { Check } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { noProgress } from '../../support/progress.ts'
@@ -35,6 +37,22 @@ function stretchesOf(catalog: Catalog, without: ReadonlySet<string>): Stretch[] 
   )
 }
 
+/** Whether a failure in the stretch is recorded, and the ensemble has a later snapshot or has left the timeline. */
+function isSettled(catalog: Catalog, { timeline, base, toZxid }: Stretch): boolean {
+  const marks = replaysOf(catalog, timeline)
+  const start = base.snapshot?.zxid ?? 0n
+  if (!marks.some((mark) => mark.failed && (mark.fromZxid === start || (start < mark.toZxid && mark.toZxid <= toZxid))))
+    return false
+  const isPassed = replayState(catalog.history(timeline), marks).failedZxid === undefined
+  return isPassed || !liveTimelines(catalog).includes(timeline)
+}
+
+/** The listed ranges already omit the affected points, so such a failure is no worse than a gap. */
+function asWarnings({ proof, findings }: Replayed): Replayed {
+  const remedy = 'No action is needed: the affected points are not listed as restorable, and will expire.'
+  return { proof, findings: findings.map((finding) => ({ ...finding, severity: 'warning', remedy })) }
+}
+
 /** Adds the rollbacks that it finds to the catalog. `without` has the keys of the objects that cannot be read. */
 export async function checkChains(
   catalog: Catalog,
@@ -61,15 +79,19 @@ export async function checkChains(
     if (timeMs !== undefined && catalog.addRollback({ timeline: stretch.timeline, timeMs })) {
       return checkChains(catalog, without, context)
     }
-    if (result !== undefined) results.push(result)
+    if (result !== undefined) results.push(isSettled(catalog, stretch) ? asWarnings(result) : result)
     context.progress.update(i + 1)
   }
   context.progress.finish()
   const findings = results.flatMap((result) => result.findings)
   const sum = (field: 'txns' | 'checked'): number => results.reduce((total, { proof }) => total + proof[field], 0)
   const replayed = `${plural(sum('txns'), 'transaction')} replayed`
-  if (findings.length > 0)
+  if (hasError(findings))
     return { check: { check, ok: false, detail: `${replayed}; the digests do not match` }, findings }
+  if (findings.length > 0) {
+    const detail = `${replayed}; the digests match, except in ${plural(findings.length, 'range')} with a recorded mismatch`
+    return { check: { check, ok: true, detail }, findings }
+  }
   const unproved = results.filter(({ proof }) => proof.verdict !== 'proved' && proof.txns > 0 && proof.checked === 0)
   const hasDigests = results.some(({ proof }) => proof.verdict === 'proved' || proof.checked > 0)
   if (!hasDigests) return { check: { check, ok: null, detail: `${replayed}, but the data has no digests` }, findings }

@@ -91,7 +91,10 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   const current = liveTimelines(catalog)
   const findingsOf = (id: number, history: History): Finding[] =>
     timelineFindings(catalog, id, history)
-      .filter(({ code }) => code !== 'backup.digest' || chain.findings.length === 0)
+      .filter(
+        ({ code }) =>
+          code !== 'backup.digest' || (current.includes(id) ? !hasError(chain.findings) : chain.findings.length === 0),
+      )
       .map((finding) =>
         !current.includes(id) && finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding,
       )

@@ -104,7 +104,9 @@ export class Claims {
     const timelines = await operator.list()
     if (timelines.length === 0)
       return this.#stored.length > 0 ? fail('stays restorable', 'nothing is listed') : undefined
-    const [warning] = [...operator.warnings].filter((code) => !GAP_WARNINGS.includes(code))
+    // The backup of a member with proposals that the ensemble has dropped looks like that of the original of a clone.
+    const expected = [...GAP_WARNINGS, ...(this.#evidence.strays().length > 0 ? ['backup.discarded'] : [])]
+    const [warning] = [...operator.warnings].filter((code) => !expected.includes(code))
     if (warning !== undefined && [...events].every((event) => event === 'clock')) fail('quiet', warning)
     await this.#checkLatest()
     const tips = this.#stored.filter((one) => !this.#stored.some(({ previous }) => previous === one))

@@ -61,6 +61,22 @@ describe('proposals', { tags: ['slow'] }, () => {
     expect(await restored(repo, `before ${hex(zxid(2, 1))}`)).toEqual(namesOf(committed))
   })
 
+  test('a member that delivers discarded writes gets a warning until it has followed', async () => {
+    const severities = async (name: string, files: MemberFiles) =>
+      (await create(repo, member(name, files))).json.findings.map(({ severity }) => severity)
+    await create(repo, member('original', { logs: [committed] }))
+    await create(repo, member('clone', { logs: [committed, next] }))
+    const { json } = await create(repo, member('original', { logs: [[...committed, ...lost]] }))
+    expect(json.findings).toMatchObject([
+      { code: 'backup.discarded', severity: 'warning', message: expect.stringContaining('clone') },
+    ])
+    const [, at, flag] = /--at (\S+) (\S+)\.$/.exec(json.findings[0].remedy)!
+    expect(await restored(repo, at, flag!)).toEqual(namesOf(committed, lost))
+    expect(await severities('original', { logs: [[...committed, ...lost]] })).toEqual(['warning'])
+    expect(await severities('lagging', { logs: [committed] })).toEqual(['info'])
+    expect(await severities('original', { logs: [committed], epoch: 2 })).toEqual(['info'])
+  })
+
   test('a firm link overrides a member that had not logged its sync yet', async () => {
     await create(repo, member('a', { logs: [committed], epoch: 2 }))
     await create(repo, member('b', { logs: [[...committed, ...lost], next] }))

@@ -233,4 +233,5 @@ test.runIf(FULL)('a digest mismatch fails every backup until the next snapshot',
   await command('snapshot?streaming=false')
   await create(repo, config)
   expect((await backupHealth(connect, repo, '26h')).status).toBe('ok')
+  expect(await backup('verify', repo)).toMatchObject({ exitCode: 0, codes: expect.arrayContaining(['backup.digest']) })
 })

@@ -1,0 +1,27 @@
+/* The findings of a timeline, as they concern the member that has just been backed up. */
+import type { Catalog } from '../../backup/catalog.ts'
+import { timelineFindings } from '../../backup/history-findings.ts'
+import { epochOf } from '../../formats/zxid.ts'
+import type { Finding } from '../../support/finding.ts'
+import { hex64 } from '../../support/hex.ts'
+import type { Listing } from './source/source.ts'
+
+/**
+ * Discarded proposals are routine once their member has followed the next leader. Until then, the member may be the
+ * original of a clone, and its ensemble may have committed them.
+ */
+export function sourceFindings(catalog: Catalog, timeline: number, source: string, listing: Listing): Finding[] {
+  const named = [...listing.logs, ...listing.snapshots].map(({ zxid }) => Number(epochOf(zxid)))
+  const epoch = Math.max(listing.currentEpoch ?? 0, ...named)
+  const position = catalog
+    .content(timeline)
+    .positions.find((one) => one.source === source && Number(epochOf(one.zxid)) === epoch)
+  return timelineFindings(catalog, timeline).map((finding) => {
+    if (finding.code !== 'backup.discarded' || position === undefined) return finding
+    const { fromZxid, toZxid } = finding.evidence as { fromZxid: bigint; toZxid: bigint }
+    if (position.zxid < fromZxid || position.zxid > toZxid) return finding
+    const message = `"latest" omits the transactions of ${source} from ${hex64(fromZxid)} on, because the repository has a later epoch that this member has not joined: it was cut off from its ensemble, or a clone has written to this repository`
+    const remedy = `Check that the member follows a leader. If a clone has used this repository, back up to a new one; these transactions are restorable with --at ${hex64(position.zxid)} --accept-loss.`
+    return { ...finding, severity: 'warning', message, remedy }
+  })
+}
