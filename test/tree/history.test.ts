@@ -160,3 +160,37 @@ test.each([
 ])('trees that share %s', (_, own, other, isLinked) => {
   expect(judge([['/x', own, other]]).isLinked).toBe(isLinked)
 })
+
+/** /x is below /, which the other member has changed in the same epoch after this one stopped. */
+const below = (own, other, pzxid = E1 + 20n) => [
+  ['/', at(1), at(1, { pzxid })],
+  ['/x', own, other],
+]
+
+test.each([
+  ['was deleted and created again', below(at(5), at(20)), NOTHING],
+  ['was changed after damage, and created again', below(at(5, { created: null }), at(20)), NOTHING],
+  ['was changed after damage, when it had been created again', below(at(5, { mzxid: E1 + 30n }), at(20)), NOTHING],
+  ['was deleted, and then only changed after damage', below(at(5), at(20, { created: null })), NOTHING],
+  ['was only changed after damage on both', below(at(5, { created: null }), at(4, { created: null })), SKIPPED],
+  ['is ephemeral, and was deleted', below(at(5, EPHEMERAL), null), NOTHING],
+  ['was created after the last change of its parent', below(at(30), null), SKIPPED],
+  ['was the last change of its parent', below(at(20), null), SKIPPED],
+])('a znode that %s', (_, znodes, expected) => {
+  expect(judge(znodes)).toMatchObject(expected)
+})
+
+test.each([
+  ['has just reached a write that it lacks', at(5), { otherZxid: E1 + 5n }, SKIPPED],
+  ['has not reached an ephemeral znode', at(5, EPHEMERAL), { otherZxid: E1 + 4n }, NOTHING],
+  ['is a standalone server that lags', znode(5n), { ownZxid: 9n, otherZxid: 4n }, { differs: false, lacking: ['/x'] }],
+  ['deletes a znode in an earlier epoch', at(5), { ownZxid: E2 + 1n, deletions: [['/x', E1 + 9n]] }, NOTHING],
+])('the other member %s', (_, own, options, expected) => {
+  expect(judge([['/x', own, null]], options)).toMatchObject(expected)
+})
+
+test('an ACL that was never set cannot be an uncommitted one', () => {
+  const znodes = [['/x', at(5, { acl: 'a' }), at(5, { acl: 'b' })]]
+  expect(judge(znodes, { otherZxid: E2 + 1n })).toMatchObject({ lacking: [], altered: ['/x'] })
+  expect(judge([['/x', at(5, { aversion: 1 }), at(5, { aversion: 1 })]], { otherZxid: E2 + 1n })).toMatchObject(NOTHING)
+})

@@ -190,3 +190,57 @@ test.each([
     [0, exclusive, 0],
   ])
 })
+
+test('each pair is judged once, and a member that differs is no doubt', () => {
+  const { pairs, doubts } = judgeData([member('1', { 128: 1 }), member('2', { 128: 1 }), member('3', { 128: 2 })])
+  expect(pairs.map(({ a, b, verdict }) => `${a} ${b} ${verdict}`)).toEqual([
+    '1 2 same',
+    '1 3 different',
+    '2 3 different',
+  ])
+  expect(doubts).toEqual([])
+})
+
+test('the newest common digest decides, in whatever order the digests are listed', () => {
+  const newestFirst = (name, digest) =>
+    member(
+      name,
+      {},
+      {
+        digests: new Map([
+          [256n, digest],
+          [128n, 1n],
+        ]),
+      },
+    )
+  expect(judgeData([newestFirst('1', 2n), newestFirst('2', 3n)]).verdict).toBe('different')
+})
+
+test('counts without a zxid are not compared', () => {
+  const members = [5, 6].map((znodes) => member(`${znodes}`, {}, { zxid: null, counts: { znodes, ephemerals: 0 } }))
+  expect(judgeData(members).verdict).toBe('unknown')
+})
+
+test.each([0, 1, 2])('member %i of three has other counts than two that are not shown to agree', (index) => {
+  const members = three().map((one, i) => ({ ...one, counts: { znodes: i === index ? 6 : 5, ephemerals: 0 } }))
+  expect(judgeData(members)).toMatchObject({ odd: [], outliers: [`${index + 1}`] })
+})
+
+test('a growing counter shows a difference from a leader that is listed later', () => {
+  expect(judgeData([member('1', {}, { mismatches: 2, mismatchesLeader: '2' }), member('2')]).verdict).toBe('different')
+})
+
+test('a digest that differs from one member of a majority differs from all of it', () => {
+  const members = [member('1', { 128: 1, 256: 2 }), member('2', { 256: 2 }), member('3', { 128: 9 })]
+  expect(judgeData(members).odd).toEqual(['3'])
+})
+
+test('a difference of others does not show that a majority still agrees', () => {
+  const members = [
+    ...['1', '2', '3'].map((name) =>
+      member(name, { 128: 1, 256: 2 }, name === '3' ? { digests: new Map([[128n, 1n]]) } : {}),
+    ),
+    member('4', { 256: 9 }),
+  ]
+  expect(judgeData(members, pairOf('3', '4', OLDER))).toMatchObject({ majority: ['1', '2', '3'], odd: [] })
+})
