@@ -5,7 +5,7 @@ import { membershipOf } from '../../src/net/observe/membership.ts'
 export const entries = (ids) => ids.map((id) => `server.${id}=zk${id}:2888:3888`)
 export const list = (ids, from = 'conf', version = '0') => membershipOf([...entries(ids), `version=${version}`], from)
 
-export const ALLOWED = { answer: 'yes' }
+const ALLOWED = { answer: 'yes' }
 export const DENIED = { answer: 'no', why: 'it belongs to root' }
 export const UNSEEN = { answer: 'unknown' }
 export const BASE = 'dataDir=/data\ndataLogDir=/logs\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n'

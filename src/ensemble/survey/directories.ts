@@ -67,5 +67,6 @@ function dataFilesOf(
     const readable = mode ? permissions.read(`${directory}/${name}`, inode) : UNKNOWN
     files.set(name, { name, bytes: Number(bytes), modifiedMs: 1000 * Number(seconds), readable })
   }
-  return [...files.values()]
+  // Output that is not understood does not show that the directory is empty.
+  return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]
 }
