@@ -15,6 +15,8 @@ import { atMost, faster, headline, peak, peakAtMost, type Row, type Runs, slower
 
 const ROUNDS = 7
 const START_ROUNDS = 15
+/** Node 26 no longer has --no-expose-wasm, and --jitless would also slow down the JavaScript. */
+const WITHOUT_WASM = '--import=data:text/javascript,delete globalThis.WebAssembly'
 /** About 2,100 records: more than the JVM's bare start. */
 const FEW_BYTES = 663_000
 const MOST_MIB = 80
@@ -89,7 +91,7 @@ export async function* log(root: string, { megabytes }: BenchOptions): AsyncGene
         reader: peer(reader, large.folder),
         c: peer(c, large.file),
         small: ours(small).verify,
-        plain: [process.execPath, '--no-expose-wasm', ...ours(large).verify.slice(1)],
+        plain: [process.execPath, WITHOUT_WASM, ...ours(large).verify.slice(1)],
       },
       ROUNDS,
     )
