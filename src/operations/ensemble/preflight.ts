@@ -79,5 +79,5 @@ async function sameData({ target, members, auth, leaving, gaining, signal }: Pre
   const observed = members.map((member) => member.observed)
   const { answer, detail, cures } = await checkMemberData({ target, members: observed, auth, leaving, gaining, signal })
   if (answer === 'no') return { ...about, ...no('data-differs', detail, 'Follow its advice first'), tolerated: cures }
-  return { ...about, ...noFaultIn([need('all running members', answer === 'yes', detail)]) }
+  return { ...about, ...noFaultIn([need(`all running members, ${detail}`, answer === 'yes', detail)]) }
 }

@@ -151,9 +151,13 @@ export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   const clauses = (some: readonly (readonly [Question, unknown])[]): string =>
     some.map(([question]) => QUESTIONS[question]).join('; ')
   const passed = questions.filter(([, all]) => passedOn(all) !== undefined)
+  // An answer about the whole ensemble names no server, so it says what was examined.
+  const checked = passed.map(([question, all]) =>
+    all[0]!.server === null ? `${QUESTIONS[question]} (${passedOn(all)})` : QUESTIONS[question],
+  )
   const open = groupBy(questions, ([, all]) => unknownText(all) || undefined)
   return [
-    ...(passed.length === 0 ? [] : [`checked: ${clauses(passed)}`]),
+    ...(passed.length === 0 ? [] : [`checked: ${checked.join('; ')}`]),
     ...[...open].map(([where, same]) => `not checked: whether ${clauses(same)}: ${where}`),
   ]
 }

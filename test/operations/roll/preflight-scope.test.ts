@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { rollPreflight } from '../../../src/operations/roll/preflight.ts'
+import { preflightNotes, rollPreflight } from '../../../src/operations/roll/preflight.ts'
 import { rollView } from '../../helpers/roll-view.ts'
 
 // This mock finds a fault in the disk and in the files of every member that it is asked about.
@@ -21,6 +21,15 @@ async function faultsOfOthers(id: number) {
   const { answers } = await rollPreflight(view, [{ id, phase: 0 }], new Map(), roll as never)
   return answers.filter(({ server }) => server !== id).map(({ question, server }) => `${question} ${server}`)
 }
+
+test('the plan lists a question as checked only if every member passed, with the limits of the data comparison', () => {
+  const yes = (question, server, examined = []) => ({ question, server, answer: 'yes', examined })
+  const unseen = { question: 'disk', server: 2, answer: 'unknown', why: 'unseen' }
+  expect(preflightNotes([yes('config', 1), yes('disk', 1), unseen, yes('data', null, ['without ACLs'])])).toEqual([
+    'checked: the release accepts zoo.cfg; the members have the same data (without ACLs)',
+    'not checked: whether the data disks are writable and have space: server 2 (unseen)',
+  ])
+})
 
 test('the disks of the other voters matter only to the restart of the leader', async () => {
   expect(await faultsOfOthers(1)).toEqual([])
