@@ -7,7 +7,7 @@ export default defineConfig({
       'test/{formats,quorum}/**/*.test.ts',
       'test/operations/log/{golden,verify-log}.test.ts',
       'test/ensemble/preflight/*.test.ts',
-      'test/tree/verdict{,/**/*}.test.ts',
+      'test/tree/{verdict,history,hidden-evidence}.test.ts',
       'test/znodes/members/gate.test.ts',
     ],
     exclude: ['**/*.server.test.ts'],

@@ -47,7 +47,9 @@ vi.mock('../../../src/change/znodes/connection.ts', () => ({
 async function compare(...given: Quirks[]) {
   quirks.splice(0, quirks.length, ...given)
   const answer = { state: 'following', version: '3.8.6', metrics: new Map() }
-  const members = [1, 2, 3].map((id) => ({ place: { id, host: 'zk', clientPort: id }, answer }) as unknown as ObservedMember)
+  const members = [1, 2, 3].map(
+    (id) => ({ place: { id, host: 'zk', clientPort: id }, answer }) as unknown as ObservedMember,
+  )
   const target = { tls: null, flags: '', timeoutMs: 1000 } as Target
   const trees = await compareTrees(members, { path: '/' }, { target, auth: null, signal: new AbortController().signal })
   const evidence = ['1', '2', '3'].map((name) => ({ name, zxid: 9n }))
