@@ -19,5 +19,5 @@ export async function preflight(root: string): Promise<Row[]> {
   }
   const plan = compare(['roll', 'restart', '--inventory', deployment.writeInventory(), '--dry-run'], [0])
   const health = compare(['health', 'check', '--connect', deployment.connect], [0, 1])
-  return [slower(PLAN, ...plan, 1.3), slower(HEALTH, ...health)]
+  return [slower(PLAN, ...plan, 1.2), slower(HEALTH, ...health)]
 }
