@@ -62,3 +62,8 @@ test('unknown answers are grouped by their reason', () => {
   const all = [about(1, unknown('a')), about(2, unknown('a')), about(3, SEEN), about(null, unknown('b'))]
   expect(unknownText(all)).toBe('servers 1, 2 (a); b')
 })
+
+test('a yes and an unknown keep their warnings', () => {
+  const all = [SEEN, unknown('why')].map((one) => about(1, { ...one, warning: 'risk' }))
+  expect(warningsOf(all).map(({ message }) => message)).toEqual(['risk', 'risk'])
+})
