@@ -70,6 +70,7 @@ async function withMember(
 ): Promise<void> {
   const state = stateOf(member)
   if (!SERVING.includes(state)) throw new ZkopsError('server.answer', `the server is ${state}`)
+  if (member.answer?.refusesClients) throw new ZkopsError('server.answer', 'the leader serves no clients')
   const port = target.tls === null ? member.place.clientPort : member.place.securePort
   if (port === null) throw new ZkopsError('server.no-port', 'its client port is unknown')
   const pinned: Target = { ...target, connect: [{ host: member.place.host, port }], chroot: null }
