@@ -1,6 +1,6 @@
 # Alerts for the ensemble {{name}} with {{voters}} voters. Metrics come from the servers' Prometheus endpoint, and zkops_…
 # metrics from zkops health check --format prometheus. Server times without a unit are in milliseconds.
-# Development versions after 3.9 add _total to counters and rename the heap metrics. The rules accept both names.
+# ZooKeeper 3.10 adds _total to counters and renames the heap metrics. The rules accept both names.
 groups:
   - name: zookeeper-{{name}}
     rules:
