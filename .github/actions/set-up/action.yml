@@ -3,7 +3,7 @@ description: Installs Node, the tools of the tests and the dependencies in a Deb
 inputs:
   node:
     description: The major version of Node.
-    default: '24'
+    default: "24"
 runs:
   using: composite
   steps:

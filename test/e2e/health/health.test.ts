@@ -106,9 +106,7 @@ describe('a rule without its data', { tags: ['slow'] }, () => {
     expect(result.checks).toContainEqual({ code: 'health.disk-usage', status: 'unknown', notChecked })
     expect(result.checks).toContainEqual({ code: 'health.no-quorum', status: 'ok' })
     expect((await check()).stdout).toMatch(/^not checked: disk-usage, .* \(no access to the host; use --local/m)
-    expect((await check('--format', 'nagios')).stdout).toMatch(
-      /^info health.not-checked: not checked: disk-usage, /m,
-    )
+    expect((await check('--format', 'nagios')).stdout).toMatch(/^info health.not-checked: not checked: disk-usage, /m)
     const exported = series((await check('--format', 'prometheus')).stdout)
     expect(exported.get(`zkops_check_status{cluster="${connect}",check="health.disk-usage"}`)).toBe(3)
     expect(await check('--quiet')).toMatchObject({ exitCode: 0, stdout: '', stderr: '' })
