@@ -78,7 +78,7 @@ describe('backup jobs', () => {
   testWith('systemd-analyze')('systemd accepts the units', async () => {
     const files = await generate({ extras: ['timer'], servers: ['1=zk1'], backup: { repo: '/backup' } })
     const units = files.filter((file) => /zkops-(archive|backup)/.test(file))
-    expect(units.length).toBe(3)
+    expect(units.length).toBe(5)
     expect(execFileSync('systemd-analyze', ['verify', '--man=no', ...units], { encoding: 'utf8', stdio: 'pipe' })).toBe(
       '',
     )
@@ -326,7 +326,7 @@ describe('schedules', () => {
     const units = ending(await jobs(['timer'], ['1=zk', '2=zk']), '.service', '.timer').filter((unit) =>
       /\/zkops-[^/]*$/.test(unit),
     )
-    expect(units.length).toBe(6)
+    expect(units.length).toBe(10)
     for (const unit of units) {
       const output = execFileSync('systemd-analyze', ['verify', '--man=no', unit], { encoding: 'utf8', stdio: 'pipe' })
       expect(output).toBe('')
