@@ -94,6 +94,8 @@ test('ACLs, which digests omit, are compared in a small tree, and named as not c
     { path: '/other', parts: ['acl'] },
   ])
 
+  // If server 2 led, server 1 would fetch its ACL.
+  await ensemble.stop(2)
   for (const id of [1, 2]) await resync(ensemble, id)
   await session(connect, (client) =>
     Promise.all(Array.from({ length: 10_001 }, (_, i) => client.create(`/busy/${i}`, null))),
