@@ -33,7 +33,7 @@ export const RULE = {
   /** 3.5.1: containers and TTL nodes are supported, including inside a multi. */
   containers: 128,
   /**
-   * In no release: create2, createTTL and createContainer of an existing node also raise the parent's cversion and
+   * zkops only: create2, createTTL and createContainer of an existing node also raise the parent's cversion and
    * pzxid. Servers do that only for type 1, so their replay of a fuzzy range can leave both too low, and the digests
    * wrong, until the next create below that parent.
    */
@@ -44,7 +44,7 @@ export const RULE = {
    */
   closeByFlag: 512,
   /**
-   * In no release: new ACLs get ids above all that znodes refer to. A fuzzy snapshot can have znodes whose ACLs are
+   * zkops only: new ACLs get ids above every id that a znode refers to. A fuzzy snapshot can have znodes whose ACLs are
    * newer than its ACL table. Servers reuse those ids, and then drop ACLs that are in use.
    */
   ownListIds: 1024,
@@ -53,7 +53,7 @@ export const RULE = {
 const EVERYTHING = Object.values(RULE).reduce((sum, bit) => sum | bit, 0) & ~RULE.closeByFlag
 
 /**
- * The rules that reproduce the tree of running servers: the newest, plus those in no release. existsByPath is left
+ * The rules that reproduce the tree of running servers: the newest, plus the zkops-only ones. existsByPath is left
  * out, because it loses a child whose parent was deleted and recreated within the range of a fuzzy snapshot: the child
  * stays in the path map, but is in no child set.
  */

@@ -34,7 +34,7 @@ export interface Tree {
   /** Signed, as stored. */
   digest(): bigint
   counts(): TreeCounts
-  /** What the server calls zk_approximate_data_size: paths and values; the root counts twice, as "" and "/". */
+  /** The server's zk_approximate_data_size: the size of all paths and values. The root counts twice, as "" and "/". */
   approximateDataSize(): number
   sessions(): ReadonlyMap<bigint, number>
   /** The serialized `vector<ACL>` by id. A znode's id may be missing (dangling), and -1 is the open ACL. */

@@ -2,7 +2,7 @@
  * Jute as BinaryInputArchive reads it: big-endian, no tags, no padding; a record is the concatenation of its fields.
  *
  *   boolean  1 byte, any but 0 is true        int 4     long 8
- *   buffer   len:int byte[len]                len -1: null; null and empty are different things
+ *   buffer   len:int byte[len]                len -1: null, which is distinct from empty
  *   ustring  len:int byte[len]                -1: null; kept as bytes, because the server's writer is not real UTF-8
  *   vector   count:int element[count]         -1: null; any other negative count is an empty list
  */

@@ -40,7 +40,7 @@ export function instantiate<Exports>(
   }
 }
 
-/** The memory of a module that can grow, and a table in it. */
+/** A module's growable memory, and a table in that memory. */
 export interface GrowingMemory {
   bytes(): Uint8Array
   table(): Uint32Array

@@ -14,7 +14,7 @@ export type Compress = (bytes: Uint8Array) => Uint8Array
 
 export function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], compress: Compress): ChunkMetadata {
   const { schemaPath, pages, statistics } = chunk
-  // Without repeats, a dictionary is the list of values, and indexes would only add to it.
+  // If no value repeats, the dictionary equals the list of values, so indexes would only waste space.
   const strings = chunk.dictionary?.length === pages[0]!.values.length ? chunk.dictionary : undefined
   const dictionary = strings ? undefined : chunk.dictionary
   const names = schemaPath.slice(1).map(({ name }) => name)

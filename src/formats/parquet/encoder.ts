@@ -55,7 +55,7 @@ export async function groupEncoder(write: WriteBytes): Promise<EncodeGroup> {
   }
 }
 
-/** Snappy in WebAssembly is four times as fast as the Parquet library's own, which remains for `node --jitless`. */
+/** Snappy in WebAssembly is four times as fast as the library's codec, which is the fallback for `node --jitless`. */
 async function loadSnappy(): Promise<Compress> {
   try {
     return (await import('hysnappy')).snappyCompressor()

@@ -143,7 +143,7 @@ export function urlDecoded(name: string): string {
   }
 }
 
-/** The fields that an operator needs most come first, because a line of a dump is cut. */
+/** The most useful fields come first, because dump lines are truncated. */
 export function readLedger(data: Uint8Array, password: 'shown' | 'redacted' = 'shown'): Decoded | null {
   const ledger = decodeLedger(data)
   if (ledger === null) return null

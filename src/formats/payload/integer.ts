@@ -16,7 +16,7 @@ export function readInteger(bytes: Uint8Array): Decoded | null {
   return { kind: 'int64', value, guess: true, ...(isTimestamp ? { time: new Date(value).toISOString() } : {}) }
 }
 
-/** A number where that is exact, else decimal digits. */
+/** Returns a number if the value is a safe integer, and otherwise a decimal string. */
 export function exactInteger(value: bigint): ExactInteger {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : value.toString()

@@ -1,5 +1,5 @@
 /*
- * Selects the protobuf message of a value by its path. Applications have any root, so only the end of the path counts.
+ * Selects the protobuf message of a value by its path. Root paths are configurable, so only the suffix is matched.
  */
 import { decodeActiveNodeInfo, decodeActiveRmInfo, decodeEpoch, decodeStoreVersion } from './hadoop.ts'
 import {

@@ -44,7 +44,7 @@ const storm: Classifier = (_text, path, data) => {
   return !STORM_EMPTY.equals(gunzipped(data).subarray(0, STORM_EMPTY.length))
 }
 
-/** Returns other data unchanged, and data that is too large to be empty. */
+/** Returns the data unchanged if it is not gzip, or if it decompresses to more than an empty value could. */
 function gunzipped(data: Uint8Array): Uint8Array {
   try {
     return data[0] === 0x1f ? process.getBuiltinModule('node:zlib').gunzipSync(data, { maxOutputLength: 1024 }) : data
@@ -121,7 +121,7 @@ export function isSecretPath(bytes: Uint8Array, from: number, to: number): boole
 const SLASH = 0x2f
 const LEDGER_PREFIX = 0x4c
 
-/** BookKeeper's root has any name, but the name of a ledger is `L` and 4 or 10 digits. */
+/** BookKeeper's root path is configurable, but a ledger is always named `L` plus 4 or 10 digits. */
 function isLedger(bytes: Uint8Array, from: number, to: number): boolean {
   if (to - 6 >= from && bytes[to - 5] === LEDGER_PREFIX && bytes[to - 6] === SLASH) return true
   return to - 12 >= from && bytes[to - 11] === LEDGER_PREFIX && bytes[to - 12] === SLASH
@@ -129,7 +129,7 @@ function isLedger(bytes: Uint8Array, from: number, to: number): boolean {
 
 const QUERY = new Uint8Array(Buffer.from('/query-'))
 
-/** ClickHouse's DDL queue has any path, but the name of an entry is `query-` and 10 digits. */
+/** The path of ClickHouse's DDL queue is configurable, but an entry is always named `query-` plus 10 digits. */
 function isDdlEntry(bytes: Uint8Array, from: number, to: number): boolean {
   return endsWith(bytes, from, to - 10, QUERY)
 }
@@ -181,7 +181,7 @@ function described(holds: string, verdict: Verdict): string | undefined {
   return verdict ? holds : undefined
 }
 
-/** The fields of a secret value without its credential, for the formats that keep the two apart. */
+/** The non-secret fields of a value, for formats that store the credential in a separate field. */
 export function publicFields(data: Uint8Array | null): Decoded | null {
   return data && readLedger(data, 'redacted')
 }

@@ -1,6 +1,6 @@
 /*
  * acls  => count:int (ref:long list)*                               ReferenceCountedACLCache.serialize; all releases
- *   list => count:int ACL*                                          -1: null, which stops a server's start
+ *   list => count:int ACL*                                          -1: null, which prevents server startup
  *
  * Znodes identify an ACL by its reference. -1 is never in the table and means the open ACL (world:anyone, all
  * permissions). A negative table count is treated as zero.

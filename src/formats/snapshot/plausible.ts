@@ -1,7 +1,7 @@
 /*
  * Plausibility checks for znodes. They reject only what no release ever writes, so every intact znode passes:
  *
- *   path     begins with "/", ends with none, no empty name, "." or "..", no control characters, UTF-8 (PathUtils)
+ *   path     leading "/", no trailing "/", no empty name, "." or "..", no control characters, UTF-8 (PathUtils)
  *   data     null, empty, or a length within the limit
  *   acl      -1, or a small number; the table itself may be damaged, and fuzzy snapshots refer to newer ACLs
  *   stat     zxids that are not negative and not far beyond the snapshot's; mzxid and pzxid not below czxid; times from 1970

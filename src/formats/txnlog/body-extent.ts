@@ -8,7 +8,7 @@ import { OP } from './ops.ts'
 /** Returned instead of a position if the body is not ordinary. */
 export const UNUSUAL = -1
 
-/** Where the body of `type` that starts at `at` ends, which is not after `end`. */
+/** Returns the end of the body of `type` that starts at `at`. The result never exceeds `end`. */
 export function bodyEnd(view: DataView, type: number, at: number, end: number): number {
   if (type === OP.error) return afterFixed(at, end, 4)
   if (end - at < 4 || view.getInt32(at) < 0) return UNUSUAL

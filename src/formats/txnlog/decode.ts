@@ -64,7 +64,7 @@ function readBody(type: number, input: JuteReader): TxnBody {
 
 function topLevelBody(type: number, input: Uint8Array, reader: JuteReader, to: number): TxnBody {
   if (type === OP.closeSession) return closeSession(input, reader, to)
-  // A check is valid only inside a multi. The server's reader does not know it at the top level.
+  // A check is valid only inside a multi. The server rejects it as a top-level record.
   if (type === OP.check) return { kind: 'unknown', bytes: reader.bytes(reader.remaining) }
   return readBody(type, reader)
 }

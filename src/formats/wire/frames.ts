@@ -76,7 +76,7 @@ export class FrameSplitter {
     return length
   }
 
-  /** The bytes always end in the last chunk, because `push` takes them as soon as they are complete. */
+  /** The requested bytes always end in the last chunk, because `push` consumes them as soon as they are complete. */
   #take(length: number): Buffer {
     const last = this.#chunks.at(-1) ?? Buffer.alloc(0)
     const bytes = this.#chunks.length > 1 ? Buffer.concat(this.#chunks, length) : last.subarray(0, length)

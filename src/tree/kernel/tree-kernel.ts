@@ -135,7 +135,7 @@ export interface TreeKernel {
   hasUndefinedAcl(): boolean
   /** 0 for the root. */
   parentOf(row: number): number
-  /** True: it has no children. False: it may have some. */
+  /** True if the znode has no children. False is inconclusive. */
   isLeaf(row: number): boolean
   pathOf(row: number): Uint8Array
   /** Like `pathOf`, without a copy. The view is valid until the next path is requested or the tree changes. */
@@ -143,7 +143,7 @@ export interface TreeKernel {
   /** Writes the path at `at` if it fits, and returns its length. */
   copyPath(row: number, into: DataView, at: number): number
   nameOf(row: number): Uint8Array
-  /** The same without an allocation. It is valid until the next call. */
+  /** Like `nameOf`, without an allocation. The view is valid until the next call. */
   nameView(row: number): Uint8Array
   stat(row: number): Stat
   /** The 60 bytes of StatPersisted in file order, valid until the next call. */

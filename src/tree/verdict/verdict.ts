@@ -128,7 +128,7 @@ const involves = ({ a, b }: PairVerdict, name: string): boolean => a === name ||
 interface ComparedPair {
   /** The verdict of the trees or digests. */
   readonly content?: PairVerdict | undefined
-  /** The same, unless counts or mismatches show a difference that it does not cover. */
+  /** Equal to `content`, unless counts or mismatch counters show a difference that `content` does not cover. */
   readonly newest?: PairVerdict | undefined
 }
 

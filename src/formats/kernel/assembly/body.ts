@@ -80,7 +80,7 @@ export function bodyKindAt(type: i32, from: u32, to: u32, limit: u32): u32 {
 }
 
 /**
- * A digest alone (closeSessionTxn.enabled=false) is read as a path list, too: it ends too early, or has a bad length.
+ * A lone digest (closeSessionTxn.enabled=false) is also parsed as a path list, which is truncated or has a bad length.
  */
 function closed(at: u32, end: u32, limit: u32): u32 {
   if (end - at < 4) return OK

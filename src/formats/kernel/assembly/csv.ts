@@ -44,7 +44,10 @@ export function csvLine(
   return true
 }
 
-/** path version ephemeral ttlMs parentCversion timeoutMs code name data dataBytes acl paths ops op, and a comma. */
+/**
+ * Writes the columns path, version, ephemeral, ttlMs, parentCversion, timeoutMs, code, name, data, dataBytes, acl,
+ * paths, ops and op, and a comma.
+ */
 function body(type: i32, data: bool): bool {
   switch (type) {
     case 1:
@@ -169,7 +172,7 @@ function accessChanged(): bool {
   return true
 }
 
-/** data dataBytes, and a comma. */
+/** Writes the data and dataBytes columns, and a comma. */
 function content(data: bool): void {
   const length = sized()
   csvValue(here(), length, data)

@@ -15,8 +15,8 @@ export function javaText(from: u32, to: u32): void {
     at += plain
     from += plain
     if (plain == 16) continue
-    // A byte that does not start a sequence of several is copied or replaced by itself. Branching on each one would be
-    // mispredicted half of the time in binary data.
+    // A byte that does not start a multibyte sequence is copied, or replaced with one U+FFFD. A branch per byte would
+    // be mispredicted half of the time in binary data.
     const leads = i8x16.ge_u(text, i8x16.splat(<i8>0xc0))
     const continued = i8x16.lt_s(v128.load(from - plain + 1), i8x16.splat(-64))
     const single = ctz(<u32>i8x16.bitmask(v128.and(leads, continued)) | 0x10000)
@@ -43,7 +43,7 @@ export function javaText(from: u32, to: u32): void {
   moveTo(at)
 }
 
-/** Bytes that Java replaces by one U+FFFD. */
+/** The number of bytes that Java replaces with one U+FFFD. */
 function malformed(at: u32, to: u32): u32 {
   const first = <u32>load<u8>(at)
   const left = to - at

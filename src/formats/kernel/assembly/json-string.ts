@@ -39,7 +39,7 @@ export function jsonString(from: u32, to: u32): bool {
   return true
 }
 
-/** Copies a character of several bytes, but escapes C1 controls and the two line separators. */
+/** Copies a multibyte character, but escapes C1 controls and the two line separators. */
 // @ts-ignore: decorator
 @inline
 function multibyte(from: u32, length: u32, at: u32): u32 {

@@ -108,7 +108,7 @@ export function writeLines(
   return row
 }
 
-/** No byte of a string grows more than sixfold. */
+/** Escaping expands a byte to at most six bytes. */
 function mostBytes(record: u32, length: u32): u64 {
   let pieces: u64 = 1
   if (<i32>bswap<u32>(load<u32>(record, 40)) == MULTI && length >= 36) {

@@ -71,7 +71,7 @@ export function decimal(value: i64): void {
   } while (small > 0)
 }
 
-/** Hexadecimal without leading zeros. */
+/** Writes hexadecimal without leading zeros. */
 export function hex(value: u64): void {
   const digits = value == 0 ? 1 : 16 - (<u32>clz(value) >>> 2)
   v128.store(out, digitsOf(bswap<u64>(value << <u64>((16 - digits) << 2))))
@@ -92,7 +92,7 @@ export function digitsOf(value: u64): v128 {
   return i8x16.swizzle(letters, nibbles)
 }
 
-/** Three digits. */
+/** Writes exactly three digits. */
 export function milliseconds(value: u32): void {
   store<u8>(out, 0x30 + value / 100)
   store<u8>(out, 0x30 + ((value / 10) % 10), 1)

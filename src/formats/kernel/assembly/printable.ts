@@ -95,7 +95,7 @@ function isUnsafe(code: u32): bool {
   )
 }
 
-/** `\n`, `\x1b`, `\u202e`; returns where the next byte goes. */
+/** Writes an escape such as `\n`, `\x1b` or `\u202e`, and returns the next output position. */
 function escapedForPeople(code: u32, at: u32): u32 {
   store<u8>(at, 0x5c)
   const letter: u32 = code == 10 ? 0x6e : code == 9 ? 0x74 : code == 13 ? 0x72 : code < 0x100 ? 0x78 : 0x75

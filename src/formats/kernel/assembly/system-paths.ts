@@ -9,7 +9,7 @@ export function isConfig(path: u32, length: u32): bool {
   return load<u64>(path) == 0x7065656b6f6f7a2f && load<u64>(path, 8) == 0x69666e6f632f7265
 }
 
-/** Below /zookeeper/, which is not in the tree digest; /zookeeper itself is. */
+/** Matches paths below /zookeeper/. The tree digest excludes them, but includes /zookeeper itself. */
 // @ts-ignore: decorator
 @inline
 export function isSystem(path: u32, length: u32): bool {

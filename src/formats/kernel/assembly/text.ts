@@ -38,7 +38,7 @@ export function textLine(
   return type != 13 && line(type)
 }
 
-/** Hexadecimal in a column. */
+/** Writes a hexadecimal id, padded to the column width. */
 function id(value: u64, columns: u32): void {
   const start = position()
   put('0x')
@@ -186,7 +186,7 @@ function list(at: u32, end: u32): bool {
   return true
 }
 
-/** The value at here() as text, or in hexadecimal, and its size. */
+/** Writes the value at here() as text or in hexadecimal, followed by its size. */
 function data(): void {
   const length = sized()
   put('  ')

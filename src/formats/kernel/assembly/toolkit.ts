@@ -122,7 +122,7 @@ function text(): bool {
   return true
 }
 
-/** `,` and the value; null prints as nothing. */
+/** Writes a comma and the value. A null value is printed as an empty string. */
 function value(): bool {
   byte(0x2c)
   return bytes()
@@ -137,7 +137,7 @@ function bytes(): bool {
   return true
 }
 
-/** A string as a generated toString prints it; false when something in it would be escaped. */
+/** Writes a string as a generated toString prints it. Returns false if it would need escaping. */
 function quoted(): bool {
   byte(0x27)
   const length = sized()

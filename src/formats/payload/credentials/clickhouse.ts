@@ -79,7 +79,7 @@ function isExpression(argument: readonly string[] | undefined): boolean {
   return argument !== undefined && argument[1] !== '=' && argument.some(isFilledString)
 }
 
-/** No credential is this far from the start of its argument list. */
+/** Credentials always occur within this many tokens of the start of an argument list. */
 const MAX_ARGUMENT_TOKENS = 500
 
 function argumentsAt(tokens: readonly string[], from: number): readonly (readonly string[])[] {

@@ -8,7 +8,7 @@ const PUBLIC_PARAMETER =
   /(file|path|type|url|domain|service|(key|user|client).?id|^audience|^scope|^saslJaasClientSectionName)$/i
 
 const rule: SettingRule = (name, value) => {
-  // The keys in these are names of roles, topics and subscriptions.
+  // The keys in these policies are role, topic and subscription names.
   if (name === 'auth_policies') return false
   if (/(authenticationParameters|PluginParams)$/i.test(name)) return hasAuthentication(value)
   return undefined

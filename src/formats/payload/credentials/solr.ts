@@ -11,11 +11,11 @@ import {
   type Verdict,
 } from './settings.ts'
 
-/** The empty name holds the version. */
+/** The section with the empty name holds the version. */
 const SECTIONS: readonly string[] = ['authentication', 'authorization', 'auditlogging', '']
 
 const rule: SettingRule = (name, value) => {
-  // The keys in this are names of users.
+  // The keys of this object are user names.
   if (name === 'user-role') return false
   // These are the symmetric key and the private exponent of a JSON Web Key.
   return name === 'k' || name === 'd' ? hasText(value) : undefined
@@ -44,7 +44,7 @@ export function configVerdict(text: string, path: string): Verdict {
   if (extension.toLowerCase() === 'properties') return hasSetting(text, [PROPERTY])
   // A config set can contain any JSON, such as a list of stop words.
   if (extension.toLowerCase() === 'json') return jsonVerdict(`{"":${text}}`, managedResource)
-  // Without its zero bytes, the markup of UTF-16 is ASCII.
+  // Removing the zero bytes turns UTF-16 markup into ASCII.
   const xml = text.replaceAll('\0', '').trim()
   if (hasSetting(xml, XML_SETTINGS)) return true
   return /^\uFFFD{0,2}<.*>$/s.test(xml) ? false : 'unparsable'

@@ -64,11 +64,11 @@ export type NodeStop = (typeof NODE_STOP)[keyof typeof NODE_STOP]
 
 /** Words of a row. */
 export const ROW = {
-  /** The length of the path; the path follows. */
+  /** The position of the path length, which the path follows. */
   at: 0,
-  /** The length of the data; the data follow. */
+  /** The position of the data length, which the data follows. */
   dataAt: 1,
-  /** The ACL reference; the stat follows (STAT). */
+  /** The position of the ACL reference, which the stat follows (STAT). */
   aclAt: 2,
   /** NODE_FLAG; the depth of the node in the upper 24 bits. */
   flags: 3,

@@ -33,7 +33,7 @@ export const DIFFERS = { data: 1, acl: 2, owner: 4, version: 8, other: 16 } as c
 /** Larger records, and longer ACL texts, take the slow path. */
 export const MAX_RECORD_BYTES = 32 << 10
 const MAX_TEXT_BYTES = 8 << 10
-/** Escapes make a byte at most six bytes long. */
+/** Escaping expands a byte to at most six bytes. */
 const MAX_LINE_BYTES = 12 * MAX_RECORD_BYTES + 2 * MAX_TEXT_BYTES + 4096
 
 const FLUSH_BYTES = 256 << 10

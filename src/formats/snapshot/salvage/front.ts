@@ -288,8 +288,8 @@ class FrontReader {
 }
 
 /**
- * The root has a value only after a write. A value without a write is a false match: a number in the ACLs was read as a
- * length that ends at the root's stat.
+ * The root has a value only if it was modified. A value with mzxid 0 is a false match: a number in the ACLs was read as
+ * a length that ends at the root's stat.
  */
 function hasUnwrittenValue(view: DataView, rootAt: number, statAt: number): boolean {
   return statAt > rootAt + 8 && view.getBigInt64(statAt + STAT.mzxid) === 0n

@@ -267,7 +267,7 @@ export class NodeSurvey {
     return { from: input.offset - bytes, path: textOf(path) || '/' }
   }
 
-  /** Records the breaks between two znodes as lost ranges. */
+  /** Records each point of missing compressed data between two znodes as a lost range. */
   private passBreaks(offset: number, row = 0): void {
     const { breaks } = this.options
     for (; this.breaksSeen < breaks.length && breaks[this.breaksSeen]! <= offset; this.breaksSeen++) {

@@ -9,7 +9,7 @@ import type { RecordBatch } from '../scan.ts'
 /** The numbers of the counters in assembly/tally.ts. */
 export const COUNTERS = ['paths', 'prefixes', 'sessions', 'errors', 'failedOps'] as const
 
-/** How many keys each counter holds at most, and in how many bytes. */
+/** The key limit and memory limit of each counter. */
 export type Bounds = Readonly<Record<(typeof COUNTERS)[number], readonly [keys: number, bytes: number]>>
 
 /** Key limits are three quarters of a power of two, to use the hash tables fully. The total is 10 MiB. */

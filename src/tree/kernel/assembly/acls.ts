@@ -138,7 +138,7 @@ export function aclOfId(id: i64): u32 {
   return entry
 }
 
-/** Whether the server would fail on it: "Failed to fetch acls for". */
+/** Whether a server's lookup of this ACL would fail with "Failed to fetch acls for". */
 // @ts-ignore: decorator
 @inline
 export function aclMissing(entry: u32): bool {
@@ -183,7 +183,7 @@ function clear(entry: u32): void {
   store<u32>(entry + REFS, 0)
 }
 
-/** Frees an entry that neither has a list nor is pointed at. */
+/** Frees an entry that has no list and is no longer referenced. */
 function drop(entry: u32): void {
   if (load<u32>(entry + LIST) != 0 || load<u32>(entry + USERS) != 0) return
   let at = idBucket(load<i64>(entry + ID))

@@ -20,7 +20,7 @@ const hashes = memory.data(256 * 8, 16)
 const rows = memory.data(256 * 4, 16)
 
 let items: u32 = 0
-/** Exported, or the optimizer drops the loads that only add to it. */
+/** Exported so that the optimizer keeps the prefetching loads, whose results are only added to this value. */
 export let warm: u32 = 0
 
 // @ts-ignore: decorator

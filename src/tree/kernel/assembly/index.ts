@@ -60,7 +60,7 @@ export {
 } from './rows'
 export { putSession, sessionCapacity, sessionCount, sessionTable } from './sessions'
 
-/** Starts over with an empty tree; the heap begins at `heap`. */
+/** Resets to an empty tree. The heap begins at `heap`. */
 export function open(heap: u32): bool {
   const pages = <i32>((<u64>heap + 0xffff + 0x10000) >> 16) - memory.size()
   if (pages > 0 && memory.grow(pages) < 0) return false

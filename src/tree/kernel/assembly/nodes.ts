@@ -81,7 +81,7 @@ function checkList(row: u32): void {
   if (listMissing(row) && listMissingAt == 0) listMissingAt = zxid
 }
 
-/** DataTree.createNode; for type create (`first`) also setCversionPzxid after NodeExists. */
+/** DataTree.createNode. For type create (`first`), it also applies setCversionPzxid after NodeExists. */
 export function create(owner: i64, parentCversion: i32, first: bool): u32 {
   const name = nameStart()
   if (name == 0) return BAD
