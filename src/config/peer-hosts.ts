@@ -1,4 +1,4 @@
-/* A member may write its own host as 0.0.0.0. Only the other members know the host at which it can be reached. */
+/* A member may list its own host as 0.0.0.0. Its real host then appears only in the other members' server lists. */
 import { bracketed } from '../support/host-port.ts'
 import { type Ensemble, readEnsemble, type ServerLine } from './ensemble.ts'
 import { hostKind } from './topology.ts'

@@ -43,7 +43,8 @@ export function hasQuorum<Id>(groups: readonly VotingGroup<Id>[], acknowledged: 
 
 /**
  * Returns how many acknowledging voters can fail in the worst case without losing quorum. A negative result is the
- * number of voters missing for a quorum, taking the heaviest first, or of all other voters if even they do not suffice.
+ * number of voters missing for a quorum, counting the highest weights first. If no quorum is possible, it is the number
+ * of all voters that do not acknowledge.
  */
 export function spareOf<Id>(groups: readonly VotingGroup<Id>[], acknowledged: (id: Id) => boolean): number {
   const [failuresToLose, votesToWin]: [number[], number[]] = [[], []]

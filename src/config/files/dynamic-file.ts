@@ -32,7 +32,7 @@ export function asDynamicFile(loaded: Loaded): Loaded {
   }
 }
 
-/** Reports whether a finding holds whatever the static configuration contains. */
+/** Whether a finding applies regardless of the static configuration. */
 export function isMembershipFinding({ code }: Finding): boolean {
   return MEMBERSHIP_CODES.test(code)
 }

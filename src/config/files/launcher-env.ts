@@ -14,7 +14,7 @@ export function readLauncherEnv(confDir: string, read: ReadFile = readShellFile)
   const apache = ['zookeeper-env.sh', 'java.env'].flatMap((name) => read(join(confDir, name)))
   const debian = read(join(confDir, 'environment')).filter(assigns('ZOOMAIN|ZOOCFG|ZOOCFGDIR|JAVA_OPTS'))
   if (apache.length + debian.length === 0) return null
-  // A copy of a host's /etc has its own unit.
+  // If confDir is in a copy of another host's /etc, read the systemd unit from that copy.
   const [, root = '', installedDir = resolve(confDir)] = /^(.*)(\/etc\/.*)$/.exec(resolve(confDir)) ?? []
   const unit = read(root + UNIT)[0]?.text ?? ''
   const sets = (name: string, value: string): boolean =>

@@ -80,7 +80,7 @@ function openPem(text: string, password: string): OpenedStore {
       const why = `the private key is encrypted with the legacy cipher ${cipher}, which Node.js does not support`
       return { state: 'unknown', why, hint: CONVERT_KEY }
     }
-    // One in 256 wrong passwords fails like a damaged key. Only a damaged key also fails that way with other passwords.
+    // One in 256 wrong passwords gives the same error as a damaged key. A damaged key gives it for every password.
     const isWrongPassword =
       PASSWORD_ERROR.test(why) || PROBES.some((probe) => PASSWORD_ERROR.test(keyError(key!, probe) ?? ''))
     return isWrongPassword

@@ -49,7 +49,7 @@ export interface InventoryServer {
   readonly config: string | null
   /** Replaces the search for the server's logs: path patterns, `journal:UNIT` or `container`. */
   readonly logs?: readonly string[]
-  /** These two are present if the inventory sets them or `exec` uses them. */
+  /** `pod` and `ordinal` are present if the inventory sets them or `exec` uses them. */
   readonly pod?: string | null
   readonly ordinal?: number
   /** A command prefix, to which a shell command is appended as the last argument. */

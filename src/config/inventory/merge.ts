@@ -14,7 +14,7 @@ export interface KnownEnsemble {
   /** The connect string, for servers that do not report their membership. */
   readonly connect: string | null
   readonly servers: readonly InventoryServer[]
-  /** False if `connect` leads to an ensemble that does not report its members. */
+  /** False if `connect` points to an ensemble that does not report its members. */
   readonly standalone?: boolean
   /** The servers are fully known, so a null client port means that there is none. */
   readonly exact?: boolean

@@ -161,7 +161,7 @@ function* deviceFindings(
   const one = (code: keyof typeof GENERATE_FINDINGS, severity: Finding['severity'], message: string) =>
     finding(code, severity, message, { evidence })
   const isNested = `${logDir}/`.startsWith(`${dataDir}/`) || `${dataDir}/`.startsWith(`${logDir}/`)
-  // A nested directory can be a mount point, but only --detect sees that.
+  // A nested directory can be a mount point, but only --detect checks for that.
   const isMounted = dedicated === true || dedicated === null
   if (logDevice === 'shared' || (isNested && !isMounted)) {
     yield one(

@@ -6,7 +6,7 @@
  *   heap        2 x live, at least 1 GB; without a data size a share of the memory, up to 8 GB; at most 3/4 of the
  *               memory, and small enough to leave space for direct memory and the JVM itself
  *   JVM         512 MB, at most half of the memory
- *   direct      the profile's, at most half of what the JVM leaves
+ *   direct      the profile's value, at most half of the memory that remains after the JVM overhead
  *   snapshot    data + 76 B x znodes
  *   initLimit   3 x (snapshot over 1 Gb/s + snapshot to disk at 80 MB/s + 300000 znodes/s)
  *   log file    3/4 of snapCount transactions, in steps of preAllocSize; a transaction has 400 B unless it is known

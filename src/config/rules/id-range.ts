@@ -19,7 +19,7 @@ export const rule = memberRule(
       if (id < 1n || id > last)
         yield {
           setting,
-          // The session ids of server 0 collide with no others.
+          // The session ids of server 0 do not collide with those of any other server.
           level: id === 0n ? 'LOW' : undefined,
           message: `the id ${id} is outside 1 to ${last}`,
           evidence: { id: String(id), last: Number(last) },

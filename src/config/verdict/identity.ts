@@ -17,7 +17,7 @@ export function readMyId(
   }
 }
 
-/** setupClientPort and setupSecureClientPort: compares the static address with that in the server's own entry. */
+/** setupClientPort and setupSecureClientPort: compares the static address with the one in the server's own entry. */
 export function checkOwnClientAddress(
   kind: 'client' | 'secure client',
   id: bigint,

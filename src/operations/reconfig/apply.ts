@@ -185,7 +185,7 @@ async function requirePreflight(
 ): Promise<void> {
   const memberAddresses = addressesAfter(step.agreed, seen, joined)
   const until = clock.now() + (step.path[0] === requests[0]!.to ? 0 : REOPEN_MS)
-  // A member that an earlier step took out may not listen until it is back, and the plan has probed its paths.
+  // A member removed by an earlier step may not listen until it is added again. Its paths were probed for the plan.
   const returns = step.joiners.some(({ id }) => seen.access.agreed!.membership.servers.has(id))
   for (;;) {
     const overview = overviewOf(

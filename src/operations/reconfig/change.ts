@@ -142,7 +142,7 @@ export async function planOn(
   const options = { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }
   const pre = prechecks(seen, { ...change, disk }, options)
   const checks = [...pre, ...servers, ...network, ...hosts.filter((check) => check !== disk)]
-  // A change that is in progress elsewhere causes the other symptoms, so its holder is named first.
+  // A change in progress elsewhere also fails other checks, so the lock holder is reported first.
   const refused = firstOf(checks, ['refused.locked']) ?? firstOf(checks, DECISIVE) ?? plan.refused ?? firstOf(checks)
   const findings = [...checks.flatMap(warningOf), ...seen.findings]
   const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))

@@ -170,7 +170,7 @@ export async function storedCheck(
       const id = idOf(member)!
       const survey = await surveyOf(member, executorFor(member, membership.lines.get(id), target), signal)
       const next = nextStartFor({ id, survey })
-      // Without its process, the file that was found may be a copy that the server does not use.
+      // If no server process was found, the file may be a copy that the server does not use.
       if (typeof next === 'string' || survey?.process === undefined) return { id, stored: null }
       return { id, stored: isStored(next, committed) }
     }),

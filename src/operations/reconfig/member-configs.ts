@@ -26,7 +26,7 @@ export async function configOf(member: ObservedMember, access: Access, signal: A
   const read = await configZnode({ ...access, place, deadline, signal }).catch(() => null)
   signal.throwIfAborted()
   const stored = read?.membership ?? null
-  // Without reconfig, only followers update the znode. A member that has led since startup has its snapshot's value.
+  // Without reconfig, only followers update the znode. A leader since startup still has the value from its snapshot.
   const isOutranked = stored?.version === 0n && seen !== null && member.answer.state === 'leading'
   return { id, member, membership: isOutranked ? { ...seen, version: 0n } : stored }
 }

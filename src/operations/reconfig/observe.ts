@@ -180,7 +180,7 @@ export async function readCommittedConfig(session: Session): Promise<CommittedCo
   }
 }
 
-/** Each member has its own superuser, so one that recognises the login as such is preferred. Null before 3.7. */
+/** Each member has its own superuser, so prefer a member on which the login is the superuser. Null before 3.7. */
 async function identitiesOf(sessions: Sessions, members: readonly ObservedMember[]): Promise<Access['identities']> {
   const answering = members.filter(({ answer }) => answer !== null)
   const versions = answering.flatMap(({ answer }) => answer!.version ?? [])

@@ -70,7 +70,7 @@ export async function prepareSaved(
   return prepared(changeOf(work, refused, planned.findings), planned.prechecks)
 }
 
-/** A saved plan takes no --accept, because what is accepted is part of the review. */
+/** --accept cannot be used with a saved plan, because the accepted risks are part of what was reviewed. */
 function savedRefusal(refused: Refusal | null): Refusal | null {
   if (!refused?.why.includes('--accept')) return refused
   return { ...refused, why: `${refused.why}. --accept belongs on the command that saves the plan` }

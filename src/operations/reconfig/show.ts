@@ -81,7 +81,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     return { ...observed, configs, newest: commonOf(configs) ?? observed.overview.membership }
   }
   const first = await poll()
-  // Members in an election report no membership. If it has ended since, a second poll discovers the other members.
+  // Members report no membership during an election. If the election has ended, a second poll discovers the others.
   const needsSecondPoll = first.overview.membership === null && first.newest !== null
   const { name, overview, findings, configs, newest } = needsSecondPoll ? await poll() : first
   const version = newest?.version ?? null
@@ -123,7 +123,7 @@ function commonOf(configs: readonly MemberConfig[]): Membership | null {
   return listGroups(peers)[0]?.list ?? newest
 }
 
-/** Null if the member agrees. In a static list, a member may know no client address but its own. */
+/** Null if the member's configuration matches. A static list may have only the member's own client address. */
 function differences(own: Membership, newest: Membership): readonly string[] | null {
   const entries =
     own.version === 0n && newest.version === 0n ? listDifferences(own, newest) : differencesOf(own, newest)
@@ -209,7 +209,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
 
 const versionText = ({ version }: Membership): string => (version === null ? 'unknown' : hex64(version))
 
-/** Only a member that serves can show that there is no dynamic configuration. */
+/** The absence of a dynamic configuration can be confirmed only by a member that is serving. */
 function notKept(overview: Overview): Finding {
   const { members } = overview
   const states = members.map((member) => `${memberKey(member)}: ${isUnreached(member) ? 'unknown' : stateOf(member)}`)

@@ -175,7 +175,7 @@ function post3({ overview }: Settled, committed: CommittedConfig, { down }: Veri
   return [one, { check: 'POST3 voters in sync', ok: behind.length === 0 && !counted, detail }]
 }
 
-/** Only the AdminServer reports this. A member whose host is spelled in two ways considers itself non-voting. */
+/** Only the AdminServer reports this. A member whose host is spelled in two ways reports that it is not a voter. */
 function post4({ overview }: Settled, { membership }: CommittedConfig): Check {
   const check = 'POST4 votes as planned'
   const reporting = overview.members.filter(({ answer }) => answer?.voting != null)
@@ -216,7 +216,7 @@ async function post6(
   }
 }
 
-/** The entries stay, because the undo and a later stop need them. */
+/** The inventory entries are not removed, because the undo and a later stop need them. */
 function staleEntries({ target: { source, servers }, removed }: VerifyContext): string {
   const ids = removed.flatMap((member) => servers.find(({ id }) => id === idOf(member))?.id ?? [])
   if (source.kind !== 'inventory' || ids.length === 0) return ''

@@ -10,7 +10,7 @@ import { DOWNTIME, rolloutNotes, rolloutRefusal } from './rollout.ts'
 import type { RollStep, Unplanned } from './work.ts'
 
 export interface RollJudgement extends PathJudgement {
-  /** The user has accepted that restarted members stay out until a quorum of them is restarted. */
+  /** The user has accepted that restarted members cannot rejoin until a quorum of them has been restarted. */
   readonly outage: boolean
 }
 
@@ -28,7 +28,7 @@ export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
   outage: false,
 })
 
-/** Members that cannot complete a handshake run, but do not serve. */
+/** The refusals that failed handshakes can cause, because the affected members are running but not serving. */
 const STRANDED = ['refused.degraded', 'refused.no-leader']
 
 /** `steps` are the remaining ones, in order. */
@@ -73,7 +73,7 @@ export async function checkRoll(
 /** The refusals that a change in progress on another machine can cause. */
 const SYMPTOMS = /^refused\.(degraded|not-synced|not-seen|no-spare|blocked-path|quorum-tls|executor|members-differ)$/
 
-/** Names the holder of the lock in place of the symptoms of its change. */
+/** If another change holds the lock, reports the lock holder instead of the refusal that the change caused. */
 export async function rootCause(refused: Refusal, roll: Unplanned): Promise<Refusal> {
   return (SYMPTOMS.test(refused.code) ? await lockRefusal(roll) : null) ?? refused
 }

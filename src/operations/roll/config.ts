@@ -181,7 +181,7 @@ function switchesTls(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusa
   return refusal('tls', why, draft)
 }
 
-/** The new directory cannot contain everything that the voter acknowledged before it was stopped. */
+/** Refuses to change a voter's data directories: the new ones would lack transactions that it has acknowledged. */
 function movesData(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
   const directories = (bytes: Uint8Array) => {
     const keys = keysOf(bytes)

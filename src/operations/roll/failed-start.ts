@@ -1,4 +1,4 @@
-/* Watches the process of a restarted member: whether it is a new one, whether it has exited, and why it is not back. */
+/* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import type { DiagnosisFinding } from '../diagnose/result.ts'
@@ -21,7 +21,7 @@ interface StartEvidence {
 }
 
 const SURVEY_MS = 2000
-/** A launcher that retries has a new process by then, after any delay that its unit sets. */
+/** The time that a launcher gets to start a new process, in addition to the restart delay of its unit. */
 const RETRY_MS = 5000
 const SURVEY_TIMEOUT_MS = 10_000
 /** The boot time, from which a start time is computed, is in whole seconds. */
@@ -55,7 +55,7 @@ export function startWatch(oldPid: number | undefined, { survey, cause }: StartE
       if (clock.now() < nextMs) return undefined
       const { process, clock: offset } = (await survey()) ?? {}
       nextMs = clock.now() + SURVEY_MS
-      // The server in a new container has the same pid as the one before, so only its start time tells them apart.
+      // The server in a new container has the same pid as the old one, so compare start times instead.
       if (process?.startedAtMs === undefined || offset === undefined) return undefined
       return process.startedAtMs - offset.minMs > sinceMs - START_TIME_ERROR_MS || undefined
     },
@@ -63,7 +63,7 @@ export function startWatch(oldPid: number | undefined, { survey, cause }: StartE
       if (clock.now() < nextMs) return false
       const host = await survey()
       if (host?.process !== undefined && host.process.pid !== oldPid) hasStarted = true
-      // A member that was down is visible if its configuration is.
+      // If the member was down, a readable myid file shows that the survey runs where its process would be visible.
       isVisible ||= hasStarted || host?.files.myid?.status === 'read'
       const isAbsent = isVisible && host?.state === 'absent'
       if (isAbsent && failedMs > clock.now() && (hasStarted || (await cause())?.severity === 'error')) {

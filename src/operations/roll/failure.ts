@@ -1,4 +1,4 @@
-/* Handles a failed step: rolls the member back where that helps, and says what to do next. */
+/* Handles a failed step: rolls the member back where that helps, and reports the next steps. */
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, RECOVER_HINT, unreachedVoters } from '../../ensemble/outage.ts'

@@ -1,6 +1,6 @@
 /*
- * The conditions for restarting a member, and for counting it as back (procedure P9). The functions are pure, and
- * return the reason why a condition is not met, or undefined.
+ * The conditions for restarting a member, and for confirming that it has rejoined. The functions are pure, and return
+ * the reason why a condition is not met, or undefined.
  */
 
 import { CUT_OFF, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
@@ -26,7 +26,7 @@ export function nextOf({ members, rollout }: RollView, left: ReadonlySet<number>
   return inOrder(members, rollout).find(({ id }) => left.has(id))
 }
 
-/** In a rollout, the quorum model orders the members that serve. */
+/** In a rollout, the serving members are restarted in the order that the quorum model computed. */
 export function inOrder(members: readonly RollMember[], rollout?: RollView['rollout']): readonly RollMember[] {
   const rank = (member: RollMember): number => {
     if (rollout === undefined || !member.ready) return rankOf(member)
@@ -38,8 +38,8 @@ export function inOrder(members: readonly RollMember[], rollout?: RollView['roll
 }
 
 /**
- * A member that every quorum needs comes after the leader. Its restart sends all others into an election, and with groups
- * those that lack reconfigEnabled can never join a leader that has it: they reject its configuration version.
+ * A member that every quorum needs is restarted after the leader, because its restart forces an election. With groups,
+ * members without reconfigEnabled can then never join a leader that has it: they reject its configuration version.
  */
 function rankOf({ ready, role, state, indispensable }: RollMember): number {
   if (!ready) return 0
@@ -53,7 +53,7 @@ const names = (members: readonly RollMember[]): string =>
 
 export const UNREACHED = 'not reachable from here'
 
-/** A leader that cannot be reached from here may still lead. */
+/** An unreachable member may still be the leader. */
 export function noLeaderText({ members, overview }: RollView): string {
   if (isCutOff(overview)) return CUT_OFF
   const unreached = members.filter((member) => member.unreached && member.role === 'participant')
@@ -191,7 +191,7 @@ export function blockedBy(view: RollView, id: number, config: string | null, dow
   if (downtime && onlyMissing(view, id)) return undefined
   if (leaders.length !== 1)
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
-  // A dynamic membership changes only by a reconfiguration, which no roll may overlook.
+  // A dynamic membership changes only by a reconfiguration, which must always stop the roll.
   if ((needsOneList(view) || (rollout === undefined && membership?.version)) && !sameConfig(now, config)) {
     return `the membership has changed: the configuration version is now ${versionText(membership!.version)}`
   }

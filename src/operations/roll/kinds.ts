@@ -7,7 +7,7 @@ import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
 import type { KindData, KindName, RollKindOf } from './work.ts'
 
-/** Rolls that other topics define, by the name in their journals. */
+/** The kinds of roll that other command topics define, by the name in their journals. */
 export type OtherKinds = { readonly [K in KindName]?: (data: KindData[K]) => RollKindOf }
 
 const OWN_KINDS: OtherKinds = {

@@ -33,7 +33,7 @@ export async function lockSession(env: RollEnv): Promise<HeldSession> {
   return holdSession({ connect, ...access, sessionTimeoutMs: SESSION_MS, signal: env.signal }, LOCK_PATH)
 }
 
-/** A change that another machine is making explains the symptoms for which a plan was refused. */
+/** Returns a refusal if another change holds the lock. That change may be the reason why other checks failed. */
 export async function lockRefusal(env: RollEnv): Promise<Refusal | null> {
   if (env.observer.first.leaders.length !== 1) return null
   try {

@@ -74,7 +74,7 @@ async function tryLogin(member: RollMember, env: RollEnv): Promise<ZkopsError | 
   }
 }
 
-/** `tried` says for each restarted member whether the login was tried on it. */
+/** `tried` records for each restarted member whether the login was tested on it. */
 export function loginCheck(tried: ReadonlyMap<number, boolean>): readonly Check[] {
   const ids = (wanted: boolean): string =>
     [...tried].flatMap(([id, wasTried]) => (wasTried === wanted ? [id] : [])).join(', ')

@@ -39,7 +39,7 @@ export async function checkPaths(
   surveys: Surveys = new Map(),
 ): Promise<PathJudgement> {
   const restarted = view.members.filter(({ id }) => ids.includes(id))
-  // A member that is not serving goes first, and starting it cannot cost the quorum. The gates probe once it is back.
+  // A member that is not serving is restarted first, which cannot break the quorum. Paths are probed after it rejoins.
   if (restarted.some(({ ready, role }) => !ready && role === 'participant')) {
     const later = 'the network paths are probed once all voters are serving'
     return { refused: null, findings: [], notes: restarted.length > 1 ? [later] : [] }
@@ -80,7 +80,7 @@ export async function requirePaths(
   })
 }
 
-/** Restarting only the member that has lost its listener is the repair. */
+/** A missing listener is ignored if only that member is restarted, because the restart repairs it. */
 const relevantFaults = ({ faults }: PathReport, ids: readonly number[]): PathReport['faults'] =>
   faults.filter(({ unbound, to }) => !(unbound && ids.length === 1 && ids[0] === to))
 
@@ -103,7 +103,7 @@ function probeFor(
   const electing = restarted.some(({ state }) => state === 'leading')
   const isRestarted = ({ id }: PathMember): boolean => restarted.some((member) => member.id === id)
   const needs = (from: PathMember, to: PathMember): boolean => {
-    // An observer with the higher id opens the connection itself, and no election waits for it.
+    // An observer with the higher id opens the connection itself, and elections do not depend on it.
     if (!to.votes && (!from.votes || to.id > from.id)) return false
     return electing || isRestarted(from) || isRestarted(to) || (allVoters && from.votes && to.votes)
   }

@@ -37,7 +37,7 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
   const members = knownServers(view).filter(({ id, answer }) => answer !== null || ids.includes(id))
   const surveyed = members.map(async (member) => {
     const survey = await surveyOf(member, env)
-    // A local address may be a forwarded port, so without exec a process or a myid has to show that the server is here.
+    // A local address may be a forwarded port. Without exec, the server is local only if its process or myid is found.
     const isFound = survey?.process !== undefined || survey?.directories.some(({ myid }) => myid !== undefined)
     return [member.id, isFound || executorOf(member, env) !== null ? survey : undefined] as const
   })
@@ -68,7 +68,7 @@ function listInUse(view: RollView, surveys: Surveys, env: RollEnv): Membership {
   return view.membership ?? assumedList(view.members, files())
 }
 
-/** Judges the server list that the members have on disk. */
+/** Checks the server list that the members have on disk. */
 export function pendingRollout(view: RollView, surveys: Surveys, env: RollEnv): RolloutVerdict {
   const leader = view.members.find(({ state }) => state === 'leading')
   if (leader === undefined || view.leaders.length > 1) return {}
@@ -95,7 +95,7 @@ export async function rollPreflight(
   const { rollout } = view
   const ids = [...new Set(steps.map(({ id }) => id))]
   const inUse = listInUse(view, surveys, roll)
-  // A server that no serving member counts yet has acknowledged nothing.
+  // A server that is not yet a voter in any serving member's list has not acknowledged any writes.
   const isCounted = (id: number): boolean =>
     rollout === undefined || view.members.some((one) => one.ready && votesIn(runningList(one, rollout), id))
   const members = view.members.map((member): PreflightMember => {

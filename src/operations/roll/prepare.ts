@@ -68,7 +68,7 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
   })
   const roll = { ...env, settleMs, rollback, kind }
   const pending = pendingRollout(view, surveys, env)
-  // Only a plain restart reaches every member, so other kinds are refused while a server list is pending.
+  // Only a plain restart covers every member, so other kinds are refused while a server list is pending.
   if (pending.rollout === undefined || kind.kind !== 'roll restart') return changeOf(roll, executors, surveys, pending)
   const widened = withRollout(roll, pending.rollout, options.servers)
   const all = widened.members.map(({ id }) => id)

@@ -100,7 +100,7 @@ const factsOf = (facts: string, name: string): string[] =>
 
 const factOf = (facts: string, name: string): string | undefined => factsOf(facts, name).at(-1)
 
-/** Says why an edit would not last and where to make it. `recreated`: a restart creates a new container. */
+/** Explains why an edit would be lost and where to make it instead. `recreated`: a restart creates a new container. */
 export function regeneratedFrom(facts: string, recreated: boolean): string | undefined {
   const [file = '', source, image] = ['file', 'source', 'image'].map((name) => factOf(facts, name))
   if (source !== undefined) {

@@ -197,9 +197,9 @@ async function checkRemaining(
   const members = roll.members.filter(({ id }) => left.some((step) => step.id === id))
   const executors = await checkExecutors(members, roll)
   if (executors.refused !== null) return refusedRoll(executors.refused)
-  // The first member may have been left stopped. The others get their turn when it is back.
+  // The first member may have been left stopped. The others are checked after it has rejoined.
   const unhealthy = refusalOf(roll.observer.first, [first.id], roll.kind.downtime)
-  // The refusals of the kind concern the state before the roll began.
+  // The refusals specific to this kind of roll apply only to the state before the roll began.
   const checked = await checkRoll(left, { ...evidence, unhealthy }, { ...roll, kind: { ...roll.kind, refused: null } })
   return { ...checked, findings: [...executors.findings, ...checked.findings] }
 }

@@ -1,4 +1,4 @@
-/* A roll that brings a deployed static server list into use. While it runs, the members count votes by different lists. */
+/* A rolling restart that activates a deployed static server list. Members use different lists until it completes. */
 import { isQuorum } from '../../config/ensemble.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
 import { completed, listChange, quorumList } from '../../ensemble/preflight/server-lists.ts'
@@ -20,7 +20,7 @@ export const isLeaving = ({ rollout }: RollView, id: number): boolean => rollout
 export const knownServers = ({ overview }: RollView): readonly RollMember[] =>
   viewOf({ ...overview, membership: null }).members
 
-/** Shows the members of the new list, and those that leave for as long as they serve. */
+/** Observes the members of the new list, and the leaving members while they are still serving. */
 export function rolloutObserver(observer: Observer, rollout: Rollout): Observer {
   const { from, to } = rollout
   const widened = (view: RollView): RollView => {
@@ -39,7 +39,7 @@ export function rolloutObserver(observer: Observer, rollout: Rollout): Observer 
 /** The list that a member will start with. A leaving leader is restarted with its old list, to force an election. */
 export const nextList = ({ from, to }: Rollout, id: number): Membership => (to.servers.has(BigInt(id)) ? to : from)
 
-/** The list that a member counts votes by. One that reports none may still use the old list. */
+/** The list that a member currently uses to count votes. If it reports none, the old list is assumed. */
 export const runningList = ({ answer }: RollMember, { from, to }: Rollout): Membership =>
   answer?.membership == null ? from : completed(answer.membership, to)
 
@@ -53,7 +53,7 @@ const servingVoters = (view: RollView, rollout: Rollout): readonly Voter[] =>
     .filter(({ ready, state }) => ready && state !== 'observing')
     .map((member) => ({ id: member.id, list: runningList(member, rollout) }))
 
-/** Why restarting `id` now would interrupt the service or leave that member out. */
+/** Returns why restarting `id` now would interrupt the service or prevent that member from rejoining. */
 export function stepProblem(view: RollView, rollout: Rollout, id: number): string | undefined {
   return problemOf(servingVoters(view, rollout), view.leaders[0], rollout, id)
 }
@@ -65,7 +65,7 @@ function problemOf(voters: readonly Voter[], leader: number | undefined, rollout
   }
   const others = voters.filter((voter) => voter.id !== id)
   const ids = new Set(others.map((voter) => BigInt(voter.id)))
-  // A member that deviates from both lists is waiting for its repair, and its quorum does not matter.
+  // A list that matches neither the old nor the new one is about to be replaced, so its quorum is ignored.
   const lists = [rollout.from, rollout.to].filter(
     (list) => list === next || others.some((voter) => textOf(voter.list) === textOf(list)),
   )
@@ -99,7 +99,7 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
   return null
 }
 
-/** Why a restarted member does not use the list that it should, if it reports one. */
+/** Describes the mismatch if a restarted member reports a server list other than the expected one. */
 export function wrongList({ id, name, answer }: RollMember, rollout: Rollout): string | undefined {
   const change = answer?.membership == null ? undefined : listChange(nextList(rollout, id), answer.membership)
   return change === undefined ? undefined : `${name} does not use its deployed list, which has ${change}`

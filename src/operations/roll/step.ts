@@ -71,7 +71,7 @@ export async function restartMember(
     const view = await waitForRejoin(member, before, work, start, last, async (now) => {
       const isRestarted =
         hasRestarted(trace, await traceOf(now), now, wasDown || port.seenAway) ?? (await start.isNew())
-      // Without a pid or counters, only this note tells a resumed roll that the member was restarted.
+      // Without a pid or counters, this journal note is the only evidence of the restart when the roll is resumed.
       if (isRestarted === true && trace.process === null)
         await journal.step('note', n, `${member.name} was restarted`, { restarted: true })
       if (isRestarted === true) return undefined
@@ -210,7 +210,7 @@ function othersLost(name: string, lost: readonly RollMember[], restarted: boolea
   return new ZkopsError('stopped.not-back', message, { hint })
 }
 
-/** Waiting would only give clients more time to write to it. */
+/** Reported immediately, because waiting would give clients more time to write to the standalone server. */
 function standaloneError(member: RollMember, { actions }: RollWork): ZkopsError {
   const [stop] = actions.restart(actionMember(member)).filter(({ does }) => does === 'stop')
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`

@@ -44,7 +44,7 @@ function fileStage(file: Uint8Array): Stage {
   return usesTls ? (both ? 2 : 3) : both ? 1 : 0
 }
 
-/** If the port is inconclusive, assumes the stage that leaves more to do: the file may not be in effect yet. */
+/** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
 export function currentStage({ speaks: usesTls }: MemberPort, file: Uint8Array, off: boolean): Stage {
   if (usesTls === 'plain') return 0
   if (usesTls === 'tls') return 3

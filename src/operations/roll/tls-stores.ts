@@ -1,6 +1,6 @@
 /*
- * Checks the stores that the new files name before the first phase. The preflight judges only the next restart of each
- * member, and in the first phase no handshake shows a fault yet.
+ * Before the first phase, checks the stores that the new files refer to. The preflight covers only the next restart of
+ * each member, and a faulty store does not affect the handshakes of the first phase.
  */
 import type { X509Certificate } from 'node:crypto'
 import { lookup, lookupService } from 'node:dns/promises'
@@ -41,7 +41,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     if (missing) return refuse(`${file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`, id)
     const paths = STORES.map((key) => settingOf(config, key)!.value)
     const survey = await surveyOf(member, env, { paths })
-    // A survey that was cut short has no paths at all.
+    // An incomplete survey has no paths at all.
     const absent = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
     if (absent !== undefined) return refuse(`cannot find ${absent} on ${member.name}`, id)
     const own = here ? ownStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.') : []

@@ -1,5 +1,5 @@
 /*
- * `roll tls`: enables or disables quorum TLS without downtime (procedure P10):
+ * `roll tls`: enables or disables quorum TLS without downtime, in these stages:
  *
  *   0 plain    nothing set
  *   1 accept   portUnification=true, sslQuorum=false   sends plaintext, accepts both

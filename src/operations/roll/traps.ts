@@ -1,5 +1,5 @@
 /*
- * Known problems in upgrades between releases (operations 4.11 and 4.12, failures 10; docs/roll.md). No I/O.
+ * Known problems in upgrades between releases (see docs/roll.md). No I/O.
  *
  * `path` and `release` block an upgrade. All others are reported before it begins.
  */

@@ -177,7 +177,7 @@ async function checkDirectories(
   return { refused: null, findings }
 }
 
-/** The preflight judges the listings of these members, but not the content of their files. */
+/** For remote members, the preflight checks only the directory listings, not the file contents. */
 function remoteData(members: readonly RollMember[], to: Release, { actions }: RollEnv): Finding {
   const namesOf = (some: readonly RollMember[]): string => nameList(some.map(({ id }) => String(id)))
   const commands = groupBy(members, (member) => {

@@ -36,11 +36,11 @@ export interface RollMember {
   readonly outstanding: number | null
   /** Null if the member does not respond. */
   readonly answer: MemberResponse | null
-  /** Its host cannot be reached from here, so it may be down or serving. */
+  /** The member's host is unreachable from this machine, so the member may be either down or serving. */
   readonly unreached: boolean
-  /** Its `exec` failed, as it does for a container that has exited. */
+  /** The member's `exec` command failed, as it does for a container that has exited. */
   readonly relayFailed?: boolean
-  /** Its weight makes it part of every quorum. */
+  /** The member's weight makes it part of every quorum. */
   readonly indispensable?: boolean
 }
 
@@ -86,7 +86,7 @@ export async function observerOf(
   return { first, look: poll }
 }
 
-/** Later polls open no session, so they take what only a session shows from the `first` view. */
+/** Later polls open no session, so data that requires a session is copied from the `first` view. */
 export function viewOf(overview: Overview, first?: RollView): RollView {
   const known = first?.membership ?? null
   const reported = overview.membership
@@ -173,7 +173,7 @@ export function listsDiffer({ members }: RollView): string | undefined {
 const withoutHosts = (config: string): string =>
   config.replace(/^server\..*/gm, (line) => line.replace(/(?<=[=|])(\[.*?\]|[^:]*):/g, ':'))
 
-/** Compares results of `configText`. Members may have different names for one host, so hosts are left to the probes. */
+/** Compares results of `configText`. Hosts are ignored, because they may have aliases; the path probes check them. */
 export function sameConfig(...configs: readonly (string | null)[]): boolean {
   return new Set(configs.flatMap((config) => (config === null ? [] : [withoutHosts(config)]))).size <= 1
 }

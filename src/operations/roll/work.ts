@@ -26,7 +26,7 @@ export interface RollOptions {
   readonly to?: string | undefined
   /** Risks and lint codes that the user accepts. */
   readonly accept?: readonly string[] | undefined
-  /** False leaves a member that does not come back with its new file. */
+  /** If false, a member that fails to rejoin keeps its new file. */
   readonly rollback?: boolean | undefined
   /** Names the plan if the executor is refused before the kind can be built. */
   readonly kind?: RollKind['kind']
@@ -133,7 +133,7 @@ export interface RollData {
   readonly waitMs: number
   readonly exec: string | null
   readonly to: string | null
-  /** These two are missing in journals of earlier releases. */
+  /** These two fields are missing in journals of earlier releases. */
   readonly accept?: readonly string[]
   readonly rollback?: boolean
   /** The data that is specific to the kind of roll. */
@@ -162,9 +162,9 @@ export interface RollWork extends RollEnv, RollContext {
   readonly to: string | undefined
   readonly rollback: boolean
   readonly resumed: RollJournal | null
-  /** Restarted members may stay out until a quorum of them is restarted. */
+  /** Restarted members may be unable to rejoin until a quorum of them has been restarted. */
   readonly outage: boolean
-  /** By step, where the login worked before an earlier attempt. */
+  /** The login baselines that earlier attempts recorded, by step number. */
   readonly logins?: ReadonlyMap<number, LoginBaseline>
 }
 

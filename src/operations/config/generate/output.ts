@@ -1,4 +1,4 @@
-/* The output directory before and after a run, so that the next steps can follow from what changes. */
+/* The contents of the output directory before and after a run. The next steps are derived from the differences. */
 import { join } from 'node:path'
 import { readBytes } from '../../../config/files/server-view.ts'
 import type { NewFile } from './files.ts'

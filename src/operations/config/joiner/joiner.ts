@@ -121,7 +121,7 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
     ...joiners.flatMap(({ line }) => hostFindings(base, line)),
     ...serviceFindings(service),
   ]
-  // With the inventory among the files, removing the output directory would not undo everything.
+  // If the inventory is changed too, removing the output directory is not a complete undo.
   const change = writingChange(
     'config joiner',
     drafts,

@@ -69,7 +69,7 @@ function entryOf(
   // Another host's loopback address is not reachable from this machine.
   const remoteLoopback = hostKind(derived.clientHost) === 'loopback' && hostKind(derived.host) !== 'loopback'
   const old = listed.find((one) => one.id === derived.id)
-  // The operator's forwarded address stays the one that zkops connects to.
+  // Keep a forwarded client address that the operator has configured.
   const forwarded = old?.host === derived.host && old.clientHost !== old.host ? old : undefined
   const server = {
     ...derived,

@@ -1,4 +1,4 @@
-/* Collects what each member has of the settings that reconfig needs, from its files, its process and its ports. */
+/* Collects each member's reconfig-related settings from its files, its process and its ports. */
 
 import type { Access } from '../../../ensemble/access.ts'
 import { queryAdmin } from '../../../net/admin/admin-access.ts'

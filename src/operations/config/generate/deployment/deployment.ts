@@ -77,14 +77,14 @@ export function containerObstacle(from: ServerList | undefined, to: ServerList):
   return logVolumeChange(from, to) ?? removalBeforeReconfig(from, to)
 }
 
-/** Every member must restart with reconfig before one is removed, but the new files have no container for that one. */
+/** All members must restart with reconfig before a removal, but the new files omit the leaving member's container. */
 function removalBeforeReconfig(from: ServerList, to: ServerList): string | undefined {
   const leaving = [...from.servers.keys()].filter((id) => !to.servers.has(id))
   if (from.reconfig || !to.reconfig || leaving.length === 0) return undefined
   return `cannot enable reconfig and remove ${serverNames(leaving)} in one run: all present members must restart with reconfig first. ${USE_RECONFIG}`
 }
 
-/** What the volumes of stopped containers need before they can start with the new files. */
+/** The steps that prepare the volumes of stopped containers for a start with the new files. */
 export function volumeSteps({ from, to, joining }: ListChange): string[] {
   const logs = `Move the transaction logs of each member to its ${to.hasLogDir ? 'log' : 'data'} volume.`
   const data = `Copy the snapshots and transaction logs of the most recent member to ${serverNames(joining)}, which cannot vote without data.`
@@ -92,7 +92,7 @@ export function volumeSteps({ from, to, joining }: ListChange): string[] {
   return [...(from.hasLogDir === to.hasLogDir ? [] : [logs]), ...stepIf(needsData ? joining : [], data)]
 }
 
-/** The variable that makes start.sh take this list unchecked. The value must equal the output of its `voters`. */
+/** The variable that makes start.sh accept this list unchecked. Its value must equal the output of `voters` there. */
 export function acceptVoters(list: ServerList): string {
   const quorumRules = [
     ...[...list.groups].map(([group, ids]) => `group.${group}=${ids.join(':')}`),

@@ -84,7 +84,7 @@ export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string):
     ]
   }
 
-  /** A host that takes over an id is a member that has lost its data, so it must not vote before it has synced. */
+  /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
   const takeOver = (one: GeneratedMember, ...after: readonly string[]): string => {
     const revoke = shell('sudo', 'rm', '-f', `${one.places.logDir ?? one.places.dataDir}/initialize`)
     return scriptCommand({ ...destination(one), script: 'install.sh', followUp: [revoke, ...after].join(' && ') })

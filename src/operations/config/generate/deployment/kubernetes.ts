@@ -45,7 +45,7 @@ export function kubernetesDeployment(inputs: DeploymentInputs, ensemble: string)
    */
   const replaceList = (change: ListChange): string[] => {
     const { from, joining, staying, leaving } = change
-    // An ejected start.sh may be unable to start a pod before the StatefulSet has its id.
+    // An ejected start.sh may be unable to start a pod whose id is not in the StatefulSet yet.
     const podsReadList = output.after(CONFIG_MAP)!.includes('ACCEPT_VOTERS')
     // With fewer than three voters, a restarted pod cannot become ready while the old ensemble is complete.
     if (!podsReadList || [from, to].some((list) => votersOf(list).length < 3)) {

@@ -52,7 +52,7 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
     acceptUnsafe,
   })
   const obstacle = deployments.map((one) => one.obstacle(membership?.rollout)).find((reason) => reason !== undefined)
-  // An obstacle comes first, because it would also block the detour of the membership check.
+  // An obstacle takes precedence, because it would also block the alternative steps from the membership check.
   const refused =
     obstacle === undefined || acceptUnsafe ? membership?.refusal : refusal('unsafe', `${obstacle}. ${OVERRIDE}`)
   const rollout = obstacle === undefined ? membership?.rollout : REINSTALL

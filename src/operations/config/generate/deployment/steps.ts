@@ -1,4 +1,4 @@
-/* Chooses the steps of a deployment from what the new files change. */
+/* Chooses the deployment steps based on the differences between the old and the new files. */
 import { canonicalServer } from '../../../../config/ensemble.ts'
 import type { RolloutStep } from '../../../../quorum/rolling-change.ts'
 import { hostPort } from '../../../../support/host-port.ts'

@@ -45,7 +45,7 @@ export const compose: MakeExtra = (inputs) => {
   ]
 }
 
-/** A member keeps the port that its clients already use. A new member's port follows from its id. */
+/** A member keeps the port that its clients already use. A new member's port is derived from its id. */
 function publishedPorts({ made: generated, before }: ExtraInputs): readonly number[] {
   const old = servicesIn(before)
   const taken = new Set([...old.values()].map(({ publishedPort }) => publishedPort))

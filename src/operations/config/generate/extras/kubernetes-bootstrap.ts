@@ -14,7 +14,7 @@ export function firstStartPath(): string {
   return isLegacy ? LEGACY_PATH : 'kubernetes/bootstrap/first-start.yaml'
 }
 
-/** Only a new ensemble is advised to apply the manifest. */
+/** The advice to apply the manifest is given only for a new ensemble. */
 export function firstStartFindings(output: string, isNew: boolean): Finding[] {
   const manifest = join(output, firstStartPath())
   const legacy = join(output, LEGACY_PATH)

@@ -21,7 +21,7 @@ export interface StatefulSet {
   readonly memoryBytes: number
 }
 
-/** An ejected template may have other names than `ensemble`. */
+/** An ejected template may use resource names that differ from `ensemble`. */
 export function statefulSetIn(read: ReadFile, ensemble: string): StatefulSet {
   const manifest = parseDocument(read(STATEFUL_SET) ?? '')
   const text = (...path: readonly (string | number)[]): string | undefined => manifest.getIn(path)?.toString()

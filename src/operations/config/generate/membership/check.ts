@@ -1,4 +1,4 @@
-/* Checks generated files that replace files with another membership, and chooses a safe rollout. */
+/* Checks generated files that change the membership of the existing files, and chooses a safe rollout. */
 import { finding } from '../../../../config/profiles/findings.ts'
 import { fullLine, type NewMember } from '../../../../config/profiles/members.ts'
 import type { Counterexample } from '../../../../quorum/check-plan.ts'
@@ -26,7 +26,7 @@ export interface MembershipChange {
   readonly findings: readonly Finding[]
   readonly rollout?: Rollout
   readonly refusal?: Refusal
-  /** After a refusal, the steps that lead to the same members safely. */
+  /** After a refusal, the alternative steps that reach the same membership safely. */
   readonly detour?: readonly string[]
 }
 
@@ -42,7 +42,7 @@ export const REINSTALL: Rollout = { by: 'reinstall' }
 export const USE_RECONFIG = 'Deploy the present members with --reconfig first, and then change them'
 export const OVERRIDE = 'If no server runs with the old files, pass --accept unsafe'
 
-/** Returns undefined if the output directory has no files with another membership. */
+/** Returns undefined if the output directory has no files with a different membership. */
 export function checkMembership(inputs: MembershipInputs): MembershipChange | undefined {
   const { members, output, statefulSet } = inputs
   const ids = members.map(({ id }) => Number(id))

@@ -1,4 +1,4 @@
-/* Compares the hosts of two server lists. A host keeps its myid and its data, whatever the new list says. */
+/* Compares the hosts of two server lists. A host keeps its myid and its data even if the new list changes its id. */
 import type { ServerLine } from '../../../../config/ensemble.ts'
 import type { ServerList } from './server-lists.ts'
 
@@ -23,7 +23,7 @@ export function movedIds(from: ServerList, to: ServerList): number[] {
   return [...to.lines].flatMap(([id, line]) => (from.lines.has(id) && !sharesHost(from.lines.get(id)!, line) ? id : []))
 }
 
-/** Finds the first host that has another id in the new list. */
+/** Finds the first host that has a different id in the new list. */
 export function renumbering(from: ServerList, to: ServerList): Renumbering | undefined {
   const idsOn = ({ lines }: ServerList, line: ServerLine): number[] =>
     [...lines].flatMap(([id, other]) => (sharesHost(other, line) ? id : []))
