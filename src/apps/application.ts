@@ -12,7 +12,7 @@ import { bytesOf, type Value, type ValueReader } from './values.ts'
 
 /** An application that was recognized by its shape. */
 export interface Application {
-  /** The name of its subcommand, unless it has none or shares one, as `bookkeeper` does. */
+  /** Usually the name of its subcommand. Some kinds have no subcommand, and `bookkeeper` is shown by `pulsar`. */
   readonly kind: string
   readonly path: string
   /** The product or recipe. */

@@ -5,8 +5,8 @@ import { hasPrefix, type TreeNode } from './node.ts'
 import { firstOf, type Report } from './report.ts'
 
 /**
- * The children of a directory by name. True covers a subtree: the view reads it, or it is bookkeeping that shows no
- * fault. A nested object describes a directory that the application creates in advance, and which may thus be empty.
+ * The children of a directory by name. True marks a subtree as covered: the view reads it, or it has only bookkeeping
+ * data. A nested object describes a directory that the application creates in advance, so it may be empty.
  */
 export interface Coverage {
   readonly [name: string]: true | Coverage

@@ -54,7 +54,7 @@ export const MODULES: { readonly [K in Kind]: Module<Entries[K]> } = {
 
 export const KINDS = Object.keys(MODULES) as readonly Kind[]
 
-/** The applications of one kind at or below the root, sorted by path. Recipes with an owner only get a note. */
+/** The applications of one kind in the tree, sorted by path. Recipes inside another application only produce a note. */
 export async function findKind<K extends Kind>(
   survey: Survey,
   kind: K,

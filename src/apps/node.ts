@@ -89,7 +89,7 @@ export class TreeNode {
     for (let i = firsts[this.number]!; i < firsts[this.number + 1]!; i++) yield new TreeNode(this.subtree, i)
   }
 
-  /** Creates no object for a child. `name` is valid only during the call, and `at` can be passed to `childAt`. */
+  /** Does not allocate an object per child. `name` is valid only during the call; `at` can be passed to `childAt`. */
   eachChildName(visit: (name: Uint8Array, at: number) => void): void {
     const { shape } = this.subtree
     for (let i = shape.firsts[this.number]!; i < shape.firsts[this.number + 1]!; i++) visit(shape.name(i), i)

@@ -198,7 +198,7 @@ async function readQueue(layout: QueueLayout, context: Context): Promise<Queue> 
 }
 
 interface Frames {
-  /** Items per znode. Curator drops a damaged znode, so it has none; an unreadable one is assumed to have one. */
+  /** Items per znode. A damaged znode counts as 0, because Curator drops it. An unreadable znode counts as 1. */
   readonly counts: readonly number[]
   readonly head: Uint8Array | null
 }

@@ -71,7 +71,7 @@ const UUID_LENGTH = 36
 
 const ITEM_PREFIXES = ['queue-', 'qn-', 'entry-'].map((prefix) => Buffer.from(prefix))
 const QUEUE = Buffer.from('queue')
-/** A large Kafka tree has one for each partition, each in a directory of its own. */
+/** Kafka has a `state` znode for each partition, and each is in a separate directory. */
 const STATE = Buffer.from('state')
 const MARKERS_BY_LENGTH: (readonly [Marker, Uint8Array])[][] = []
 for (const marker of MARKERS) (MARKERS_BY_LENGTH[marker.length] ??= []).push([marker, Buffer.from(marker)])

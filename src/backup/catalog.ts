@@ -29,7 +29,7 @@ import { keysOf } from './store/object-store.ts'
 
 const PARALLEL_READS = 16
 const MAX_LISTINGS = 8
-/** How far the clocks in the names of other writers' manifests may differ from this one in a quick refresh. */
+/** The clock skew that a quick refresh tolerates in the timestamps of other writers' manifest names. */
 const RECENT_MS = 120_000
 const MANY_MANIFESTS = 1024
 const MANIFEST_KEY = /^manifests\/\w+-\w+\.(create|archive|index|expire|restore)\.json$/
@@ -193,7 +193,7 @@ export class Catalog {
     const snapshots = manifests.flatMap((manifest) => manifest.snapshots)
     return {
       floorZxid,
-      // A snapshot is listed again once a log continues it, and the last entry of a key counts.
+      // A snapshot is published again once a log continues it, and the last entry for a key takes precedence.
       snapshots: live([snapshots.filter(({ detached }) => detached), snapshots.filter(({ detached }) => !detached)]),
       positions: (except === undefined && !closed ? this.facts : mergeFacts(manifests)).positions.filter(isOwn),
       logs: live(manifests.map(({ logs }) => logs)),

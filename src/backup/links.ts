@@ -108,7 +108,7 @@ function unchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link
   return isSame ? { after: last.zxid, start, firm: true } : undefined
 }
 
-/** The history as it was before a link cut it. */
+/** The content of the timeline without the link's epoch and all later epochs. */
 export function beforeLink(content: TimelineContent, { start }: Pick<Link, 'start'>): TimelineContent {
   return {
     ...content,

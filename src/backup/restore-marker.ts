@@ -9,7 +9,7 @@ export { MARKER_NAME }
 
 export interface RestoreMarker {
   readonly id: string
-  /** The repository and the timeline that were restored. `snapshot build` sets none of the three. */
+  /** The repository and the timeline that were restored. `snapshot build` omits both, and `lastTimeline` too. */
   readonly repository?: string
   readonly timeline?: number
   /** The highest timeline id at the time of the restore. Earlier releases require this field. */

@@ -91,7 +91,7 @@ async function withEarlierLogs(
   const fromZxid = history.pieces.find(({ log }) => sinceMs === undefined || log.maxMs >= sinceMs)?.fromZxid
   if (fromZxid === undefined || fromZxid > base.afterZxid) return fetchedPoint
   const range = await fetchRange(catalog, { ...context, timeline, fromZxid, toZxid: zxid, snapshot: true })
-  // With its own snapshot, the requested tree does not depend on the earlier logs, which may have gaps.
+  // Adding the snapshot of the requested tree makes it independent of the earlier logs, which may have gaps.
   const [from, to] = [join(fetchedPoint.directory, 'version-2'), join(range.directory, 'version-2')]
   for (const name of await readdir(from)) {
     if (name.startsWith('snapshot.')) await rename(join(from, name), join(to, name))

@@ -16,7 +16,7 @@ export interface BackupStatus {
   readonly confirmedMs: number
   /** The member that was backed up. */
   readonly source: string
-  /** Whether a server was seen running on the data. False also if its process is not visible, as in a sidecar. */
+  /** Whether a running server was detected on the data directory. False if its process is hidden, as from a sidecar. */
   readonly serverSeen: boolean
   /** When a serving member is known to have had exactly this data. */
   readonly servedMs?: number | undefined

@@ -60,7 +60,7 @@ export async function confirmCounters(
     }
     const next = found === 'missing' ? 0 : createsOf(found)
     if (next > highest) continue
-    // Keeper's converter keeps ZooKeeper's stored cversion, so the real counter can be twice the one that a stat gives.
+    // Keeper's converter preserves ZooKeeper's stored cversion, so the real counter can be twice the reported value.
     if (isKeeper && 2 * next + 1 > highest && next > 0) undecided.push(znode)
     else behind.push({ znode, next, highest })
   }

@@ -34,7 +34,7 @@ export interface Database {
 export async function readDatabase(root: TreeNode, context: Context): Promise<Database> {
   const { path } = root
   const directory = root.child('replicas')!
-  // This is read first, so that a replica cannot seem to lag behind a statement that came later.
+  // This is read before the replicas' pointers, so that a statement added in between is not counted as lag.
   const maxLogPointer = (await readParsed(context, root.below('max_log_ptr'), POINTER)) ?? null
   const log = sequenceNumbers(root.child('log'), 'query-')
   const read = async (node: TreeNode): Promise<DatabaseReplica> => {

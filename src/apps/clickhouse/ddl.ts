@@ -38,7 +38,7 @@ interface Task extends DdlEntry {
   readonly isHalfRemoved: boolean
 }
 
-/** `tables` are all those in the tree; their replicas show which servers are down. */
+/** `tables` must include every table in the tree, because their replicas show which servers are down. */
 export async function readDdlQueue(
   queue: TreeNode,
   tables: readonly TableLayout[],

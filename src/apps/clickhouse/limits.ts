@@ -15,7 +15,7 @@ export const MAX_MERGE_MS = 24 * 60 * MINUTE_MS
 /** A mutation is stalled if no part has been queued for it for this long. */
 export const MUTATION_STALL_MS = 10 * MINUTE_MS
 
-/** No release keeps more consumed entries by default (max_replicated_logs_to_keep), or cleans up less often. */
+/** Upper bounds for the defaults of all releases: max_replicated_logs_to_keep and the cleanup interval. */
 export const MAX_CONSUMED_ENTRIES = 10_000
 export const MAX_CLEANUP_DELAY_MS = 60 * MINUTE_MS
 

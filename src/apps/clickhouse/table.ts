@@ -102,7 +102,7 @@ function partsOf(nodes: TableNodes): TableParts {
   return { mutations, layouts, leaderPaths: leaderPathsIn(nodes.leader_election) }
 }
 
-/** `read` has the value of the leader, and then those of each replica. */
+/** `read` contains the value of the leader znode, followed by the values of each replica. */
 async function readTable({ root, nodes }: TableLayout, read: readonly Value[], context: Context): Promise<Table> {
   const { mutations, layouts, leaderPaths } = partsOf(nodes)
   const leader = leaderPaths.length === 0 ? null : bytesOf(read[0])

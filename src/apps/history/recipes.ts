@@ -51,8 +51,8 @@ function occupantsOf(
 }
 
 /**
- * A directory named `locks` is a mutex until Curator's leases appear next to it, which is after the first client has
- * taken it. Its group is therefore `locks` in both cases.
+ * A directory named `locks` looks like a mutex until a Curator semaphore creates `leases` next to it, which happens
+ * only after the first client has acquired the mutex. Both cases therefore use the path of `locks` as their group.
  */
 export function lockTracker(): Tracker {
   const curatorQueues = new Set<string>()

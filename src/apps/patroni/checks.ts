@@ -180,7 +180,7 @@ function checkMember(one: Observed, evidence: Evidence, nowMs: number | null, ad
   } else if (record.state === 'creating replica') {
     add('patroni.bootstrapping', 'info', `is copying the data to ${name}`)
   } else if (record.state !== 'running') {
-    // Without a leader, this is the cause or the effect of a finding that has a safer remedy.
+    // Without a leader, the related finding about the leader is reported instead, because its remedy is safer.
     if (one !== leader && cluster.leader !== null)
       add('patroni.member-down', 'warning', `has the member ${name} in state "${record.state}"`)
   } else if (leader !== undefined && record.role !== 'primary' && record.role !== 'promoted') {

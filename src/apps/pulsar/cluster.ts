@@ -63,7 +63,7 @@ function distinct(nodes: readonly TreeNode[]): readonly TreeNode[] {
   return [...new Map(nodes.map((node) => [node.number, node])).values()]
 }
 
-/** Most directories are containers, so a cluster without brokers or topics has few of them. */
+/** Most of Pulsar's directories are container znodes, so few of them exist in a cluster without brokers or topics. */
 function isMetadataStore(root: TreeNode): boolean {
   const parts = root.childrenNamed(LOCAL_PARTS).map(({ name }) => name)
   if (parts.includes('managed-ledgers')) return parts.length > 1 || root.has('admin') || root.has('ledgers')

@@ -36,8 +36,9 @@ export function lockWaitQueue<T extends WaitQueueEntry>(entries: readonly T[]): 
 }
 
 /**
- * A client takes the semaphore's inner lock, creates its lease, and releases the lock. Curator creates the lease first and
- * waits with it, so that lease is not held yet. kazoo creates it only when one is free, so that client no longer waits.
+ * A client acquires the semaphore's inner lock, creates its lease znode, and releases the lock. Curator creates the
+ * znode before a lease is free, so a client that has both is still waiting. kazoo creates it only once a lease is free,
+ * so a client that has both is a holder.
  */
 export function semaphoreWaitQueue<T extends WaitQueueEntry>(
   leases: readonly T[],

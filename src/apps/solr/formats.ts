@@ -162,7 +162,7 @@ export const ALIASES: Format<ReadonlyMap<string, readonly string[]>> = {
 }
 
 export interface ElectionName {
-  /** A node in the overseer's election, and a replica in that of a shard. */
+  /** The node name in an overseer election, or the replica name in a shard leader election. */
   readonly candidate: string
   readonly sequence: number
 }

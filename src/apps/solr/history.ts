@@ -46,7 +46,7 @@ function isLiveNode(path: string, isEphemeral: boolean): boolean {
   return isEphemeral && parentPath(path).endsWith(LIVE_NODES)
 }
 
-/** The cluster of a group, which is live_nodes, clusterstate.json or a state.json. */
+/** Returns the cluster root, given the path of live_nodes, clusterstate.json or a state.json. */
 function rootOf(group: string): string {
   return group.endsWith('/state.json') ? parentPath(parentPath(parentPath(group))) : parentPath(group)
 }

@@ -90,7 +90,7 @@ export function branchAt(branches: readonly Branch[], pointInTime: PointInTime, 
   const zxid = pointInTime.zxid ?? pointInTime.beforeZxid
   if (branches.length === 1) return current
   if (zxid === undefined) return branches.find(({ untilMs }) => (pointInTime.timeMs ?? Infinity) < untilMs) ?? current
-  // The transactions that were appended to another branch are not on that branch.
+  // Transactions that were wrongly appended to another branch belong to the mixed branch, even if not restorable.
   const has = ({ content, isMixed }: Branch): boolean =>
     historyOf(content, { undecided }).baseOf(zxid) !== undefined ||
     (isMixed && contains(content.logs.map(spanOf), zxid))

@@ -75,7 +75,7 @@ export class DirectoryStore implements ObjectStore {
     let directory: Dir | undefined
     try {
       directory = await opendir(path, { bufferSize: LIST_PAGE })
-      // Each page waits for one read, and takes the other entries from its buffer.
+      // Only the first read of a page is asynchronous. The remaining entries come from the directory's buffer.
       for (let first = await directory.read(); first !== null; first = await directory.read()) {
         const keys: string[] = []
         for (let i = 0, entry: Dirent | null = first; entry !== null; ) {

@@ -39,7 +39,7 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
     await opened.list()
     return opened
   }
-  // An unattended archiver may start before its server has created the directories. Otherwise the path is wrong.
+  // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
   const source = await (options.noCreate ? onceAvailable(openSource, options) : openSource())
   let archiver: Archiver | undefined
   let isComplete = false

@@ -44,7 +44,7 @@ export const REPEAT_FINDING_MS = 600_000
 interface Attachment {
   readonly shipper: Shipper
   readonly snapshots: SnapshotQueue
-  /** The state of the member that was identified. */
+  /** The result of `identityOf` when the member was identified. */
   readonly identity: string
   readonly sinceMs: number
   readonly stop: AbortController
@@ -204,7 +204,7 @@ export class Archiver {
   }
 }
 
-/** Changes whenever the directory's data may have been replaced. Once a log is open, its position detects that. */
+/** Changes whenever the data may have been replaced. Once a log is open, the log reader detects that instead. */
 function identityOf({ currentEpoch, acceptedEpoch, marker, logs, snapshots }: Listing): string {
   return [currentEpoch, acceptedEpoch, marker?.id, logs.length > 0 ? 'logs' : snapshots.map(({ name }) => name)].join()
 }

@@ -216,7 +216,7 @@ async function replaceTimelineDocument(catalog: Catalog, timeline: TimelineDocum
     catalog.damaged.delete(key)
 }
 
-/** Withdraws the lost objects that others now replace, and reports the rest. */
+/** Retires the lost objects whose content has been stored again, and reports the others. */
 async function retire(
   catalog: Catalog,
   timeline: number,

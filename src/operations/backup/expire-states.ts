@@ -10,7 +10,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 
-/** The succession that retires a timeline, unless it has one. Throws `usage` and `refused.timeline`. */
+/** Returns the succession that retires a timeline, if it is still live. Throws `usage` and `refused.timeline`. */
 export function retirement(catalog: Catalog, timeline: number | undefined): Succession[] {
   if (timeline === undefined) return []
   const { location } = catalog.repository.store
@@ -41,7 +41,7 @@ export async function newStates(
   const states = [catalog.state(0)]
   const live = liveTimelines(catalog).filter((id) => !retiring.some(({ timeline }) => timeline === id))
   const findings = live.length > 1 ? multipleTimelineFindings(catalog) : []
-  // A timeline is the state of the ensemble until its successor begins.
+  // An old timeline is needed to restore any point in time before its successor began.
   const hasSuccessor =
     live.length === 1 &&
     live.every(

@@ -73,7 +73,7 @@ export class SourceReplay {
   }
 
   async verify(listing: Listing, history: History, isolate = false): Promise<Verified> {
-    // Such a log may follow a snapshot sync that the stored history does not pass through.
+    // A discarded log may follow a snapshot sync that is not part of the stored history.
     if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n))
       return skipped("a later leader discarded the member's last log")
     const base = history.bases.findLast(

@@ -7,8 +7,8 @@ import { hex64 } from '../../support/hex.ts'
 import type { Listing } from './source/source.ts'
 
 /**
- * Discarded proposals are normal once their member has followed the next leader. Until then, the member may be in an
- * ensemble that was cloned, and that committed them. `oldGaps` were reported by an earlier backup, and become notes.
+ * Discarded proposals are normal once the member that logged them has followed the next leader. Until then, it may be
+ * in a cloned ensemble that committed them. `oldGaps` were reported by an earlier backup, and are downgraded to notes.
  */
 export function sourceFindings(
   catalog: Catalog,

@@ -90,7 +90,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const current = withValues(connection, walkSubtree(connection, path))
   for await (const [wanted, live] of mergeByPath(offlineRecords(tree, real, path), current)) {
     planning.tick()
-    // An earlier run sets a restrictive ACL last, so the znodes below it are already restored.
+    // A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are already restored.
     if (sealed !== undefined && isWithin((wanted ?? live).path, sealed)) continue
     if (wanted === undefined) await createdSince(live)
     else if (wanted.type !== 'ephemeral') await restoreZnode(wanted, live)

@@ -82,7 +82,7 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
       const batch = takeBatch(tasks, size, horizon)
       await limiter.take(batch.reads.length)
       const outcome = run(parts, batch)
-      // An error is thrown when its batch is due, or dropped if the consumer has stopped.
+      // An error is thrown when its batch is awaited, or ignored if the consumer has stopped.
       outcome.catch(() => {})
       flights.push({ path, outcome })
     }

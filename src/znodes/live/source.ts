@@ -73,7 +73,7 @@ export function liveTree(
   const znodeAt = (path: string, stat: ZnodeStat, aclRef = unknownAcl): Znode =>
     znodeOf(path, stat, stat.dataLength, stat.numChildren, aclRef)
   const stat: TreeSource['stat'] = async (path, { acl } = {}) => {
-    // Some releases that deny getACL still answer exists.
+    // Some releases that deny getACL still allow exists.
     const read = acl ? await request(path, session.acl) : 'unreadable'
     if (read !== 'unreadable') return read === 'missing' ? read : znodeAt(path, read.stat, acls.ref(read.acl))
     const found = (await request(path, session.exists)) ?? 'missing'

@@ -63,7 +63,7 @@ export const isHidden = (znode: LiveZnode | undefined): boolean =>
 const isPublic = ({ acl }: FoundZnode): boolean =>
   acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & READ) !== 0)
 
-/** Stands for a copy that differs from every readable one. Its content is unknown, so it may have any write. */
+/** A placeholder for an unreadable copy. It differs from every readable copy, and may contain any write. */
 const opaque = (content: string): ZnodeVersion => ({ czxid: -1n, mzxid: -1n, pzxid: -1n, aversion: -1, content })
 
 export const isOpaque = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
@@ -138,7 +138,7 @@ function partStates(
     data: ({ stat, data }) =>
       `${stat.mzxid} ${stat.mtime} ${stat.version} ${stat.dataLength} ${hasValues && data && checksumOf(data)}`,
     acl: (znode) => `${znode.stat.aversion} ${[...new Set(entries(znode))].sort()}`,
-    // The servers' own znodes depend on the release.
+    // The children of the system znode depend on the release.
     children: ({ stat }) =>
       path === SYSTEM_PATH ? '' : `${stat.cversion} ${stat.numChildren} ${comparePzxid && stat.pzxid}`,
   }

@@ -39,7 +39,7 @@ export interface DifferingZnode {
   readonly copies: readonly MemberCopy[]
 }
 
-/** The znodes that one member has, with a write that another lacks. */
+/** The znodes for which one member has a write that another member lacks. */
 export interface Exclusive {
   readonly znodes: Tally<string>
   /** The deepest znode that contains them all. */

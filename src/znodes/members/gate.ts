@@ -26,7 +26,7 @@ export interface DataCheckResult {
   readonly detail: string
   /** The ids that differ from most voters. It is empty if the evidence singles out no member. */
   readonly differing: readonly number[]
-  /** The change only restarts, removes or demotes members in `differing`, so it must stay possible. */
+  /** True if the change only restarts, removes or demotes members in `differing`. Such a change must not be blocked. */
   readonly cures: boolean
 }
 

@@ -88,7 +88,7 @@ export async function openExport(path: string, options: ReadExportOptions): Prom
   return { header, records: records(), hasLowCounters: () => lacksZnodes && isDerived }
 }
 
-/** An archive has been extracted to a directory by now. Throws `input.export` unless that has exactly one file. */
+/** An archive has already been extracted to a directory. Throws `input.export` unless it contains exactly one file. */
 async function onlyFileIn(path: string): Promise<string> {
   if (extractedArchiveOf(path) === undefined || !(await stat(path).catch(() => undefined))?.isDirectory()) return path
   const entries = await readdir(path, { recursive: true, withFileTypes: true })

@@ -5,7 +5,7 @@ import { OP } from '../../../formats/txnlog/ops.ts'
 import type { Source } from '../source/source.ts'
 import { openLog, txnAt } from './records.ts'
 
-/** Bounds the memory. Beyond it, any other znode counts as changed. */
+/** Limits memory use. Once the limit is reached, every unlisted znode is treated as changed. */
 const MAX_PATHS = 50_000
 const NO_ZXID = 1n << 63n
 
@@ -19,7 +19,7 @@ export class AclVersions {
     if (this.#versions.size < MAX_PATHS) this.#versions.set(keyOf(path), version)
   }
 
-  /** The last change of an ACL that the snapshot with this zxid may contain, or that zxid if none is later. */
+  /** The zxid of the last ACL change that the snapshot at `zxid` may contain, or `zxid` if there is no later change. */
   async lastChange(source: Source, zxid: bigint, signal: AbortSignal): Promise<bigint> {
     if (this.#versions.size === 0) return zxid
     const unlisted = this.#versions.size < MAX_PATHS ? 0 : Number.POSITIVE_INFINITY

@@ -6,7 +6,7 @@ import type { Listing } from '../source/source.ts'
 import type { Claim } from './epoch-link.ts'
 
 export interface Chain {
-  /** The snapshot that the first record follows, or else that record. */
+  /** The zxid of the snapshot that precedes the first record, or the zxid of that record if there is no snapshot. */
   readonly fromZxid: bigint
   toZxid: bigint
   /** The runs of consecutive records. A snapshot without logs has none. */

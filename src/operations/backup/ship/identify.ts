@@ -167,7 +167,7 @@ class TimelineMatcher {
     }
   }
 
-  /** A restore or an edit separates two histories, whether the source or the timeline began with it. */
+  /** A restore or an edit starts a separate history. This applies to the source as well as to the timeline. */
   #candidate(timeline: TimelineDocument, subject: Subject): Candidate {
     const { id, restore, minEpoch, startZxid = 0n } = timeline
     const marker = this.#marker
@@ -187,7 +187,7 @@ class TimelineMatcher {
     return { ...proof, timeline, isEligible: isAfterMarker && isAfterStart && isInEpochs }
   }
 
-  /** Prefers the timeline with the latest common record, then the live one. Extending any other needs such a record. */
+  /** Prefers the timeline with the latest common record, then the live one. Extending others needs a common record. */
   #continued(candidates: readonly Candidate[]): Candidate | undefined {
     const isRelated = ({ common, timeline }: Candidate): boolean =>
       common > 0n || isBlank(this.#catalog.content(timeline.id)) || timeline.restore === this.#marker?.id

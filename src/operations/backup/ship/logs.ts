@@ -18,7 +18,7 @@ import { type Claim, type EpochStart, idleLink, linkAt } from './epoch-link.ts'
 import { markAt, openLog, type Run, runsOf } from './records.ts'
 import { Segment } from './segment.ts'
 
-/** How long a record that looks damaged may take to be completed by a running server. */
+/** How long to wait for a running server to finish writing a record that looks damaged. */
 const WRITE_MS = 200
 
 /** Called with the last transaction that has been passed to an upload. It is not yet durable. */

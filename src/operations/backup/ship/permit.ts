@@ -86,7 +86,7 @@ export class Permit {
     this.#marks = new StoredMarks(content)
   }
 
-  /** With a final proof, the first pass stops at the last checked zxid. Otherwise a growing source is never stored. */
+  /** With a final proof, the first pass stops at the last checked zxid, so that a growing source can still be stored. */
   get limitZxid(): bigint | undefined {
     return this.#isFinal && !this.#wasRead ? this.#headZxid : undefined
   }
@@ -123,7 +123,7 @@ export class Permit {
     return { ...entry, detached: true }
   }
 
-  /** The position of the member, unless the repository has it. */
+  /** Returns the member's position if the repository does not contain it yet. */
   newPositions(listing: Listing): Position[] {
     this.#wasRead = true
     const snapshots = listing.snapshots.filter(({ zxid }) => this.#snapshots.includes(zxid))

@@ -86,7 +86,7 @@ export function prove(subject: Subject, content: TimelineContent): Proof {
   const reached = position === undefined ? head : progressOf(position)
   const isBehind = isStandalone ? head < newest : epochOf(reached) < epochOf(newest)
   if (position !== undefined && isBehind && isNew) {
-    // A former leader can have extra proposals once. If the member regressed or keeps adding more, it has diverged.
+    // A former leader may have uncommitted proposals. A member that regressed or keeps adding them has diverged.
     const cut = history.links.find((link) => isInside(link, head))
     const own = content.positions.filter((other) => memberOf(other) === memberOf(position))
     const hasRegressed = own.some((other) => progressOf(other) > reached) && (isStandalone || cut !== undefined)

@@ -37,7 +37,7 @@ export interface Source {
   list(): Promise<Listing>
   /** A local path with the content of the file, uncompressed if it is a log. Undefined if the file has been purged. */
   open(file: SourceFile): Promise<string | undefined>
-  /** Whether a server is seen running on the data. */
+  /** Whether a running server is detected on the data directory. */
   isRunning(): Promise<boolean>
   close(): Promise<void>
 }

@@ -51,7 +51,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
   let counter: UsageCounter | undefined
   /** See USAGE. Levels are relative to the target. */
   let numbers: Float64Array = new Float64Array()
-  /** The paths of open parents that are among the widest so far. */
+  /** The paths of the open ancestors that are among the znodes with the most children so far. */
   const wide: string[] = []
   /** The paths of the open prefixes by level. Most are omitted, so they are decoded only when complete. */
   const paths: Buffer[] = []

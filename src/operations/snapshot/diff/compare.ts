@@ -114,7 +114,7 @@ export class NodeComparison {
     }
   }
 
-  /** Compares any node. Returns ADDED or the bits of what differs, and sets `entry`. */
+  /** Compares a znode of any kind. Returns ADDED or the DIFFERS bits, and sets `entry`. */
   private compare(batch: NodeBatch, row: number): number {
     const { table } = batch
     const { index } = this.options.left

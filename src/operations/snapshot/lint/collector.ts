@@ -21,7 +21,7 @@ export class FindingCollector {
     if (all.listed.length < MAX_LISTED) all.listed.push({ code, ...createFinding() })
   }
 
-  /** Counts a finding without listing it. One of that code must have been added. */
+  /** Counts a finding without listing it. A finding with this code must already have been added. */
   omit(code: string): void {
     this.byCode.get(code)!.count++
   }

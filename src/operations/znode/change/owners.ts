@@ -16,7 +16,7 @@ const SAMPLED_ZNODES = 2000
 const ROOT_CHILDREN = 50
 const SHOWN_OWNERS = 10
 
-/** Without a session, these hold no state that an application could lose. */
+/** These kinds have no state that an application could lose, unless a session owns one of their znodes. */
 const STATELESS: ReadonlySet<string> = new Set(['locks', 'elections', 'services'])
 
 const CLICKHOUSE_TABLE =

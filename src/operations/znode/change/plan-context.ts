@@ -95,7 +95,7 @@ export function checkNotRunning(journal: ZnodeJournal): void {
   throw new ZkopsError('refused.locked', `change ${journal.id} is still running in process ${pid}`, { hint })
 }
 
-/** Refuses a write to the servers' own subtree. */
+/** Refuses a write to the system subtree, such as /zookeeper. */
 export function systemRefusal({ real, systemPath }: Connection, path: string): Refusal | undefined {
   if (!isWithin(real(path), systemPath)) return undefined
   return refusal(
