@@ -4,7 +4,7 @@ import type { Count } from '../../support/json-types.ts'
 import { dateOf } from '../application.ts'
 import { type Occupant, ROLES, type Role } from './tracker.ts'
 
-/** `released`: by its own session. `deleted`: by another session. `replaced`: its znode exists but has lost the role. */
+/** `released`: by its own session. `deleted`: by another session. `replaced`: its znode exists without the role. */
 export type Cause = 'released' | 'deleted' | 'replaced' | SessionEnd
 
 export interface AppEvent {

@@ -65,7 +65,7 @@ interface UnreportedMember {
   readonly untold: readonly Unreported[]
 }
 
-/** Returns whether every member listed its watches. With a partial list, healthy waiters would be reported as faulty. */
+/** Returns whether every member listed its watches. With a partial list, healthy waiters would look faulty. */
 async function collectWatches(
   ensemble: QueryableEnsemble,
   watchers: ReadonlyMap<string, Set<bigint>>,

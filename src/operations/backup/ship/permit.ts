@@ -86,7 +86,7 @@ export class Permit {
     this.#marks = new StoredMarks(content)
   }
 
-  /** With a final proof, the first pass stops at the last checked zxid, so that a growing source can still be stored. */
+  /** With a final proof, the first pass stops at the last checked zxid, so that a growing source can be stored. */
   get limitZxid(): bigint | undefined {
     return this.#isFinal && !this.#wasRead ? this.#headZxid : undefined
   }

@@ -42,7 +42,7 @@ export async function localSource(options: LayoutOptions, signal: AbortSignal): 
       const snapshots = sourceFiles(await names(input.snapshots), 'snapshot')
       const logs = sourceFiles(await names(input.logs), 'log')
       isSettled = logs.length > 0
-      // A server that has run may keep its logs elsewhere. Only a restored directory that was never started has no logs.
+      // A server that has run may have logs elsewhere. Only a restored directory that was never started has no logs.
       const isUnstarted = (only: SourceFile): boolean => (currentEpoch ?? 0n) <= epochOf(only.zxid)
       const hasRun = logs.length === 0 && (!snapshots.every(isUnstarted) || (await runningServer(root)) !== undefined)
       const { layout } = input
