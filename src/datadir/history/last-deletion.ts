@@ -22,7 +22,7 @@ export interface Deletion {
   readonly zxid: bigint
   /** A description of the point in time before that transaction. */
   readonly text: string
-  /** Transactions in this period can affect the result, so a caller that has passed only some logs must include it. */
+  /** The time range whose transactions can affect the result. A caller that passes only some logs must cover it. */
   readonly period: { readonly fromMs: number; readonly toMs: number }
 }
 

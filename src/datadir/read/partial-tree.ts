@@ -40,7 +40,7 @@ export async function loadPartial(
     if (part.kind !== 'end' || part.broken !== null || !isIntact(part.end)) continue
     const { bytes, header, trailer, summary } = part.end
     const { digest, lastZxid } = trailer!
-    // A digest of another zxid is not compared when nothing is replayed.
+    // If nothing is replayed, a digest stored for a different zxid is not compared.
     const isCompared =
       digest?.version === DIGEST_VERSION && digest.zxid > 0n && digest.zxid === (snapshot.nameZxid ?? digest.zxid)
     if (isCompared && digest.value !== summary.digest && digest.value !== summary.asciiDigest) break

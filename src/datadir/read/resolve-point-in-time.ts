@@ -22,7 +22,7 @@ export interface ResolvedPointInTime {
   readonly refusal?: Refusal
 }
 
-/** What the data contains. */
+/** The zxids and time spans that the data covers. */
 interface Coverage {
   exists(zxid: bigint): boolean
   /** One for each history that has transactions. */

@@ -14,7 +14,7 @@ export interface RestorePoint {
   readonly zxid?: bigint
   /** Milliseconds since 1970, inclusive, by the leader's clock. */
   readonly timeMs?: number
-  /** Ends before the first record for which this holds. */
+  /** The replay ends before the first record that matches this predicate. */
   readonly before?: (batch: RecordBatch, row: number) => boolean
 }
 

@@ -127,7 +127,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       continue
     }
     const { startsBeyond, ...replayed } = await replay(tree, snapshot, logs, options)
-    // A running server has logged a transaction in the meantime, and replaying it needs the whole tree.
+    // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
     if (loaded.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
     const reach = reachOf(snapshot)
     if (startsBeyond) reject(candidate.file, 'the snapshot was written after the requested point')

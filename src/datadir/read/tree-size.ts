@@ -11,7 +11,7 @@ const SLASH = 0x2f
 
 /** Throws `input.too-large` if the znodes alone need more than `maxBytes`. Damage is left for the loader to report. */
 export async function checkTreeSize(file: string, signal: AbortSignal, maxBytes = MAX_TREE_BYTES): Promise<void> {
-  // Any limit works, because the scan also reads znodes above it.
+  // The value of jute.maxbuffer is irrelevant, because the scan also reads znodes that exceed it.
   const options = { juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress }
   let znodes = 0
   let bytes = 0

@@ -55,7 +55,7 @@ export function findConfig(directory: string, key: 'dataDir' | 'dataLogDir'): Co
       const configured = paths[key]
       if (configured === undefined) continue
       if (isSamePath(configured, directory)) return paths
-      // A configuration that names another existing directory of this volume belongs to that directory.
+      // Skip a configuration that names a different, existing directory of this volume.
       if (root === '/' || (configured.startsWith(`${root}/`) && existsSync(configured))) continue
       if (inside === '' || configured.endsWith(`/${inside}`)) relocated ??= paths
     }
@@ -80,7 +80,7 @@ export function configDirectory(directory: string): ConfiguredPaths | undefined 
   if (file === undefined || [storeAt(directory), ...storesBelow(directory).stores].some(isUsed)) return undefined
   const config = configuredPaths(file)
   if (isSamePath(config.dataDir, directory)) return undefined
-  // A different myid indicates an emptied member volume whose configured dataDir is another member's on this host.
+  // If the myid files differ, this is an emptied volume, and the configured dataDir belongs to another local member.
   const [own, other] = [directory, config.dataDir]
     .map(myidFile)
     .map((myid) => statOf(myid)?.isFile() && readBounded(myid, LIMITS.myid).toString().trim())

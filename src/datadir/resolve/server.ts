@@ -110,7 +110,7 @@ function resolveJvmFlags(config: Loaded | null, flags: readonly string[]): Fact<
   return jvm.unknown.length === 0 ? inferred(names, jvm.file) : unknown(names, `${jvm.file} was only partly evaluated`)
 }
 
-/** Command-line flags override the launcher environment, and keys that zoo.cfg passes on override both. */
+/** Command-line flags override the launcher environment. Properties that are set through zoo.cfg override both. */
 export function systemProperties(
   config: Loaded | null,
   jvmFlags: readonly string[],

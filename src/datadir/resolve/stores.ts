@@ -118,7 +118,7 @@ export function canonical(path: string): string {
 
 function list(directory: string): { readonly entries: readonly Dirent[]; readonly error?: ZkopsError } {
   try {
-    // The dot also requires permission to enter the directory.
+    // Appending the dot also checks the permission to enter the directory.
     return { entries: readdirSync(`${directory}/.`, { withFileTypes: true }) }
   } catch (cause) {
     const error = fileError(cause, directory)

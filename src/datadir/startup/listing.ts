@@ -11,7 +11,7 @@ import { type LogFile, logFile } from '../log-files.ts'
 import { nameParts } from '../names.ts'
 import { type SnapshotFile, snapshotFile } from '../snapshot-files.ts'
 
-/** A directory as the current user sees it. */
+/** A directory listing, read with the current user's permissions. */
 export interface DirectoryListing {
   readonly path: string
   readonly state: 'there' | 'missing' | 'no-directory'

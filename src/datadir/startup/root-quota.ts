@@ -22,7 +22,7 @@ export function rootQuotaRefusal(tree: Tree, batch: RecordBatch, from: bigint, {
   return null
 }
 
-/** The note also keeps the doctor from assuming that earlier releases start in the same way. */
+/** This finding also prevents the doctor from assuming that earlier releases start in the same way. */
 export function rootQuotaFindings({ tree, refusal }: Start, { ignoresRootQuota }: LoaderSettings): readonly Finding[] {
   if (refusal !== null || !ignoresRootQuota || tree.lookup(ROOT_QUOTA) === undefined) return []
   const message = 'a quota is set on the root znode: this release ignores it, but releases before 3.9.7 do not start'

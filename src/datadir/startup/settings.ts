@@ -12,7 +12,7 @@ export type Role = 'standalone' | 'quorum'
 export interface LoaderSettings {
   readonly release: Release
   readonly role: Role
-  /** Raised for a larger extra size, because the readers derive their limit from this value alone. */
+  /** Raised to account for a larger jute.maxbuffer.extrasize, because readers derive their limit from this alone. */
   readonly juteMaxbuffer: number
   /** The longest string or buffer in bytes. */
   readonly limit: number

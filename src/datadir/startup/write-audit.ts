@@ -26,7 +26,7 @@ export class WriteAudit {
   private readonly stale: LostWrite[] = []
   /** Writes to znodes that the tree lacks. A later deletion explains these. */
   private readonly absent = new Map<string, LostWrite[]>()
-  /** Absent znodes that may be ephemeral, so that the end of a session explains them too. */
+  /** Absent znodes that may be ephemeral, and so may also have been removed when their session ended. */
   private readonly maybeEphemeral = new Set<string>()
   /** The last deletion of each path; needed only if transactions arrive out of order. */
   private readonly deletions: Map<string, bigint> | null
@@ -71,7 +71,7 @@ export class WriteAudit {
     }
   }
 
-  /** In zxid order. Absent znodes count only for writes after `completeAfter`, from where all deletions were seen. */
+  /** Sorted by zxid. Writes to absent znodes count only after `completeAfter`: all later deletions are known. */
   lost(completeAfter = -1n): readonly LostWrite[] {
     const absent = [...this.absent.values()].flat().filter(({ zxid }) => zxid > completeAfter)
     return [...this.stale, ...absent].sort((a, b) => Number(a.zxid - b.zxid))

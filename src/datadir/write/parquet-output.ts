@@ -7,7 +7,7 @@ import { coreCount } from '../../support/thread.ts'
 import { type EncoderThread, startEncoderThread, writeAll } from './parquet-thread.ts'
 
 export interface OpenParquetOutput extends ParquetOutput {
-  /** Resolves when all that was written is on disk. */
+  /** Resolves when all written data is on disk. */
   sync(): Promise<void>
   /** Must be awaited before the file is closed. */
   stop(): Promise<void>

@@ -5,7 +5,7 @@
 
 /** The buffer, and where each of its `count` values comes from. */
 export interface ValueJob {
-  /** The last WINDOW_BYTES are scratch space, because a copy within one array needs no view of what is copied. */
+  /** The last WINDOW_BYTES are scratch space, because copying within one array avoids allocating a view per value. */
   readonly memory: Uint8Array
   readonly count: number
   readonly sources: Uint32Array
@@ -29,7 +29,7 @@ export const MAX_VALUES = 1 << 18
 /** This also runs in a worker thread, so it refers to nothing else in this file. */
 export function valueReader(windowBytes: number): (job: ValueJob) => ValueResult {
   const { closeSync, openSync, readSync } = process.getBuiltinModule('node:fs')
-  /** Reading through a larger distance between two values takes longer than a separate read. */
+  /** If two values are further apart than this, a separate read is faster than reading the bytes between them. */
   const MAX_SKIPPED_BYTES = 8 << 10
   const INDEX_MASK = (1 << 20) - 1
 

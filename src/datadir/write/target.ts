@@ -8,7 +8,7 @@ import type { TreeCounts } from '../../tree/kernel/tree-kernel.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { SnapshotContent } from './tree-bytes.ts'
 
-/** Selects the trailer blocks of the release line, or else those of the source, which reflect its writer's settings. */
+/** Selects the trailer blocks of the release line, or else keeps the source's, which reflect its writer's settings. */
 export function blocksOf(
   zookeeper: string | undefined,
   snapshot: Pick<LoadedSnapshot, 'digest' | 'lastZxid'> | null,

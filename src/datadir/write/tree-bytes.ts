@@ -17,7 +17,7 @@ export interface SnapshotContent {
   readonly blocks: { readonly digest: boolean; readonly lastZxid: boolean }
   /** References to lost ACLs, which are written with the closed ACL. */
   readonly closedLists?: Iterable<bigint>
-  /** The ACL reference to write for a row, if it is not that of the tree. */
+  /** Overrides the ACL reference that the tree has for a row. */
   readonly aclOf?: (row: number) => bigint
 }
 

@@ -33,7 +33,7 @@ export class ValueBatch {
     }
   }
 
-  /** Views of it become empty when `fill` passes the batch to a thread. */
+  /** Views of this buffer become empty when `fill` transfers the batch to a thread. */
   get memory(): Uint8Array {
     return this.#arrays.memory
   }

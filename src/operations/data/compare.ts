@@ -252,7 +252,7 @@ function withoutLogs({ directory }: ComparedMember): Finding {
 
 const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as const
 
-/** The result is no better than the second argument, because a directory without logs is a prefix of any other. */
+/** Returns the worst verdict, and at best `bestVerdict`, because a directory without logs is a prefix of any other. */
 function worst(pairs: readonly MemberPair[], bestVerdict: CompareLogsResult['verdict']): CompareLogsResult['verdict'] {
   const worstIndex = Math.max(
     ...[bestVerdict, ...pairs.map(({ logs }) => logs.verdict)].map((verdict) => VERDICTS_BY_SEVERITY.indexOf(verdict)),

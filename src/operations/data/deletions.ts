@@ -1,4 +1,4 @@
-/* Finds a member's deletions. They leave nothing in its tree, so a member that still has the znode is needed. */
+/* Finds a member's deletions. Its tree has no trace of them, so they are found by comparing with another member. */
 
 import { listLogs } from '../../datadir/log-files.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'

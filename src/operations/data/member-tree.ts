@@ -50,9 +50,9 @@ export interface RestoredTree extends Znodes {
   /** The zxid of that snapshot; 0 without one. */
   readonly snapshotZxid: bigint
   readonly hasDigests: boolean
-  /** Where the tree stopped matching the digests in the member's own files; null if it matches at its end. */
+  /** The zxid at which the tree stopped matching the member's stored digests; null if the final tree matches. */
   readonly mismatchZxid: bigint | null
-  /** False if the logs that lead to it have damage or a gap. */
+  /** False if the replayed logs have damage or a gap. */
   readonly isIntact: boolean
 }
 

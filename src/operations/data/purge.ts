@@ -98,7 +98,7 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
     return { ...idleChange(makePlan(nothing), [...findings, { ...finding, remedy }]), blocked: true }
   }
   if (anchor === undefined) {
-    // The damaged snapshots are the obstacle only if there would be something to delete without the damage.
+    // The damaged snapshots block the purge only if it would otherwise have deleted something.
     const blocked = counted + findings.length > (options.keep ?? 1)
     return unchanged(keepsAll(options, counted), blocked ? remedyFor(counted, place, options) : undefined)
   }

@@ -1,6 +1,6 @@
 /*
  * log session --list: lists every session that has a record in the logs, with counts. Each session takes one row of a
- * compact table (log-story/session-table.ts), and no record is decoded.
+ * compact table (datadir/history/session-table.ts), and no record is decoded.
  */
 
 import type { TxnPoint } from '../../datadir/history/ephemerals.ts'

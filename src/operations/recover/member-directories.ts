@@ -15,7 +15,7 @@ export interface MemberDirectory extends MemberFiles {
   readonly files: readonly JoinerFile[]
   /** The membership in its files, or null if they list no members. */
   readonly membership: Membership | null
-  /** The directory in which its zoo.cfg will be installed, as far as that file shows it. */
+  /** The directory in which its zoo.cfg will be installed, as far as it can be inferred from that file. */
   readonly confDir: string
 }
 

@@ -1,6 +1,6 @@
 /*
  * Compares the surviving directories as `data compare` does: which is authoritative, which transactions only the others
- * have, and the highest epoch that any of them knows.
+ * have, and the highest epoch that any of them has recorded.
  */
 
 import { resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/* Names the znodes that would be lost with a member, and the commands that save them. */
+/* Lists the znodes that would be lost if a member's data were discarded, and the commands that save them. */
 
 import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'

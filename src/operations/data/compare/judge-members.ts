@@ -49,7 +49,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
       loggedRecords: side?.records ?? 0,
       sound: !lacks && !damaged,
       agreedTo: agreedTo === 0n ? null : agreedTo,
-      // Counter 0 of an epoch is not a transaction. A snapshot has that zxid if it was sent before the first one.
+      // Counter 0 is not a transaction. A snapshot has that zxid if it was sent before the epoch's first transaction.
       tail:
         reach.lastZxid > committedTo && counterOf(reach.lastZxid) > 0n
           ? { fromZxid: committedTo + 1n, toZxid: reach.lastZxid }
@@ -91,8 +91,8 @@ function divergencePoints({ firstDifference, only, compared }: MemberPair['logs'
 }
 
 /**
- * The zxid up to which `other` may have had the transactions of `member`. One is ruled out only by logs of the
- * same history that begin before it: an empty or purged directory may once have had it.
+ * The zxid up to which `other` may have had the transactions of `member`. A transaction is ruled out only by logs of
+ * the same history that begin before it, because an empty or purged directory may have contained it earlier.
  */
 function mayShare(member: ComparedMember, other: ComparedMember, pair: MemberPair | undefined): bigint {
   if (pair === undefined || pair.logs.common === null || pair.logs.compared.different > 0) return member.reach.lastZxid

@@ -37,9 +37,9 @@ const CONTAINED: HistoryComparison = { differs: false, lacking: [], altered: [],
 type Side = MemberTree & Pick<ComparedMember, 'place'>
 
 interface ComparedPair {
-  /** The writes of the member that is behind, in the history of the other one. */
+  /** The writes of the lagging member, compared with the history of the other member. */
   readonly forward: HistoryComparison
-  /** The opposite; undefined if the verdict did not need it. */
+  /** The comparison in the opposite direction; undefined if the verdict did not need it. */
   readonly reverse: HistoryComparison | undefined
   readonly verdict: Sameness
 }

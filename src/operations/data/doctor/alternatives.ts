@@ -30,7 +30,7 @@ export interface Alternative {
 }
 
 export interface Trials {
-  /** The start of the default or else the newest possible release, unless only another one has a fault. */
+  /** Uses the default release, or else the newest possible one, unless only a different release has a fault. */
   readonly chosen: Trial
   /** Empty if every possible server starts in the same way. */
   readonly alternatives: readonly Alternative[]
@@ -122,7 +122,7 @@ function describe({ lastZxid, losesData }: Outcome): string {
     : `serves ${hex64(lastZxid)}${losesData ? ' and loses transactions' : ''}`
 }
 
-/** Releases with the same key start alike. Replay rules affect znode metadata, not the outcome. */
+/** Releases with the same key start in the same way. Replay rules affect znode metadata, not the outcome. */
 function behaviour(settings: LoaderSettings): string {
   const { name, minor } = settings.release
   return JSON.stringify({

@@ -100,7 +100,7 @@ function directoryListingFindings({ folders: listings, empty }: Start): readonly
   ]
 }
 
-/** A compressed log stops only a start that opens it. */
+/** A compressed log makes the start fail only if the server opens it. */
 function strayLogFindings({ logs, refusal }: Start): readonly Finding[] {
   return strayFindings(logs).map((finding) => {
     if (finding.severity !== 'error' || refusal !== null) return finding

@@ -53,7 +53,7 @@ export async function unmixProposal(one: RemedyContext, code: string, wrong: str
   return repairProposal(one, code, treatment, NOTHING, 'moves the logs and snapshots to their configured directories')
 }
 
-/** What moves in the same repair: epoch files that only the log directory has, and the logs of a complete swap. */
+/** The other moves of the same repair: epoch files found only in the log directory, and the logs of a complete swap. */
 function companions(listings: Start['folders'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
   const epochs = EPOCH_FILES.filter((name) => logs.names?.includes(name) && !snapshots.names?.includes(name))

@@ -18,7 +18,7 @@ interface Span {
 export interface WithPeers {
   /** Each loss names the first peer whose logs have all of its zxids, or null. */
   readonly loss: readonly Loss[]
-  /** The peers that have part of a loss that no peer covers completely. */
+  /** The peers that have some of the lost zxids, for losses that no single peer covers completely. */
   readonly findings: readonly Finding[]
 }
 

@@ -3,7 +3,7 @@ import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import type { PositiveInt } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
-/** What data repair does with the files. */
+/** The file changes that data repair applies. */
 export type Treatment =
   | { readonly kind: 'quarantine'; readonly files: readonly string[] }
   /** `away` lists files to quarantine, because they would be useless at the destination too. */

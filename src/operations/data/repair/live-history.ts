@@ -29,7 +29,7 @@ type Stat = Omit<ZnodeStat, 'dataLength'>
 
 interface ServerZnode {
   readonly stat: Stat
-  /** The value and the ACL are undefined if they may not be read. */
+  /** The value and the ACL are undefined if read access is denied. */
   readonly data?: Uint8Array | null | undefined
   readonly acl?: readonly Acl[] | undefined
 }
@@ -37,11 +37,11 @@ interface ServerZnode {
 export interface ServerTree {
   /** A zxid that the server has applied. */
   readonly zxid: bigint
-  /** Null if the znode does not exist, and undefined if it may not be read. */
+  /** Null if the znode does not exist, and undefined if read access is denied. */
   stat(path: string): Promise<Stat | null | undefined>
-  /** The same, with the value and the ACL. */
+  /** Like `stat`, but also reads the value and the ACL. */
   read(path: string): Promise<ServerZnode | null | undefined>
-  /** Empty if the znode does not exist or may not be read. */
+  /** Empty if the znode does not exist or read access is denied. */
   children(path: string): Promise<readonly string[]>
 }
 
@@ -170,7 +170,7 @@ export async function compareWithServer(
 /** A change after damage does not imply that the znode exists: a server logs and ignores changes to missing znodes. */
 const hasZnode = (znodes: MemberTree['znodes'], path: string): boolean => znodes.get(path)?.created != null
 
-/** The server's children of these znodes that the member lacks, although they are older than its last zxid. */
+/** Finds the children of `parents` that the server has and the member lacks, although they predate its last zxid. */
 async function absentChildren(
   { znodes }: MemberTree,
   parents: readonly string[],

@@ -121,7 +121,7 @@ async function treat(
   }
 }
 
-/** The check is imported only for a live ensemble, because everything else works without a network. */
+/** The check is imported only for a live ensemble, because nothing else in a repair needs the network. */
 async function proofOf({ proof, live }: RepairOptions, work: Work): Promise<EnsembleProof | undefined> {
   if (live === undefined) return proof
   return (await import('./ensemble-proof.ts')).ensembleProof(live, work)

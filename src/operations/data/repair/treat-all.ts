@@ -81,7 +81,7 @@ function isData(name: string, stagingPath: string): boolean {
   return basename(realpathSync(stagingPath)) === 'version-2' || /^(log|snapshot)\.|Epoch(\.tmp)?$/.test(name)
 }
 
-/** Zxids in names have no leading zeros, so a longer name has a higher one. */
+/** Zxids in file names have no leading zeros, so a longer name has a higher zxid. */
 function byKindAndZxid(a: string, b: string): number {
   const [[kindA = '', zxidA = ''], [kindB = '', zxidB = '']] = [a.split('.'), b.split('.')]
   return kindA.localeCompare(kindB) || zxidA.length - zxidB.length || a.localeCompare(b)

@@ -53,7 +53,7 @@ export function lossOf(first: bigint, last: bigint, overrides: Partial<Loss> = {
   return { txns: known, firstZxid: first, lastZxid: last, znodes: [], bytes: 0, ...overrides }
 }
 
-/** The loss of these writes and no others. Of several writes to one znode, only the last is counted. */
+/** Builds a loss that consists of exactly these writes. Of several writes to one znode, only the last is counted. */
 export function lossOfWrites(writes: readonly LackingWrite[]): Loss {
   const zxids = [...new Set(writes.map(({ zxid }) => zxid))].sort(ascending)
   const znodes = [...new Set(writes.map(({ path }) => path))].sort().slice(0, 1000)

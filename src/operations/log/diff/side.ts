@@ -109,7 +109,7 @@ export class Side {
       }
       if (next.value.kind === 'end') {
         this.tail = next.value.tail
-        // Gaps are reported by the comparison, which knows what the other side has there.
+        // The comparison reports the gaps, because that requires the other side's records.
         this.findings.push(...this.order.endOfFile().filter(({ code }) => !GAP_CODES.has(code)), ...next.value.findings)
         continue
       }

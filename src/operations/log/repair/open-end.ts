@@ -59,7 +59,7 @@ export async function isOpen(
   return more || (from < to && !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)))
 }
 
-/** Extends the loss by an open end, after which the last lost zxid is unknown. */
+/** Adds an open end to the loss, which makes the last lost zxid unknown. */
 export function withEnd(known: Loss, open: OpenEnd | undefined): Loss {
   return open === undefined ? known : { ...known, firstZxid: known.firstZxid ?? open.after + 1n, lastZxid: null }
 }

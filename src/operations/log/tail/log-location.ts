@@ -7,11 +7,11 @@ import { fileIdentity } from '../../../io/growing-file.ts'
 export interface LogLocation {
   /** True if the path is a single log. That log and its successors are followed. */
   readonly single: boolean
-  /** Throws `input.*` when the directory cannot be read. In zxid order, the newest last. */
+  /** Lists the logs in ascending zxid order. Throws `input.*` if the directory cannot be read. */
   list(): Promise<readonly LogFile[]>
   /** The zxids of the snapshots in the last listing. */
   readonly snapshots: readonly bigint[]
-  /** Remembers a listing for `known`. */
+  /** Stores a listing for `known`. */
   keep(logs: readonly LogFile[]): void
   /** Known logs that are still there, in zxid order. */
   known(): readonly LogFile[]
