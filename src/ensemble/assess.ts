@@ -20,7 +20,7 @@ import { votesOf, votingMembers } from './quorum.ts'
 import { isStalled, markCutOff, markUnreachable, quorumWitness } from './reachability.ts'
 
 export interface AssessOptions extends FoundOptions {
-  /** Takes a serving member as proof of a quorum unless another hangs. The next sample corrects a stale response. */
+  /** Treats a serving member as proof of a quorum unless another hangs. The next sample corrects a stale response. */
   readonly polling?: boolean
   /** Opens a session to test a SASL login (default: true). */
   readonly testLogin?: boolean
@@ -100,7 +100,7 @@ async function openSession(
   return probeSession({ host: place.host, ...at }, options)
 }
 
-/** Guessed client ports can all lead to one server. If all report the same role, session ids identify them. */
+/** Guessed client ports may all belong to one server. If all report the same role, session ids identify them. */
 async function dropAliases(
   members: readonly ObservedMember[],
   options: ObserveOptions,
@@ -117,7 +117,7 @@ async function dropAliases(
   )
 }
 
-/** Two names can lead to one server that does not report its id. A session id then shows which server it is. */
+/** Two names may refer to one server that does not report its id. A session id then identifies the server. */
 async function identifyTwins(
   members: readonly ObservedMember[],
   options: ObserveOptions,

@@ -173,7 +173,7 @@ const JOB_FAILED = 1
 
 /**
  * A systemd unit that has reached its start limit refuses manual starts too, and systemctl then reports the last exit
- * instead of the limit. `reset` lifts the limit. It follows only a failure, because sudo may not allow it.
+ * instead of the limit. `reset` clears the limit. It runs only after a failed start, because sudo may not allow it.
  */
 function commandAction(
   verb: MemberAction['does'],

@@ -4,7 +4,7 @@ import { quoted } from '../support/shell-words.ts'
 import { clientAddress } from './client-address.ts'
 import type { Target } from './inventory/target.ts'
 
-/** The flags that lead a command to one member. `--connect` excludes the inventory, so its credentials are spelled out. */
+/** The flags that select one member. `--connect` bypasses the inventory, so the credentials are passed as flags. */
 export function memberFlags({ auth, tls, sasl, clientConfig }: Target, address: MemberAddress): string {
   return Object.entries({
     connect: clientAddress(address, tls !== null),

@@ -37,7 +37,7 @@ export function unreachedVoters({ members, membership }: Observed): readonly Obs
   return mayFormQuorum ? possible.filter(isUnreached) : []
 }
 
-/** No member responds, and nothing shows that the ensemble is down. */
+/** No member responds, but there is no evidence that the ensemble is down. */
 export function isCutOff(observed: Observed): boolean {
   const { members } = observed
   return (
@@ -46,7 +46,7 @@ export function isCutOff(observed: Observed): boolean {
   )
 }
 
-/** A single address was given, and nothing shows which server it is or whether there are others. */
+/** A single address was given and does not respond, so its role and any other members are unknown. */
 export const isSingleServerUnresponsive = ({ members: [first, ...others] }: Observed): boolean =>
   first?.answer === null && others.length === 0 && first.place.role === null
 

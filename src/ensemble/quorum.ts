@@ -83,7 +83,7 @@ export function syncedObservers(members: readonly ObservedMember[]): number | nu
     .reduce((sum, { answer }) => sum + (answer?.metrics.get('synced_observers') ?? 0), 0)
 }
 
-/** Before 3.6, the leader counts joiners and removed servers as followers without saying how many they are. */
+/** Before 3.6, the leader's follower count includes joiners and removed servers, which are not reported separately. */
 function nonVotingFollowers(members: readonly ObservedMember[], membership: Ensemble | null): number {
   if (membership === null) return 0
   const voters = votersOf(membership).map(({ id }) => Number(id))
@@ -112,7 +112,7 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
     membership === null || membership.groups.size === 0
       ? Math.floor(voters / 2) + 1
       : serving - spareVoters(membership, new Set(acting.map(sid)))
-  // Each member elects by its own server list, so a loss is tolerated only if every list tolerates it.
+  // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
   const groups = listGroups(serves)
   const spares = groups.length < 2 ? [] : groups.map(({ list }) => spareVoters(list, new Set(acting.map(sid))))
   const needed = Math.max(required, ...spares.map((spare) => serving - Math.max(0, spare)))

@@ -91,7 +91,7 @@ export function listedServer(
 
 /**
  * The executor for a host that the inventory does not list: a member under another name, a joiner, or a server that
- * `config inventory init` discovers. Undefined unless it is certain to lead to that host and not to another member.
+ * `config inventory init` discovers. Undefined unless it is certain to reach that host and not another member.
  */
 export function unlistedServer(target: RoutedTarget, host: string, id: number | null): RoutedServer | undefined {
   const { servers, ensemble } = target

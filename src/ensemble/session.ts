@@ -79,7 +79,7 @@ function announceConnection(event: ConnectionEvent): void {
   else if (event.announced) announce(`reconnected to ${event.server}${event.readOnly ? ' in read-only mode' : ''}`)
 }
 
-/** Without the chroot no path exists, so the chroot is the mistake to report. */
+/** If the chroot does not exist, every path is missing, so the error names the chroot instead. */
 async function missingChroot(error: unknown, session: Session, target: Target): Promise<ZkopsError | null> {
   const { chroot, connect, source, flags } = target
   if (chroot === null || !isCode(error, 'input.no-znode', 'server.no-node')) return null

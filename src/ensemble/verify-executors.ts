@@ -101,7 +101,7 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
   return routes
 }
 
-/** Only the usual numbering is trusted without verification. */
+/** A pod placeholder is trusted without verification only with the usual numbering (ordinal = id - 1). */
 const namesOwnPod = (template: string, { id, ordinal }: CommandValues): boolean =>
   /\{(pod|ordinal)\}/.test(template) && ordinal === id - 1
 
@@ -148,7 +148,7 @@ function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Pro
   return Promise.all(same.map(async ({ subject, probe }) => ({ subject, ...(await probe()) })))
 }
 
-/** Nothing shows in advance what an arbitrary local command will act on. */
+/** The target of an arbitrary local command cannot be determined before it runs. */
 function opaqueFindings(
   selected: readonly Member[],
   { actions, members, purpose }: ExecutorOptions,

@@ -6,7 +6,7 @@ import { trustedCas } from './trusted-cas.ts'
 /** Returns the options of `tls.connect` for a host without brackets. */
 export function tlsOptions(host: string, tls: TlsMaterial): ConnectionOptions {
   const { ca, cert, key, minVersion, maxVersion, ciphers, allowPartialTrustChain } = tls
-  // An address may not be sent as a server name. The certificate is then checked against the host.
+  // SNI does not allow IP addresses. Without a server name, the certificate is checked against the host.
   const servername = tls.servername ?? (isIP(host) === 0 ? host : undefined)
   const all = { ca, cert, key, minVersion, maxVersion, ciphers, allowPartialTrustChain }
   // An undefined value would replace Node's default.

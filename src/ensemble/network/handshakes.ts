@@ -49,7 +49,7 @@ interface Problem {
   readonly text: string
 }
 
-/** The `restarted` members use the files on their disks, and the others what their election ports present. */
+/** Assumes that `restarted` members use their files on disk, and the others their current election port state. */
 export function judgeHandshakes(
   evidence: readonly QuorumTls[],
   restarted: readonly number[],
@@ -124,7 +124,7 @@ function running(member: QuorumTls): Endpoint {
     trusted,
     chain: presented(member),
     source: 'presents a certificate',
-    // A port that accepts both does not show which protocol its server uses to connect.
+    // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
     dials: port.speaks === 'tls' ? 'TLS' : null,
     accepts: port.speaks === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
     unknown: trusted === null ? 'its trust store cannot be read' : port.speaks === 'both' ? EITHER_PROTOCOL : undefined,

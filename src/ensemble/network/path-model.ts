@@ -6,18 +6,18 @@ import type { ProbeResult } from './probe.ts'
 
 export interface PathMember {
   readonly id: number
-  /** It is a voter after the change, and so may become the leader. */
+  /** Whether the member is a voter after the change, and so may become the leader. */
   readonly votes: boolean
   /** The ports that must accept connections now. On the others, a refused connection shows that the path is open. */
   readonly listening: readonly PortKind[]
-  /** The election port that it has bound now, if that is known. */
+  /** The election port that the member currently listens on, if known. */
   readonly electionPort: number | undefined
-  /** No server reports its addresses, so they come from the inventory. */
+  /** Whether the member's addresses come from the inventory, because no server reports them. */
   readonly assumed: boolean
   readonly executor: Executor | null
   /** The addresses that this member will use for a server, or bind for itself. */
   addressesOf(id: number): readonly PeerAddress[]
-  /** The zoo.cfg that it will start with next, or null if that cannot be read. */
+  /** The zoo.cfg for the member's next start, or null if it cannot be read. */
   nextConfig(): Promise<Uint8Array | null>
 }
 

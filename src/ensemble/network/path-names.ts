@@ -1,4 +1,4 @@
-/* Name resolution faults that probes miss, because they take effect at the next bind or lead to the wrong host. */
+/* Name resolution faults that probes miss: those that take effect at the next bind or point to the wrong host. */
 import { normalizeHost } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { hostKind } from '../../config/topology.ts'
@@ -42,7 +42,7 @@ async function bindsAllAddresses({ member, listeners }: MemberProbe): Promise<bo
   )
 }
 
-/** A name that leads to another member passes the probe, because that member uses the same ports. */
+/** A name that resolves to another member passes the probe, because that member uses the same ports. */
 function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): readonly PathFault[] {
   const addressOf = (host: string): string => normalizeHost(preferred.get(host) ?? host)
   // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.

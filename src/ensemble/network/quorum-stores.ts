@@ -55,7 +55,7 @@ export async function readQuorumStore(config: Member, role: StoreRole, host: Mem
   return listedStore(file, role, chains, trusted)
 }
 
-/** Without its directory, the path may be that of a container into which `exec` does not lead. */
+/** A file counts as missing only if its directory exists: the path may be in a container that `exec` does not enter. */
 const pemScript = (file: string): string => `f=${quoted(file)}
 if [ ! -e "$f" ] && [ -d ${quoted(dirname(file))} ] && [ -x ${quoted(dirname(file))} ]; then exit ${MISSING}; fi
 [ -f "$f" ] && [ -r "$f" ] || exit ${UNREADABLE}

@@ -15,7 +15,7 @@ export interface TlsMember {
   readonly id: number
   /** Default: true. */
   readonly votes?: boolean
-  /** The zoo.cfg of its next start, with the JVM flags if they are known. Null if it cannot be read. */
+  /** The zoo.cfg for the member's next start, with the JVM flags if they are known. Null if it cannot be read. */
   readonly config: Member | null
   /** Null if the member is not running, or the address is unknown. */
   readonly election: HostPort | null

@@ -4,7 +4,7 @@ import type { CodeName } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import { nameList } from '../network/text.ts'
 
-/** Each question, as the clause that is true if the answer is yes. */
+/** The preflight checks, each worded as the statement that holds if the check passes. */
 export const QUESTIONS = {
   config: 'the release accepts zoo.cfg',
   membership: 'zoo.cfg has the expected membership',
@@ -20,7 +20,7 @@ export const QUESTIONS = {
 
 export type Question = keyof typeof QUESTIONS
 
-/** Each fault with its refusal. Its name is the value of --accept that overrides it, except for `empty-data`. */
+/** Maps each fault to its refusal code. Passing the fault's name to --accept overrides it, except for `empty-data`. */
 export const REFUSALS = {
   'config.rejected': 'config',
   'config.jvm-flag-invalid': 'config',
@@ -57,7 +57,7 @@ export type Answer = Outcome & { readonly question: Question; readonly server: n
 
 export type FailedAnswer = Extract<Answer, { answer: 'no' }>
 
-/** A member, file or link that a question needs. `gap` says why it was not examined. */
+/** A member, file or link that a check must examine. `gap` is the reason why it was not examined. */
 export interface Need {
   readonly subject: string
   readonly gap?: string | undefined
@@ -102,7 +102,7 @@ const serversOf = (answers: readonly Answer[]): readonly string[] => [
   ...new Set(answers.flatMap(({ server }) => (server === null ? [] : [String(server)]))),
 ]
 
-/** What was examined, if these answers pass together. Every "checked" and "passed" of the preflight is derived here. */
+/** Names what was examined if all answers pass, or returns undefined. All preflight success messages use this. */
 export function examinedIfPassed(answers: readonly Answer[]): string | undefined {
   const passed = answers.filter((one) => one.answer === 'yes').filter(({ warning }) => warning === undefined)
   if (passed.length === 0 || passed.length < answers.length) return undefined

@@ -59,7 +59,7 @@ function versionDirectoriesOf(
   return snapshots && logs && { snapshots, logs }
 }
 
-/** A server reports the directory of its snapshots as dataDir, and that of its logs as dataLogDir. */
+/** A server reports its snapshot directory as dataDir, and its transaction log directory as dataLogDir. */
 function directoryInUse({ answer, survey }: DataEvidence, key: (typeof KEYS)[number]): string | undefined {
   const reported = withoutVersion(answer?.settings.get(key) ?? null)
   if (reported.startsWith('/')) return reported
@@ -78,7 +78,7 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
     if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
     const [before, after] = [survey.directories.find(({ path }) => path === used), next].map(dataNames)
     if (before === undefined || after === undefined) return undefined
-    // Two paths with the same files lead to one directory.
+    // Two paths that contain the same files are treated as the same directory.
     if (before.every((name) => after.includes(name))) return 'same'
     const problem = `server ${id} would switch its ${key} from ${used} to ${next.path}, and lose the transactions it acknowledged`
     return no('moved-data', problem, MOVE_DATA)
@@ -100,10 +100,10 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   }
   const hasLogs = logsIn(versionDirs.logs, true).length > 0
   const snapshotZxid = snapshotsIn(versionDirs.snapshots, true)[0]?.nameZxid ?? 0n
-  // A member that was synced by a snapshot has no log until the next transaction. An epoch change is not one.
+  // A member that was synced by a snapshot has no log until the next transaction. An epoch change does not count.
   const isInSnapshot = zxid !== undefined && zxid <= snapshotZxid
   const lacksLogs = !hasLogs && zxid !== undefined && !isInSnapshot && counterOf(zxid) > 0n
-  // Without the process, the files may be those of another server than the one that reported the zxid.
+  // If the process was not found, the files may not belong to the server that reported the zxid.
   if ((lacksLogs && survey.process !== undefined) || (!hasLogs && logsIn(versionDirs.snapshots, true).length > 0)) {
     const problem = `server ${id} has no transaction log in ${versionDirs.logs.path}, and would lose the transactions it acknowledged`
     return no('moved-data', problem, `Check dataLogDir. ${MOVE_DATA}`)
@@ -157,7 +157,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   if (settings.role === 'standalone') return noFaultIn(needs)
   // The epoch files are read after the server's zxid, but before the listing, which an election may have changed.
   const named = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
-  // They are beside the snapshots, and the survey reads only those in dataDir.
+  // The epoch files are in the snapshot directory, but the survey reads them only from dataDir.
   const isSurveyed = nextDirectories(evidence).snapshots!.path === survey.dataDir!.path
   const epochs = isSurveyed ? epochStartOf(survey, answer?.zxid ?? named, release) : undefined
   if (epochs?.outcome === 'refuses') return rejected(epochs.message)

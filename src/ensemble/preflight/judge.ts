@@ -1,4 +1,4 @@
-/* The checks of whether a member will start, rejoin and serve that need only the survey of its host. Pure. */
+/* Checks whether a member will start, rejoin and serve, using only the survey of its host. Pure. */
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
@@ -70,7 +70,7 @@ export function judgeMember(evidence: MemberEvidence): readonly Answer[] {
   return Object.entries(outcomes).map(([question, one]) => ({ ...one, question: question as Question, server: id }))
 }
 
-/** The file counts as missing only where the member's data is visible, so that exec is known to see its paths. */
+/** myid counts as missing only if the member's data is visible, which shows that exec can see the member's paths. */
 function myidOf(
   { id, answer }: MemberEvidence,
   { files, dataDir }: Survey,

@@ -82,7 +82,7 @@ export function predatesConfig(survey: Survey | undefined): boolean {
 
 function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextStart['dynamic'] {
   if (dynamic === undefined || (dynamic.path !== path && !dynamic.path.endsWith(`/${path}`))) return undefined
-  // Without the process, exec may lead to the host of a container, where the server's paths do not exist.
+  // If the process was not found, exec may be running outside the server's container, where its paths do not exist.
   if (dynamic.status === 'missing') return process === undefined ? undefined : 'missing'
   const bytes = bytesOf(dynamic)
   return bytes && parseProperties(bytes)

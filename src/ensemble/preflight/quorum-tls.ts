@@ -12,7 +12,7 @@ export interface Restart {
 
 export interface TlsVerdict {
   readonly answers: readonly Answer[]
-  /** The files on disk repair every fault, but members stay out until enough of them have been restarted. */
+  /** The files on disk fix every fault, but members cannot rejoin until enough of them have been restarted. */
   readonly repairNeedsOutage: boolean
 }
 

@@ -52,7 +52,7 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   const ids = [...change.to.servers.keys()]
   if (listChange(to, from) === undefined) {
     if (from.from === 'file') return judgeNewcomers(members, to)
-    // The leader already uses the list, so each restart only removes a deviation from it.
+    // The leader already uses the new list, so each restart only brings another member in line with it.
     const order = [...new Set([...others.map(({ id }) => id), ...ids.filter((id) => id !== leader), leader])]
     return others.length === 0 ? {} : { rollout: { from, to, order, files } }
   }
@@ -63,7 +63,7 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   const rollout = { from: completed(from, to), to, order, files }
   if (verdict.safe) return { rollout }
   const fault = unsafe(verdict, listText(change.from), listText(change.to))
-  // A list with both a dead voter and its successor has no quorum while a third one restarts.
+  // A list with both a dead voter and its replacement has no quorum while a third voter restarts.
   const isDown = (id: bigint): boolean => !members.some((one) => one.answers && BigInt(one.id) === id)
   const dead = votersOf(from).find(({ id }) => !to.servers.has(id) && isDown(id))
   if (dead === undefined || votersOf(to).every(({ id }) => from.servers.has(id))) return { rollout, unsafe: fault }
@@ -71,7 +71,7 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   return { rollout, unsafe: { ...fault, remedy: `${takeOver}. ${fault.remedy}` } }
 }
 
-/** Whether every member that stays has this list in its file. The file of a new member may be out of reach. */
+/** Whether every remaining member has this list in its file. The file of a new member may be inaccessible. */
 function isDeployed(list: Membership, members: readonly RolloutMember[], from: Membership): boolean {
   const listed = members.filter(({ id }) => list.servers.has(BigInt(id)))
   const stays = ({ id }: RolloutMember): boolean => from.servers.has(BigInt(id))
@@ -97,8 +97,9 @@ function unsafe(
 }
 
 /**
- * A 3.4 server does not report its list, and the inventory may already have the new one. A server started before its
- * file changed is assumed not to list members whose myid is newer than that start and that ran only with the new file.
+ * A 3.4 server does not report its list, and the inventory may already have the new one. So the old list is inferred: a
+ * member counts as new if it runs with its current zoo.cfg, and its myid was written after the start of a server that
+ * still runs with an outdated zoo.cfg.
  */
 function judgeNewcomers(members: readonly RolloutMember[], to: Membership): RolloutVerdict {
   const localTime = (survey: Survey, ms: number | undefined): number => (ms ?? 0) - (survey.clock?.minMs ?? 0)
@@ -117,7 +118,7 @@ function judgeNewcomers(members: readonly RolloutMember[], to: Membership): Roll
   return verdict.safe ? {} : { unsafe: unsafe(verdict, inferred, listText(next)) }
 }
 
-/** The list of servers that report none: the known members, with the addresses and groups of a file that lists them. */
+/** The list to assume if no server reports one: a file with exactly these members, or else placeholder entries. */
 export function assumedList(
   members: readonly { readonly id: number; readonly role: string }[],
   files: readonly Membership[],

@@ -19,7 +19,7 @@ export function quorumList({ servers, groups, weights }: Ensemble): QuorumList {
   }
 }
 
-/** A voting view shows neither observers nor groups, so those of `complete` are assumed for it. */
+/** A voting view omits observers and groups, so they are copied from `complete`. */
 export function completed(list: Membership, complete: Membership): Membership {
   if (list.from !== 'voting-view') return list
   const observers = [...complete.servers].filter(([, { role }]) => role === 'observer')
@@ -31,7 +31,7 @@ export function completed(list: Membership, complete: Membership): Membership {
   }
 }
 
-/** A server may report the name of an address that is written as a literal, so only `certain` differences of hosts can count. */
+/** `certain` compares hosts unless one is a name and the other an IP address, which a server may report by name. */
 type Hosts = 'certain' | 'none'
 
 export interface AddressChange {
@@ -42,7 +42,7 @@ export interface AddressChange {
 
 /** The entries of both lists whose addresses differ. */
 export function addressChanges(deployed: Membership, running: Membership, hosts: Hosts): readonly AddressChange[] {
-  // Only a static list that a server reports has the addresses of its own file.
+  // The reported addresses come from the server's own file only if the list is static.
   if (running.version || running.from === 'file') return []
   return [...deployed.servers].flatMap(([id, { addresses }]) => {
     const pair = [addresses, running.servers.get(id)?.addresses ?? addresses]
@@ -56,8 +56,8 @@ export function addressChanges(deployed: Membership, running: Membership, hosts:
 }
 
 /**
- * Describes how the list `deployed` differs from `running`. Hosts are left to the network probes. Ports are not, because
- * nothing listens on the quorum port of a follower.
+ * Describes how the list `deployed` differs from `running`. By default, hosts are checked only by the network probes.
+ * Ports are compared here, because nothing listens on the quorum port of a follower.
  */
 export function listChange(deployed: Membership, running: Membership, hosts: Hosts = 'none'): string | undefined {
   const [next, now] = [deployed, completed(running, deployed)].map((list) => listText(quorumList(list)))

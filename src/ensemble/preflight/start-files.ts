@@ -37,7 +37,7 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | string
   return noFaultIn(paths.map((path) => need(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)))
 }
 
-/** Only Java can judge most flags, and only the peers a password. So a file passes only if the server started with it. */
+/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if the server started with it. */
 export function judgeLauncher(id: number, next: NextStart): Outcome {
   const { survey, config } = next
   const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)

@@ -118,7 +118,7 @@ export interface Survey {
   /** Unit files and environment files. */
   readonly launchers: readonly RemoteFile[]
   /**
-   * A `matched` file names the member's data directory, or has its port and leads to its id. Only a survey for a
+   * A `matched` file names the member's data directory, or matches its port and myid. Only a survey for a
    * diagnosis has a `guessed` file, which may be another server's.
    */
   readonly configSource: 'inventory' | 'matched' | 'guessed' | undefined
@@ -127,7 +127,7 @@ export interface Survey {
   /** The directory in the configuration on disk, or else the one that the caller gave. */
   readonly dataDir: Directory | undefined
   readonly dataLogDir: Directory | undefined
-  /** These three, and the directories that the caller gave. */
+  /** `configDir`, `dataDir`, `dataLogDir`, and the directories that the caller passed. */
   readonly directories: readonly Directory[]
   /** The configuration, launcher and JAAS files and the quorum TLS stores that exist. */
   readonly paths: ReadonlyMap<string, OpenedPath>

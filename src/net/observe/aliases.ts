@@ -34,7 +34,7 @@ export async function findAliases(
   }
   const flags = await Promise.all(seeds.map(isAlias))
   const aliases = seeds.filter((_, i) => flags[i])
-  // One mapped port for each member is a complete view, and the members' own addresses would only time out.
+  // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
   const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.place.expanded
   return isComplete ? [] : aliases
 }

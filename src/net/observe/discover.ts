@@ -57,8 +57,9 @@ export function unqueriedMembers(
 }
 
 /**
- * If a serving member was reached at another address than its entry has (a mapped port, a load balancer), it is also
- * queried there. If none of the configured addresses responds, they are not routed from here, so no member is down.
+ * If a serving member was reached at an address other than the one in its entry (a mapped port, a load balancer), the
+ * configured address is queried too. If no configured address responds, they are assumed to be unroutable from this
+ * host, and no member is reported as down.
  */
 export async function queryFound(
   memberAddresses: readonly MemberAddress[],
@@ -86,7 +87,7 @@ export async function queryFound(
 
 /**
  * A server.N entry has only the plaintext port. With TLS settings, the TLS port of the other members is tried first,
- * unless it would lead to another member on the same host. The plaintext port gets only four-letter commands.
+ * unless it would reach another member on the same host. The plaintext port gets only four-letter commands.
  */
 async function queryDiscovered(
   address: MemberAddress,

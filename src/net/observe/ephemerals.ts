@@ -46,7 +46,7 @@ export async function readDump(member: ObservedMember, options: QueryOptions): P
   return { via: null, dump: null, untold: [{ why: 'the response to dump is incomplete', setting: null }] }
 }
 
-/** No usable server has a dump with this many lines. */
+/** Far more lines than the dump of any working server has. */
 const MAX_LINES = 2_000_000
 
 /** Returns null if the text is not a complete dump. */

@@ -78,7 +78,7 @@ async function identifyWith(
   )
   const silent = queried.filter((_, i) => found[i] === null)
   const unassignedIds = await idsOfUnresponsive(membership, found, silent, timeoutMs)
-  // A server that does not serve cannot report its id, but it may be the only one left on its host.
+  // A server that is not serving cannot report its id, but only one id may be left unassigned on its host.
   const isLast = unassignedIds.size === 1 && silent.length === 1 && silent[0]!.answer?.state === 'looking'
   const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
   if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown

@@ -1,4 +1,4 @@
-/* A loopback client address that appears in several `server.N` entries leads to at most one of those members. */
+/* A loopback client address that appears in several `server.N` entries reaches at most one of those members. */
 import { hostKind } from '../../config/topology.ts'
 import { groupBy } from '../../support/group.ts'
 import { keepsConfig, readConfig } from './identify.ts'

@@ -25,8 +25,8 @@ export async function observeMember(address: MemberAddress, options: ObserveOpti
 }
 
 /**
- * A relay carries the queries one after another. So that its delay does not count, the timeout applies to each query, and
- * the response time is that of the slowest one.
+ * A relay carries one query at a time. To exclude its delay, the timeout applies to each query separately, and the
+ * slowest query determines the response time.
  */
 async function queryThroughRelay(
   address: MemberAddress,
@@ -86,7 +86,7 @@ async function querySources(
   }
 }
 
-/** The whitelist hides data only because the AdminServer had not answered when the four-letter commands did. */
+/** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
 function withLateAdmin(answer: MemberResponse | null): MemberResponse | null {
   if (answer === null) return null
   const missingData = answer.blind.map((one) => {

@@ -149,7 +149,7 @@ export function stateOf(member: ObservedMember): MemberState {
   return member.answer?.state ?? (member.unreachable === undefined && hasKnownAddress(member) ? 'down' : 'unknown')
 }
 
-/** Whether the member reports a role that only a member with a leader, or the leader itself, has. */
+/** Whether the member reports that it is leading, following or observing. */
 export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean =>
   ['leading', 'following', 'observing'].includes(answer?.state ?? '')
 

@@ -1,7 +1,7 @@
 /*
- * With leaderServes=no, the leader gives every four-letter command the reply of a server in an election (Leader.lead), and
- * only its AdminServer reports the role. But a follower that serves has a leader, and a new session proves that this
- * leader still has a quorum. If no other voter can be that leader, it is the one that does not serve.
+ * With leaderServes=no, the leader answers every four-letter command as if it were in an election (Leader.lead), and
+ * only its AdminServer reports the role. But a serving follower must have a leader, and a new session proves that this
+ * leader still has a quorum. If no other voter can be the leader, the non-serving member must be.
  */
 import { votersOf } from '../../config/ensemble.ts'
 import { counterOf } from '../../formats/zxid.ts'

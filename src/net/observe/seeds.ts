@@ -1,6 +1,6 @@
 /*
  * The addresses of a connect string are seeds: each may be a member, a name with several addresses, or a load balancer.
- * They only have to lead to the membership. If they do not, the members of an earlier run are tried.
+ * They are only needed to find the membership. If that fails, the members of an earlier run are tried.
  */
 import { isIP } from 'node:net'
 import { groupBy } from '../../support/group.ts'
@@ -58,7 +58,7 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
   const others = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
   const members = direct.known.filter(({ place: endpoint }) => addressKey(endpoint) in knownMembers)
   const silent = direct.known.filter((seed) => !members.includes(seed) && seed.answer === null && !seed.place.expanded)
-  // A remembered server that does not respond may have been removed. It is queried again only if it is a member.
+  // A server from an earlier run that does not respond may have been removed. It is retried only if it is a member.
   const answering = others.filter(({ answer }) => answer !== null)
   const found = answering.length === 0 ? direct : await identify([...answering, ...members, ...silent], true, options)
   if (found.membership !== null) return found

@@ -8,9 +8,9 @@ import type { Membership } from './membership.ts'
 import type { ObservedMember } from './model.ts'
 
 /**
- * The entries that only one of two lists has. Client addresses are ignored, because a member may know only its own.
- * So are hosts: members may have different names for one, and only a probe shows where a name leads. A voting view shows
- * only the voters.
+ * The entries that only one of two lists has. Client addresses are ignored, because a member may report only its own.
+ * Hosts are ignored too, because members may use different names for the same host, which only a probe can detect.
+ * A voting view contains only the voters.
  */
 export function listDifferences(own: Membership, other: Membership): readonly string[] {
   const partial = own.from === 'voting-view' || other.from === 'voting-view'

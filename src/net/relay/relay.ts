@@ -28,8 +28,8 @@ import { RelayedSocket } from './relayed-socket.ts'
 const LOADER = 'unset ENV BASH_ENV; command -v bash >/dev/null && exec bash --norc -c "$0" relay "$@" bash; eval "$0"'
 
 /**
- * The end of its input ends a relay. An `exec` that hangs does not pass that on, so a watchdog stops it one second after
- * descriptor 3 has closed, which also happens if zkops is killed.
+ * A relay exits at the end of its input. An `exec` that hangs does not forward the EOF, so a watchdog kills it one
+ * second after descriptor 3 has closed, which also happens if zkops is killed.
  */
 const WATCHDOG = `{ read -r _ <&3; for _ in 1 2 3 4 5 6 7 8 9 10; do kill -0 $$ || exit; sleep 0.1; done; kill -9 0; } >/dev/null 2>&1 &
 exec "$@" 3<&-`

@@ -1,6 +1,6 @@
 /*
- * The preflight of every roll and membership change: will each member start, rejoin and serve? It judges the surveys
- * (judge.ts), and adds what needs a probe. A change runs it for its plan, and again before each step.
+ * The preflight of every rolling restart and membership change: will each member start, rejoin and serve? It evaluates
+ * the surveys (judge.ts), and adds the checks that need a probe. It runs during planning, and again before each step.
  */
 
 import type { ServerLine } from '../../config/ensemble.ts'

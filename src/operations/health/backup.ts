@@ -41,9 +41,9 @@ export async function backupFacts(
 
 export interface BackupAge {
   readonly ms: number
-  /** The zxid of the ensemble, if the backups do not end there. */
+  /** The ensemble's last zxid, if it differs from the last zxid that was backed up. */
   readonly ensembleZxid: bigint | undefined
-  /** The zxid of the ensemble, if it is before a transaction that was backed up some time ago. */
+  /** The ensemble's zxid, if it is lower than the zxid of a transaction that was backed up over a minute ago. */
   readonly rolledBackZxid: bigint | undefined
 }
 

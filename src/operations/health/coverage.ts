@@ -1,4 +1,4 @@
-/* The data that each rule needs. A rule that lacks it for any member is not checked, however few faults it found. */
+/* The data that each rule needs. If any member lacks it, the rule counts as not checked, even if it found no fault. */
 
 import { memberKey } from '../../ensemble/overview.ts'
 import { type ObservedMember, stateOf } from '../../net/observe/model.ts'

@@ -96,7 +96,7 @@ export function nextState(view: HealthView, target: string, findings: readonly F
   }
 }
 
-/** The next run falls back on these addresses, so those that the membership no longer has are forgotten. */
+/** The next run falls back on these addresses, so those that are no longer in the membership are dropped. */
 function storedIdentities({ before, members, membership, expected }: HealthView): HealthState['places'] {
   const current = new Set(members.map(({ place }) => addressKey(place)))
   const kept = Object.entries(before?.places ?? {}).filter(

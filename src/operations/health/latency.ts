@@ -1,6 +1,6 @@
 /*
  * Recent latency. The percentiles of the default metrics provider sample the whole uptime (AvgMinMaxPercentileCounter), and
- * those of the Prometheus provider stay high for up to ten minutes. Only the growth of a sum and a count shows the present.
+ * those of the Prometheus provider stay high for up to ten minutes. So the growth of a sum and a count is used.
  */
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
@@ -87,7 +87,7 @@ export function slowIssue(latency: Latency, what: string, limits: Limits): Issue
   }
 }
 
-/** The 99th percentile of fewer requests is the slowest one, usually the first after a start. */
+/** With fewer requests, the 99th percentile is just the slowest request, usually the first after a start. */
 const PERCENTILE_REQUESTS = 1000
 
 export function percentileNote(member: ObservedMember, name: string, what: string, limits: Limits): Issue | undefined {

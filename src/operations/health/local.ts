@@ -28,7 +28,7 @@ export interface Disk {
 export interface ConfigFacts {
   readonly file: string
   readonly changedAtMs: number
-  /** It names a dynamic file. A reconfiguration rewrites both. */
+  /** Whether zoo.cfg names a dynamic file. A reconfiguration rewrites both files. */
   readonly dynamic: boolean
   /** When a membership was proposed that is not yet committed, or null. */
   readonly proposedAtMs: number | null

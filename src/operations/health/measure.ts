@@ -68,7 +68,7 @@ export async function measureLatency(
 /** On an idle server, only a write this many times slower than the limit justifies a session. */
 const IDLE_FACTOR = 5
 
-/** A session is a transaction, so it is opened only if writes may be slow and no client's writes show whether they are. */
+/** Opening a session is a transaction, so it is done only if writes may be slow and client traffic is inconclusive. */
 export function memberToProbe(view: HealthView, limits: Limits): ObservedMember | undefined {
   const serving = view.members.filter(
     (member) => (isInQuorum(member) || stateOf(member) === 'standalone') && !member.answer!.refusesClients,

@@ -35,7 +35,7 @@ export interface Rule {
   readonly perMember: boolean
   /** The metrics whose values are stored for comparison in the next run. */
   readonly remembers: readonly string[]
-  /** The remembered metrics whose growth is tracked over several runs. */
+  /** The stored metrics whose growth is tracked over several runs. */
   readonly counts: readonly string[]
   check(view: HealthView, limits: Limits): Iterable<Issue>
 }

@@ -175,7 +175,7 @@ export class Client {
     this.#onLost(error)
   }
 
-  /** Tries until the session is closed. Only a server can tell whether it has expired, because an election renews it. */
+  /** Retries until the session is closed. Expiry cannot be determined locally, because an election renews sessions. */
   async #reconnect(previous: Address, { message }: ZkopsError, provoked: boolean): Promise<void> {
     const { signal } = this.#over
     const { onConnection } = this.#options

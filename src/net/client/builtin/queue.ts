@@ -18,7 +18,7 @@ import { CLOSE_XID } from './dial.ts'
 import { Window } from './window.ts'
 
 const WRITE_BYTES = 64 << 10
-/** Each such part of a large reply counts as progress. A trickle does not. */
+/** Receiving this many bytes of a large reply counts as progress for the timeout. */
 const PROGRESS_BYTES = 16 << 10
 /** A read that is at the head of the queue during this many disconnects is probably their cause. */
 const MAX_LOSSES = 4

@@ -30,12 +30,12 @@ export class Window {
     this.#size = Math.min(MAX_IN_FLIGHT, this.#size + 1 / this.#size)
   }
 
-  /** Halves the size at which the request was sent, so that one burst counts only once. */
+  /** Sets the size to half of what it was when the request was sent, so that one burst counts only once. */
   shrink({ window }: Call): void {
     this.#size = Math.max(1, Math.min(this.#size, window / 2))
   }
 
-  /** Whether a throttled read may be sent again. One that was sent alone waits for a pause, for `timeoutMs` in all. */
+  /** Whether to retry a throttled read. If it was sent alone, retries back off for up to `timeoutMs`. */
   admits(call: Call, timeoutMs: number): boolean {
     if (call.window > 1) return true
     const now = performance.now()

@@ -46,7 +46,7 @@ export function operationsOf({ client, run, lost, companion }: SessionParts): Se
     read,
     async create(path, data, mode = 'persistent', options = {}) {
       const plain = options.acl === undefined && options.ttlMs === undefined
-      // The addon cannot send null data. An ephemeral must belong to its session, so that gets an empty value.
+      // The addon cannot send null data. An ephemeral must be created by this session, so it gets an empty value.
       if (plain && (data !== null || isEphemeral(mode))) {
         return write('create', path, (native) => native.create(path, Buffer.from(data ?? []), CREATE_FLAGS[mode]))
       }

@@ -56,7 +56,7 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
   try {
     const connect = hostPort({ host: member.place.host, port: at.port })
     const held = await holdSession({ ...options, connect, tls: at.tls })
-    // No server.N entry has the TLS port, and a guess can lead to another member on the same host.
+    // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
     const mayBeOther = member.place.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
     if (at.tls !== null && mayBeOther && id !== null && serverOf(held.session) !== id % 256) {

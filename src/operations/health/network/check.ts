@@ -131,7 +131,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   }
 }
 
-/** No query shows observerMasterPort, so it is read from the zoo.cfg of each observer that is probed from. */
+/** Servers do not report observerMasterPort, so it is read from the zoo.cfg of each observer that runs probes. */
 async function withObserverMaster(
   member: NetworkMember,
   { members, leader }: Overview,

@@ -1,7 +1,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { rule } from '../rule.ts'
 
-/** Docker, Podman and containerd give a random name to the volume of an image's VOLUME that nothing is mounted on. */
+/** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
 const ANONYMOUS = /\/[0-9a-f]{64}\/_data$|\/volumes\/[0-9a-f]{64}$/
 
 export const anonymousVolume = rule(

@@ -34,7 +34,7 @@ export const avgLatency = memberRule(
   },
 )
 
-/** The lowest average since the previous run that explains the overall one, which old servers round to milliseconds. */
+/** A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. */
 function lowerBound(member: ObservedMember, view: HealthView, overall: number): number | null {
   const all = metric(member, 'packets_received')
   const recent = view.delta(member, 'packets_received')

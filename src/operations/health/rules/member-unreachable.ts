@@ -22,7 +22,7 @@ export function unreachableIssues(overview: Overview): readonly Issue[] {
   return [...silentIssues(overview), ...unresolvedIssues(overview)]
 }
 
-/** If the other names resolve, this host is not simply outside the members' network, so `exec` must not hide the fault. */
+/** If other members are reachable directly, a name that does not resolve is a fault, which `exec` must not hide. */
 function unresolvedIssues({ members }: Overview): readonly Issue[] {
   if (!members.some(({ answer }) => answer !== null && answer.relay === undefined)) return []
   return members
