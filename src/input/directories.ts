@@ -21,7 +21,7 @@ export async function serverPlace(options: LayoutOptions): Promise<DataPlace> {
   return { directory: options.directory ?? layout.dataDir.value, snapshots, logs, layout }
 }
 
-/** Several servers, either all or none of them with a log directory. */
+/** Resolves the directories of several servers. Log directories must be specified for all of them or for none. */
 export async function serverPlaces(
   directories: readonly string[],
   { config, logDirs }: { readonly config?: string | undefined; readonly logDirs?: readonly string[] | undefined },

@@ -179,7 +179,7 @@ function pipeReader(readNow: ReadNow, signal: AbortSignal | undefined): Read {
   }
 }
 
-/** Standard input that is a pipe, socket or terminal: Node's own stream waits without a thread. */
+/** Reads standard input from a pipe, socket or terminal through Node's own stream, which does not block a thread. */
 function stdinReader(signal: AbortSignal | undefined): Read {
   if (signal?.aborted) throw interrupted()
   const stream = process.stdin

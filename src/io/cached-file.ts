@@ -19,12 +19,12 @@ export interface CachedFile {
 const BLOCK_BYTES = 1 << 15
 /** A direct-mapped cache of 16 MiB. */
 const BLOCKS = 1 << 9
-/** For bytes that span blocks. */
+/** The offset of the spill area, which holds reads that span blocks. */
 const SPILL_AT = BLOCK_BYTES * BLOCKS
 const SPILL_BYTES = 1 << 16
 export const CACHE_BYTES = SPILL_AT + SPILL_BYTES
 
-/** `memory` has CACHE_BYTES. Throws `input.missing`, `input.unreadable`. */
+/** `memory` must be CACHE_BYTES long. Throws `input.missing`, `input.unreadable`. */
 export async function openCached(file: string, memory: Buffer = Buffer.alloc(CACHE_BYTES)): Promise<CachedFile> {
   try {
     const handle = await open(file, 'r')

@@ -46,7 +46,7 @@ export async function putFile(
     try {
       await handle.writeFile(bytes)
       await handle.chmod(mode & 0o7777)
-      // Only root may change the owner, and only for root does it differ.
+      // Only root may change the owner, and the owner needs to change only when running as root.
       await handle.chown(uid, gid).catch(() => {})
       await handle.sync()
     } finally {

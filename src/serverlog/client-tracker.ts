@@ -14,7 +14,7 @@ export class ClientTracker {
   readonly run: Run
   private readonly store: EventStore
   private readonly series = new Map<ClientFault | undefined, Map<string | undefined, Series>>()
-  /** Many errors do not repeat the address of the attempt. */
+  /** The last address dialed, because many errors do not include it. */
   private dialed: string | undefined
 
   constructor(stream: Stream, store: EventStore) {

@@ -14,7 +14,7 @@ export interface Run {
   id: number | undefined
   /** The id of the preceding run in the same log, for a run that fails before it logs its own. */
   readonly inheritedId: number | undefined
-  /** Which of the logs that were concatenated in the stream has the run. */
+  /** The index of the log that contains the run, if the stream is a concatenation of several logs. */
   readonly segment: number
   /** An id that the server list does not contain. */
   rejectedId: number | undefined
@@ -28,7 +28,7 @@ export interface Run {
   isStandalone: boolean
   /** Whether the member serves reads without a leader. */
   isReadOnly: boolean
-  /** The run stands for the client library, whose records can be in any log. */
+  /** The run represents the client library, whose records can be in any log. */
   readonly isClient: boolean
   version: string | undefined
   workingDirectory: string | undefined
@@ -108,7 +108,7 @@ export const MAX_EVENTS = 30_000
 /** A symptom gets one event per occurrence until its series has this many. */
 const MAX_SYMPTOM_EVENTS = 500
 const FIRST_GAP_MS = 1000
-/** No restart makes a member log one routine message this often in a minute. */
+/** A restart never causes a member to log one routine message this many times in a minute. */
 const ROUTINE_FLOOD = 300
 
 export function isState(kind: EventKind): boolean {

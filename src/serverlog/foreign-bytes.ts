@@ -6,7 +6,7 @@ export interface ForeignBytes {
   readonly description: string
 }
 
-/** No real packet is longer, and four bytes of text or TLS give more. */
+/** Real packets never exceed this, whereas four bytes of text or TLS do when they are read as a length. */
 export const MAX_REAL_PACKET_BYTES = 128 * 2 ** 20
 const HTTP = /^(?:HTTP|GET |POST|HEAD|PUT |OPTI|DELE|CONN|PATC|PRI )/
 /** The length of a connect request, without and with the read-only flag. */

@@ -10,7 +10,7 @@ const SCRIPT_ERROR =
 const HARMLESS =
   /^\s*(?:SLF4J|log4j:|WARNING|NOTE|Picked up|Mode:|Client port|Error contacting service|.*VM warning|\[[\d.]+s\]\[(?:info|warning)|.*-XX:|[\w@.~:/[\] -]*[$#] )/
 
-/** The entry point of Bitnami's image colours each word, so no literal can find its errors. */
+/** The entry point of Bitnami's image colours each word, so its errors do not match any literal. */
 const IMAGE_ERROR = /^zookeeper [\d:.]+ +ERROR +==> /
 const IMAGE_RULE: Rule = { literal: '', kind: 'start-failed', code: 'diagnose.start-failed', launch: 'fatal' }
 
@@ -23,14 +23,14 @@ function isRecord({ isStamped, text }: LogLine): boolean {
   return isStamped || (levelOf(text) !== undefined && isServerText(text))
 }
 
-/** The first line after a banner that reports trouble, if the server logs no record before the next banner. */
+/** Returns the first error line after a banner, if the server logs no record before the next banner. */
 export function errorAfter(banner: Match): Match | undefined {
   let errorLine: Match | undefined
   let isHarmless = false
   for (const { line, end, distance } of banner.window.linesAfter(banner.line.tag, banner.lineEnd, MAX_LINES)) {
     if (isRecord(line)) return undefined
     if (isBanner(line)) break
-    // The exception with which log4j reports an appender that it cannot open does not end the start.
+    // An exception from a log4j appender that cannot be opened does not abort startup.
     isHarmless = HARMLESS.test(line.text) ? line.text.includes('log4j:ERROR') : isHarmless && isContinuation(line)
     if (errorLine !== undefined || isHarmless || !SCRIPT_ERROR.test(line.text) || HARMLESS.test(line.text)) continue
     errorLine = {

@@ -60,7 +60,7 @@ const LOGGER_SUFFIX = / \(org\.apache\.zookeeper[\w.$]*\)(?: \[.*\])?$/
 /** Returns the year of a syslog time, which has none, from its month (0 to 11). */
 export type YearOf = (month: number) => number
 
-/** Dates syslog times from the month before the server's first own date in `text`. Without one, `fallback` applies. */
+/** Syslog times are assumed to start a month before the server's first date in `text`, or else to be in `fallback`. */
 export function syslogYears(text: string, fallback: number): YearOf {
   let first: RegExpExecArray | null | undefined
   return (month) => {

@@ -31,7 +31,7 @@ const ONE_EXPIRY: MessageCode = {
   },
 }
 
-/** Messages that the rules accept only in their context in a log, or that are no events. */
+/** Messages that the rules match only in the context of a log, or that do not produce events. */
 const WITHOUT_CONTEXT: readonly (readonly [RegExp, string, ...string[]])[] = [
   [
     /Unreasonable length/i,
@@ -71,7 +71,7 @@ const NAMES_ZOOKEEPER = /keeper|\bzk|:(?:2181|2281|2888|3888)\b/i
 const NETWORK_ERROR =
   /Connection (?:refused|reset)|(?:Connection|Operation|Read) timed out|No route to host|Network is unreachable|Broken pipe|Unresolved ?address|getaddrinfo|Too many connections|Address already in use|\b\w*(?:Connect|ConnectTimeout|NoRouteToHost|UnknownHost|Bind|SSL\w*)Exception/gi
 
-/** Removes generic network errors from a message that names the exception of another library and nothing of ZooKeeper. */
+/** Removes generic network errors from a message that names another library's exception and not ZooKeeper. */
 function withoutForeignErrors(text: string): string {
   if (isServerText(text) || isClientText(text) || NAMES_ZOOKEEPER.test(text)) return text
   const isForeign = text.match(EXCEPTION_NAME)?.some((name) => !PLATFORM_EXCEPTION.test(name))

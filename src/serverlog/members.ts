@@ -134,7 +134,7 @@ export function historyOf(
     [...stream.facts].map(([id, known]) => ({ stream, key: id ?? key, known })),
   )
   for (const { stream, key, known } of facts.sort((a, b) => (a.known.lastTime || 0) - (b.known.lastTime || 0))) {
-    // The lines without an id in a merged log describe no further member.
+    // In a merged log, lines without an id do not indicate an additional member.
     if (typeof key === 'string' && stream.facts.size > 1) continue
     const { votes, ...latest } = known
     const member = Object.assign(memberOf(stream, key), latest)
@@ -171,7 +171,7 @@ export function historyOf(
   // A pasted routine message has neither a time nor an event.
   if (members.size === 0) for (const [stream, owner] of owners) if (stream.isServer) memberOf(stream, owner)
   const all = [...members.values()].sort((a, b) => (a.id ?? Number.MAX_VALUE) - (b.id ?? Number.MAX_VALUE))
-  // The facts of a start that rejected its id describe no further server.
+  // A start that rejected its id does not indicate an additional server.
   const isLeftover = (member: Member): boolean =>
     member.id === null &&
     member.events.length === 0 &&

@@ -2,7 +2,7 @@
  * Finds the record inside a line whose prefix no known wrapper explains.
  *
  * The first line of a record and the frames of a stack trace are recognizable anywhere in a line, so what precedes them
- * is a prefix. Its shape is remembered, and removed from the lines that are not recognizable by themselves.
+ * is a prefix. Its pattern is stored, and used to strip the prefix from lines that are not recognizable on their own.
  */
 
 export interface Prefixed {
@@ -33,7 +33,7 @@ const VARYING =
   /^(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun|[ap]m|std(?:out|err)|out|err|[FP]|info|warn(?:ing)?|error)$/i
 
 export class Prefixes {
-  /** While this is set, every line is examined, and frames show prefixes too. */
+  /** While this is set, every line is examined, and prefixes are also detected from stack frames. */
   isSampling = false
   /** Whether a prefix starts like a record's timestamp, so that a leading timestamp is ambiguous. */
   startsWithTime = false

@@ -47,7 +47,7 @@ export function signatureOf(message: string): string {
   return message.slice(0, 300).replace(/\/[^\s,;)]*|[A-Za-z]*\d\w*/g, '#')
 }
 
-/** Bytes are read several times faster than the characters of a slice of a string. */
+/** Reading bytes from a buffer is several times faster than reading characters from a sliced string. */
 const scratch = Buffer.alloc(2048)
 /** The length of the date and time with which most records start. */
 const STAMP_LENGTH = 23

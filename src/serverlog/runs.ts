@@ -1,9 +1,9 @@
 /*
  * Decides which server process wrote each record of a stream.
  *
- * Many lines carry no server id. Kafka's layout has none, logback shows it in few threads, and a server that rejects
- * its configuration never learns it. Events therefore refer to a run, whose id is filled in when a line shows it. A
- * stream can also contain the logs of several members, one after the other or merged by time.
+ * Many lines have no server id. Kafka's layout has none, logback includes it for only a few threads, and a server that
+ * rejects its configuration never reads its id. Events therefore refer to a run, whose id is set when a line shows it.
+ * A stream can also contain the logs of several members, concatenated or merged by time.
  */
 import { type Facts, newRun, type Run, type Stream } from './events.ts'
 import type { Match } from './evidence.ts'
@@ -36,12 +36,12 @@ export class Runs {
     return this.anonymous ?? this.current
   }
 
-  /** Whether the run stands for the lines without an id in a log of several members. */
+  /** Whether the run represents the lines without an id in a log of several members. */
   isAnonymous(run: Run): boolean {
     return run === this.anonymous
   }
 
-  /** The run that probably wrote a record, without learning anything from the record. */
+  /** Returns the run that probably wrote a record, without updating any state. */
   peek({ header }: Match): Run {
     return (this.anonymous && this.runs.get(idIn(header.text) ?? -1)) ?? this.latest
   }

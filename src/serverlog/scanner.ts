@@ -31,7 +31,7 @@ const MAX_ORIGINS = 500
 const UNMATCHED = RULES.length - 1
 const SERVER_LAYOUT = /\[myid:\d+\] - |\(org\.apache\.zookeeper\.server\.|^zookeeper \d\d:\d\d:\d\d\.\d\d /m
 const STOCK_LAYOUT = /\[myid:\] - /
-/** Clients choose znode paths, so what follows these words, or the line of a transaction, is not the server's own text. */
+/** Clients choose znode paths, so the text after these words, and a transaction line, is not the server's own. */
 const CLIENT_TEXT = /(?:Error P|reqp)ath:|Invalid path /
 const HOUR_MS = 3_600_000
 
@@ -97,7 +97,7 @@ export class Scanner {
     return [...this.origins.values()].map(({ tracker }) => tracker.stream)
   }
 
-  /** A quiet server's log can be without any literal. */
+  /** The log of a quiet server may not contain any literal. */
   private recognize(window: TextWindow): void {
     const head = window.text
     const server = Math.max(head.search(SERVER_LAYOUT), head.search(QUIET_SERVER))

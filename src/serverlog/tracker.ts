@@ -78,7 +78,7 @@ export class Tracker {
       this.unexplained(match, recordVerdict)
   }
 
-  /** `time` is that of the last line, which may have matched no rule. */
+  /** `time` is the time of the last line, which may not have matched any rule. */
   finish(time: number): void {
     const { stream } = this
     stream.isServer ||= stream.hasStockLayout && !stream.isClient

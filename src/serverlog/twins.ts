@@ -29,7 +29,7 @@ interface Summary {
   /** The events that every complete log of the server has. */
   readonly marks: readonly LogEvent[]
   readonly exact: ReadonlySet<string>
-  /** The marks by second, for comparison with a log whose times are those of a collector. */
+  /** The marks with a precision of one second, for comparison with a log whose timestamps come from a collector. */
   readonly rough: ReadonlySet<string>
   readonly runs: readonly Run[]
   readonly isStamped: boolean

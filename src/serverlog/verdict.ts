@@ -1,4 +1,4 @@
-/* Judges a whole record by the tables of routine messages, client faults and advice, once for each shape of record. */
+/* Classifies a record using the tables of routine messages, client faults and advice, once per record shape. */
 
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
@@ -12,7 +12,7 @@ export interface Verdict {
   readonly writer: 'server' | 'client' | undefined
   /** A record with an exception is an error at any level. */
   readonly level: Level | undefined
-  /** A record at the level INFO counts only with a stack trace, and one below that level never. */
+  /** An INFO record counts only if it has a stack trace. Records below INFO never count. */
   readonly isNotable: boolean
   readonly routine: Routine | undefined
   readonly clientFault: ClientFault | undefined

@@ -52,7 +52,7 @@ export class TextWindow {
     return (this.line = parseLine(text.slice(from, to), this.yearOf, this.prefixes))
   }
 
-  /** Learns the prefixes of the first lines. Returns whether any of those lines names an origin. */
+  /** Detects the prefixes of the first lines. Returns whether any of those lines names an origin. */
   sample(): boolean {
     let hasTags = false
     this.prefixes.isSampling = true

@@ -34,8 +34,8 @@ export function hexHint(text: string): string | undefined {
 }
 
 /**
- * Checks the decimal reading against the data, where `exists` looks up an unsigned id. Throws `usage.ambiguous-id` if
- * only the hexadecimal reading exists, and warns unless only the decimal reading does.
+ * Checks the decimal interpretation against the data. `exists` looks up an unsigned id. Throws `usage.ambiguous-id` if
+ * only the hexadecimal interpretation exists, and warns if both or neither exist.
  */
 export function checkReading({ value, hexReading }: ParsedId, kind: IdKind, exists: (id: bigint) => boolean): void {
   if (hexReading === undefined) return

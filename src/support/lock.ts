@@ -1,6 +1,6 @@
 /*
- * An inter-process lock: a directory that contains an entry named after the owner's pid and start time. A lock whose
- * owner has exited is broken.
+ * An inter-process lock: a directory that contains an entry named after the owner's pid and start time. If the owner
+ * has exited, the lock is stale and can be taken over.
  */
 
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'

@@ -6,7 +6,7 @@ import { instantsAt, localZone, type TimeZone, timeZoneOf } from './time-zone.ts
 export interface ParsedTime {
   /** Milliseconds since 1970. */
   readonly timeMs: number
-  /** The reading in this machine's zone, if UTC was assumed and the two differ. */
+  /** The input interpreted in this machine's zone, if UTC was assumed and the two differ. */
   readonly localMs?: number
   /** The last millisecond of the day, if the input was a date alone. */
   readonly endOfDayMs?: number

@@ -7,7 +7,7 @@ import { withLock } from '../../support/lock.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { journalsDirectory } from './journal.ts'
 
-/** The wait for a holder that is about to exit. */
+/** How long to wait for a lock holder that is about to exit. */
 const LOCK_WAIT_MS = 200
 
 /** `name` is the ensemble's name. Throws `refused.locked` if another process is changing it. */

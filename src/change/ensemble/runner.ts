@@ -43,7 +43,7 @@ export interface ChangeStep {
 export interface StepAction {
   readonly n: number
   readonly detail: string
-  /** What a resume needs to find out whether the action took effect. */
+  /** The data that a resume uses to determine whether the action took effect. */
   readonly evidence?: Evidence
   /** A `refused.*` error means that the action had no effect. Any other error leaves its outcome unknown. */
   readonly atomic?: boolean

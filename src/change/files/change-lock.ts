@@ -12,7 +12,7 @@ import { withLock } from '../../support/lock.ts'
 import { LEFTOVER, listBundles, UNDO_DIRECTORY, unreadableBundles } from './undo-bundle.ts'
 import { lstatOf } from './undo-state.ts'
 
-/** The wait for a holder that is about to exit. */
+/** How long to wait for a lock holder that is about to exit. */
 const WAIT_MS = 300
 
 /** Runs a change under the directory's lock. Throws `refused.busy`, `refused.moved`, `stopped.output`. */
@@ -28,7 +28,7 @@ interface LockOptions {
   readonly freesSpace?: boolean
 }
 
-/** Call it before planning. `directories` are those that the plan reads, except those a server may write to. */
+/** Call it before planning. `directories` are the ones that the plan reads, except any that a server may write to. */
 export async function changeLockFor(
   root: string,
   directories: readonly string[] = [],
@@ -90,7 +90,7 @@ async function createUndoDirectory(root: string, directory: string): Promise<voi
   const { uid, gid } = await stat(root)
   try {
     await mkdir(directory, { mode: 0o700 })
-    // Only root may change the owner, and the owners differ only for root.
+    // Only root may change the owner, and the owner needs to change only when running as root.
     await lchown(directory, uid, gid).catch(() => {})
   } catch (error) {
     if (systemErrorCode(error) !== 'EEXIST') throw error

@@ -186,7 +186,7 @@ export function cannotLink(error: unknown): boolean {
   return ['EXDEV', 'EPERM', 'EMLINK', 'ENOTSUP'].includes(systemErrorCode(error) ?? '')
 }
 
-/** Applies the owner and mode of the old file, or else those of a file that the server would create there. */
+/** Applies the owner and mode of the old file. A new file gets the owner and mode that the server would give it. */
 async function matchOwnerAndMode(file: string, target: string, old: Stats | undefined): Promise<void> {
   const { uid, gid, mode } = old ?? { ...(await stat(dirname(target))), mode: 0o644 }
   await copyAttributes(file, { uid, gid, mode })

@@ -28,7 +28,7 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
   return { state: fresh === 0 ? 'old' : old === 0 ? 'new' : 'half' }
 }
 
-/** The bundles in one of these states, oldest first, without those whose directories have changed in any other way. */
+/** Lists the bundles in one of these states, oldest first. Omits a bundle if its directories have other changes. */
 export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
   const current: Bundle[] = []
   for (const bundle of await listBundles(root).catch(() => [])) {

@@ -33,7 +33,7 @@ export async function checkUnseenServer(change: OfflineChange, config: string | 
   if (limit === undefined) return change
   const roots = directories.map(rootOf)
   const refusal = ({ why }: Activity): string => `a server appears to be running on ${roots[0]}: ${why}; stop it first`
-  // A visible process that writes has already been found by its open files.
+  // If the writing process were visible, the check of open files would already have found it.
   const active = (await busyPort(roots, config)) ?? (hidden === undefined ? undefined : await growingFile(directories))
   if (active !== undefined) {
     const counterexample = { ...active, pid: null }

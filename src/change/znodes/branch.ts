@@ -33,9 +33,9 @@ export interface Frame {
   acl: readonly Acl[] | undefined
   /** Whether it can have children after the change. */
   exists: boolean
-  /** A create that waits until it is known whether the znode gets children. */
+  /** A create that is deferred until it is known whether the znode will have children. */
   pending?: Content | undefined
-  /** An ACL change that may take access away. It follows those of the descendants, so that a resume can reach them. */
+  /** An ACL change that may revoke access. It is applied after the descendants' ACLs, so a resume can reach them. */
   restrict?: Edit
   remove?: boolean
   /** The value is written again after the create, to restore the data version. */
@@ -67,7 +67,7 @@ export interface Branch {
 /** Records the number in the name of a child. Only a child that has existed before is evidence of the counter. */
 export function noteSequence(parent: Frame, path: string, isRestored: boolean): void {
   const sequence = sequenceOf(path)
-  // The server cannot have assigned a number that is not below the counter.
+  // Every sequence number that the server has assigned is below the counter.
   if (sequence >= (parent.saved?.value ?? Number.POSITIVE_INFINITY)) return
   parent.highestSequence = Math.max(parent.highestSequence, sequence)
   if (isRestored && sequence < MAX_GUESSED) parent.trustedSequence = Math.max(parent.trustedSequence, sequence)

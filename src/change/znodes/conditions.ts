@@ -45,7 +45,7 @@ export function isApplied(edit: Edit, { state, stat, data, acl }: LiveZnode): bo
   return stat.version === version + timesOf(edit) && sameData(data, dataFromBase64(edit.data))
 }
 
-/** `live` has passed `obstacleTo`. */
+/** The caller must have checked `live` with `obstacleTo`. */
 export function undoEntryOf(edit: Edit, live: LiveZnode): UndoEntry {
   const { path } = edit
   if (edit.op === 'create') {

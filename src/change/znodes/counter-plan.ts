@@ -3,7 +3,7 @@ import { record, type Tally, tally } from './model.ts'
 import type { SavedCounter } from './sequence.ts'
 import { createSpool } from './spool.ts'
 
-/** The most create-and-delete pairs that one change sends. */
+/** The maximum number of create-and-delete pairs that one change sends. */
 export const MAX_PAIRS = 2_000_000
 
 /** A name with a higher number is not trusted as the only evidence of a counter. */
@@ -61,7 +61,7 @@ export class CounterPlan {
     const { path, counter } = parent
     const known = saved?.value ?? undefined
     const wanted = known ?? trusted + 1
-    // A parent outside the restored subtree has lost its counter if it is new, or behind the name of a child.
+    // A parent outside the restored subtree has lost its counter if it is new or a child's name has a higher number.
     const isLost = saved === undefined && trusted >= 0 && (parent.isNew || wanted > counter)
     if (saved?.value === null || isLost) record(this.unknown, path)
     if (wanted > counter && !this.isAccepted) {

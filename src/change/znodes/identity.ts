@@ -12,7 +12,7 @@ import { type Connection, withChroot } from './connection.ts'
 import { readStats } from './read.ts'
 
 export interface EnsembleIdentity {
-  /** As given and as resolved. */
+  /** The server addresses, both as specified and as resolved. */
   readonly addresses: readonly string[]
   /** A hash of the server entries in /zookeeper/config. */
   readonly membership: string

@@ -5,7 +5,7 @@ import type { SavedCounter } from './sequence.ts'
 
 export type { Acl, ZnodeStat }
 
-/** What the client API can write. */
+/** The parts of a znode that the client API can write. */
 export interface Content {
   readonly data: Uint8Array | null
   readonly acl: readonly Acl[]
@@ -13,7 +13,7 @@ export interface Content {
   readonly ttlMs?: number | undefined
   /** The sequence counter to continue at, if the znode has existed before. */
   readonly counter?: SavedCounter | undefined
-  /** The data version that it had then, if the source records it. */
+  /** The znode's previous data version, if the source records it. */
   readonly version?: number | undefined
 }
 

@@ -16,7 +16,7 @@ export const REPLY_BYTES = 2 << 20
 /** Limits one request for values, well below the default jute.maxbuffer. */
 const REQUEST_BYTES = 32 << 10
 
-/** With this many paths in memory, the garbage that V8 allows beside them becomes significant. */
+/** From this number of paths in memory, the uncollected garbage that V8 allows becomes significant. */
 export const MANY_PATHS = 1 << 18
 
 /** A server answers with a marshalling error if a request throws, as it does for a znode whose ACL it has lost. */
@@ -155,7 +155,7 @@ interface Listed {
 /** The znodes of one depth: those whose names are known, and those that are being read or have been read. */
 interface Level {
   readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
-  /** The paths that the last window left out, because it had enough children. They precede those in `lists`. */
+  /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */
   readonly deferred: string[]
   reading: Promise<readonly Listed[]> | undefined
   ready: readonly Listed[]

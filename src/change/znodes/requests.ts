@@ -25,7 +25,7 @@ async function creationZxid(session: Session, path: string): Promise<string | nu
   return stat === null ? null : hex64(stat.czxid)
 }
 
-/** Applies one edit without the overhead of a multi, which the largest values have no space for. */
+/** Applies one edit without a multi, whose overhead would push the largest values over the size limit. */
 export async function sendOne(connection: Connection, edit: Edit): Promise<string | null> {
   if (timesOf(edit) > 1) return sendTogether(connection, [edit])
   const { session, real } = connection

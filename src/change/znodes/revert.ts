@@ -32,7 +32,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   }
   const deletes = all(writes, 'delete')
   if (writes.at(-1)!.op === 'delete' && writes[0]!.op !== 'create') {
-    // A resumed run may have logged the same znode again, with a newer value, or its successor.
+    // A resumed run may have logged the same znode again with a newer value, or a znode recreated at the same path.
     const { before } = deletes.findLast((one) => one.before.czxid === deletes[0]!.before.czxid)!
     if (live.stat !== undefined && hex64(live.stat.czxid) === before.czxid) return planner.keep(live)
     if (before.ephemeral) return planner.skipEphemeral(path)

@@ -40,7 +40,7 @@ export class DerivedCounter implements SavedCounter {
     this.cversion = cversion
   }
 
-  /** A live export can miss children that were deleted while it ran. The names of the others limit that error. */
+  /** A live export can miss children that were deleted while it ran. The remaining child names bound that error. */
   addChild(path: string): void {
     this.children++
     const sequence = sequenceOf(path)

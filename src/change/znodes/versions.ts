@@ -9,7 +9,7 @@ import { dataToBase64, type Edit, type ExpectedState } from './edits.ts'
 import { type Content, record, sameData, type Tally, tally, tallyText } from './model.ts'
 import { batchesOf, readStats } from './read.ts'
 
-/** The most repeated writes that one change sends. */
+/** The maximum number of repeated writes that one change sends. */
 export const MAX_VERSION_WRITES = 1_000_000
 
 /** The limits of one multi: the number of writes, and the approximate size. */

@@ -1,4 +1,4 @@
-/* The writes of the demo to its ensemble. */
+/* Writes the demo's sample znodes to its ensemble. */
 import { withSession } from '../../net/client/session.ts'
 import type { Guide } from './steps.ts'
 

@@ -1,4 +1,4 @@
-/* Findings for the members that do not answer, from what their hosts show. */
+/* Findings for unresponsive members, based on the state of their hosts. */
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { collectFinding } from './collect/findings.ts'
@@ -31,7 +31,7 @@ export function absences({ members }: Present, hosts: readonly CollectedMember[]
     ...unreachableHosts(byCondition.get('dark') ?? [], members.length),
     ...(byCondition.get('unreachable') ?? []).map(({ id, host }) => {
       const message = `server ${id} is running, but its client port on ${host} does not answer this machine`
-      // The AdminServer may be all that this machine is meant to reach.
+      // This machine may intentionally have access to the AdminServer only.
       const severity = hosts.some((one) => one.id === id && !one.answered) ? 'error' : 'warning'
       return collectFinding('diagnose.client-port', severity, message, { member: String(id) })
     }),

@@ -2,7 +2,7 @@
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { lastTime, type Problem } from './problem.ts'
 
-/** From causes to symptoms. Other data faults are at the level of a failed start. */
+/** Ordered from causes to symptoms. Unlisted data faults have the same level as a failed start. */
 const LEVELS: readonly (readonly string[])[] = [
   ['data.disk-full', 'diagnose.out-of-memory', 'diagnose.open-files', 'diagnose.thread-limit', 'diagnose.duplicate-id'],
   ['start', 'diagnose.port-in-use', 'diagnose.bind-failed'],
@@ -22,7 +22,7 @@ const LEVELS: readonly (readonly string[])[] = [
   ['diagnose.session-expiry', 'diagnose.client-on-election-port'],
   ['diagnose.log-flood', 'diagnose.foreign-protocol', 'diagnose.unknown-warning'],
 ]
-/** The faults of servers that can cause each fault of a client. Other codes of clients have no cause in a server log. */
+/** Maps client faults to the server faults that can cause them. Other client codes have no cause in a server log. */
 const CAUSES_OF_CLIENTS: readonly (readonly [effect: RegExp, cause: RegExp])[] = [
   [/^client\.tls|wrong-protocol/, /\.tls/],
   [/^client\.sasl|no-auth|invalid-acl/, /\.sasl/],

@@ -1,4 +1,4 @@
-/* Findings from the logs of clients, and what the server logs say about them. */
+/* Findings from client logs, correlated with the server logs. */
 
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
@@ -57,7 +57,7 @@ function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEv
     !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)
   if (clientFault?.code === 'server.node-exists')
     return all.some((other) => other.code === 'client.broker-registered' && isNear(other))
-  // Kafka and Curator report a failed authentication when the client has merely no JAAS section.
+  // Kafka and Curator report an authentication failure even if the client just has no JAAS section.
   const isBare = clientFault?.code === 'client.sasl' && /\bAuth(?:entication)? failed(?:\.|, init| \(|$)/.test(text)
   return isBare && all.some((other) => other.clientFault?.variant === 'no-login' && isNear(other))
 }

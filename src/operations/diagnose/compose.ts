@@ -44,7 +44,7 @@ function healthFinding(finding: Finding): DiagnosisFinding {
   return { ...finding, source: 'health', severity: LAYOUT_ADVICE.has(finding.code) ? 'info' : finding.severity }
 }
 
-/** Compares a finding about the data with the files. They settle which of several codes applies. */
+/** Checks a data finding against the files, which determine which of several possible codes applies. */
 function checked(
   finding: DiagnosisFinding,
   { result, directory, command }: Examined,
@@ -95,7 +95,7 @@ function doctorFindings(
     }))
 }
 
-/** The remedy that loses least. It shows its plan and asks before it changes anything. */
+/** The command of the remedy with the least data loss. It shows its plan and prompts before changing anything. */
 function repairCommand({ remedies }: Examined['result']): string | undefined {
   return remedies[0]?.command.startsWith('zkops ') ? remedies[0].command : undefined
 }

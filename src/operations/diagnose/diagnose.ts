@@ -1,5 +1,5 @@
 /*
- * diagnose: from logs, configurations, data directories, bundles and a live ensemble to the likely cause. Changes nothing.
+ * diagnose: finds the likely cause from logs, configurations, data directories, bundles and a live ensemble. Read-only.
  *
  * The logs are read first, because they determine the release and role that the doctor and lint assume.
  */
@@ -151,7 +151,7 @@ function unrecognized(paths: readonly string[], notes: readonly DiagnosisFinding
   )
 }
 
-/** A member logs its roles at the level INFO. */
+/** Members log their roles at INFO level. */
 function terseLogs(found: readonly LogFinding[], terse: ReadonlySet<string>): readonly DiagnosisFinding[] {
   const members = found.flatMap(({ finding, member }) => (isSymptom(finding.code) && !member.isClient ? [member] : []))
   const names = [...new Set(members)].flatMap(({ files, name }) => (files.every((file) => terse.has(file)) ? name : []))

@@ -46,7 +46,7 @@ export async function examineDirectories(
   const examined: Examined[] = []
   const findings: DiagnosisFinding[] = []
   const covered = new Set<string>()
-  // A dataDir comes before the log directories, which it then covers.
+  // Examine each dataDir first, because that also covers its log directory.
   const stores = [...inputs.stores].sort((a, b) => Number(isLogsOnly(a)) - Number(isLogsOnly(b)))
   const candidates: Candidate[] = [
     ...stores.map(
@@ -165,7 +165,7 @@ function memberOf(
   return byId ?? (byPath.length === 1 ? byPath[0] : isOnly && members.length === 1 ? possible[0] : undefined)
 }
 
-/** The log's dataLogDir, moved like its dataDir, or else the only directory of transaction logs that was passed. */
+/** The dataLogDir from the log, relocated like the dataDir, or else the only transaction log directory passed. */
 function logDirOf(
   { dataDir, dataLogDir, config }: Layout,
   member: Member | undefined,

@@ -1,4 +1,4 @@
-/* The faults of a running member that follow from a message alone. */
+/* The faults of a running member that a single log message identifies. */
 import { EXPIRY_BURST_MS } from '../../serverlog/faults.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import type { EventKind } from '../../serverlog/rules/rule.ts'
@@ -135,7 +135,7 @@ function leaderAt(members: readonly Member[], { time, member }: MemberEvent): Me
     ({ states }) => states.findLast((state) => state.kind === 'leading' && state.time < time) ?? [],
   )
   const followed = member.states.findLast((state) => /following|observing/.test(state.kind) && state.time < time)
-  // An earlier leader may be the only one whose log was passed.
+  // The user may have passed only the log of an earlier leader.
   const same = elections.find((state) => Math.abs(state.time - (followed?.time ?? Number.NaN)) < ELECTION_MS)
   const witnessed = elections.find(({ member: { states }, run }) => {
     const role = states.findLast((state) => state.kind !== 'serving' && state.time < time)
@@ -158,7 +158,7 @@ function wasServing({ member, order }: MemberEvent): boolean {
   return (member.states.findLast((state) => state.order < order)?.kind ?? 'serving') === 'serving'
 }
 
-/** One fault gives several records, of which only some have the reason. */
+/** One fault produces several records, and only some of them include the reason. */
 function withoutVague(events: readonly MemberEvent[]): readonly MemberEvent[] {
   const topicOf = ({ kind }: MemberEvent): string => (kind === 'port-in-use' ? 'bind-failed' : kind)
   const isVague = ({ kind, advice }: MemberEvent): boolean =>

@@ -20,11 +20,11 @@ import type { DiagnosisFinding } from './result.ts'
 export interface Inputs {
   readonly logs: string[]
   readonly configs: string[]
-  /** Directories that a dataDir or dataLogDir would name. */
+  /** Candidates for a dataDir or dataLogDir. */
   readonly stores: string[]
-  /** The directories of diagnostic bundles. Their manifests say what their files are. */
+  /** The directories of diagnostic bundles. Their files are described by their manifests. */
   readonly bundles: string[]
-  /** The files that were passed by name, or whose name is that of a log. */
+  /** The files that were passed explicitly, or that are named like a log. */
   readonly named: Set<string>
   readonly findings: DiagnosisFinding[]
 }
@@ -111,7 +111,7 @@ function searchOrder(entry: Dirent): number {
   return entry.isDirectory() && !LIKELY_DIRECTORY.test(entry.name) ? 1 : 0
 }
 
-/** Any text file may be a log, so above the limit only those are kept that show the most signs of being one. */
+/** Any text file may be a log. If there are too many files, only the most likely logs are kept. */
 function withLikeliestLogs(inputs: Inputs, paths: ReadonlySet<string>): Inputs {
   const logRank = (file: string): number => {
     if (paths.has(file)) return 0

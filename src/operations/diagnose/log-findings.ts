@@ -64,7 +64,7 @@ export function logFindings(
         ),
       ),
   )
-  // A stall is logged when it ends, so a member that served after the last one can be in the next.
+  // A stall is logged only when it ends, so a member that served after its last stall may be stalled again.
   const reopened = (fault: Problem): Problem =>
     present !== undefined &&
     isLongStall(fault) &&

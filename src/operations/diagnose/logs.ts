@@ -20,9 +20,9 @@ export interface LogOptions {
   readonly progress: Progress
 }
 
-/** What a collection knows about the member that wrote a log. */
+/** The collected information about the member that wrote a log. */
 export interface LogOrigin {
-  /** Undefined if the log may be that of another server on the same host. */
+  /** Undefined if the log may belong to another server on the same host. */
   readonly id: number | undefined
   readonly timeZone: LogOptions['timeZone']
   /** How far the member's clock is ahead. */
@@ -89,7 +89,7 @@ export async function readServerLogs(
     findings.push(incomplete('info', message, undefined, 'Pass only the older logs to see them.'))
   }
   const [streams, events] = [scanned.flatMap((log) => log.streams), store.all()]
-  // The return of a peer is logged at the level INFO.
+  // A peer's return is logged at INFO level.
   for (const log of scanned) if (!log.hasInfo) for (const { departures } of log.streams) departures.clear()
   identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
   const history = historyOf(streams, events, (file) => named.has(file) || origins.has(file))
@@ -132,7 +132,7 @@ function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
 }
 
 /**
- * A collected log is that of its member, also where it shows no id, as in a failed start, or the id of a wrong myid.
+ * Attributes each collected log to its member, even if it shows no id (a failed start) or a wrong one (a wrong myid).
  * The member's faults then count as recovered once it serves again.
  */
 function identify(

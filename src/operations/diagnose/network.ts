@@ -63,7 +63,7 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
     during.filter(
       ({ kind, peer, until: last }) => kind === wanted && peer !== undefined && last - start.time >= ELECTION_MS,
     )
-  // A name that does not resolve is the reason, unless it is only that of one peer that is gone.
+  // Failed name resolution is the cause, unless it affects only one peer that is gone.
   const unresolved = persistent('peer-unresolved')
   const isUnresolved =
     persistent('peer-unreachable').length === 0 &&

@@ -37,7 +37,7 @@ interface Entry {
   readonly concerns: readonly (number | null)[]
 }
 
-/** Whether a code is for what members log about the absence of another, whatever its reason. */
+/** Whether a code is a symptom that members log when another member is absent, for whatever reason. */
 export function isSymptom(code: string): boolean {
   return /^diagnose\.(?:peer-un|no-leader|sync-timeout|election-loop|isolated|session-expiry|log-flood|server-lists)/.test(
     code,

@@ -1,4 +1,4 @@
-/* The state of the ensemble at the time of the health check, and what it says about the problems in the logs. */
+/* The state of the ensemble at the time of the health check, which is used to reassess the problems in the logs. */
 import type { MemberState } from '../../net/observe/model.ts'
 import type { CollectedMember } from './collect/result.ts'
 import { atTime, type Problem } from './problem.ts'
@@ -35,7 +35,7 @@ interface LiveMemberState extends PresentMember {
   readonly reportsServing: boolean
 }
 
-/** How exec fails if the host does not answer at all. */
+/** The exec errors that mean that the host does not respond at all. */
 const NO_ANSWER = /timed out|did not (?:finish|answer|respond)|No route to host|unreachable|Host is down/i
 /** The faults that end when their members serve. */
 const OUTAGE = /^diagnose\.(?:peer-un|no-leader|election-loop|isolated|sync-timeout|leader-epoch-behind)/
@@ -69,7 +69,7 @@ export function resultOf({ at, hasQuorum, members }: LiveState): Present {
   return { at, hasQuorum, members: members.map(({ id, host, condition }) => ({ id, host, condition })) }
 }
 
-/** A member at its connection limit closes the connections of this machine, and serves other addresses. */
+/** A member at its connection limit closes connections from this machine, but still serves other addresses. */
 export function withConnectionLimits(now: LiveState, limited: readonly (number | null)[]): LiveState {
   const members = now.members.map((member): LiveMemberState => {
     const isRefusing =

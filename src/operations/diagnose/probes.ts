@@ -12,12 +12,12 @@ const VISIT_GAP_MS = 90_000
 const RETRIES = { count: 3, ms: 2000 }
 /** A scanner also tries one protocol several times. */
 const RETRIES_IN_SCAN = { count: 10, ms: 5 * 60_000 }
-/** A log without roles that ends this soon after a record may have been cut out to show it. */
+/** A log without role changes that ends this soon after a record may be an excerpt around that record. */
 const EXCERPT_MS = 10_000
 const FREQUENT_PROBES = 10
 
 const REJECTED_GREETING = /^(?:plaintext-port|plaintext-peer|protocol|no-certificate|no-common-cipher)$/
-/** Foreign bytes give these errors, but so do real clients and members. They are probes only during a scan. */
+/** Other protocols cause these errors, but so do real clients and members. They count as probes only during a scan. */
 const UNPARSABLE = /Unreasonable length|Len error|Invalid server id|InitialMessageException|OutOfBounds|BufferUnderflow/
 const IDENTIFIED = /(?:following|observing) the leader|session 0x[1-9a-f]/
 
@@ -57,7 +57,7 @@ function keepsRetrying(visit: readonly MemberEvent[], { count, ms }: typeof RETR
   return occurrences(visit) >= count && !(lastTime(visit) - visit[0]!.time < ms)
 }
 
-/** A scanner sends several protocols, and a monitor always the same one. */
+/** A scanner tries several protocols, whereas a monitor always uses the same one. */
 function isDuringScan(visit: readonly MemberEvent[], foreign: readonly MemberEvent[]): boolean {
   const [from, to] = [visit[0]!.time - VISIT_GAP_MS, lastTime(visit) + VISIT_GAP_MS]
   const addresses = visit.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])

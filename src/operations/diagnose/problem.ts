@@ -9,7 +9,7 @@ export interface Recovery {
   readonly time: number
 }
 
-/** Events that make one finding. */
+/** The events that are reported as one finding. */
 export interface Problem {
   readonly code: string
   readonly severity: Severity
@@ -89,7 +89,7 @@ export function statesAfter({ member, order, until }: MemberEvent): readonly Mem
 
 const SHORT_SERVICE_MS = 1000
 
-/** A member can fail right after it joins, and a follower of 3.4 counts as serving as soon as it starts to sync. */
+/** A member can fail right after it joins, and a 3.4 follower counts as serving as soon as it starts to sync. */
 export function keepsRole(serving: MemberEvent, next: MemberEvent | undefined): boolean {
   if (next !== undefined) return !(next.kind === 'looking' && next.time - serving.time < SHORT_SERVICE_MS)
   const { states, lastTime } = serving.member

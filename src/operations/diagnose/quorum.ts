@@ -58,7 +58,7 @@ export function electionLoops({ members }: History): readonly Problem[] {
   })
 }
 
-/** A member that was elected to a role and failed to take it, in logs that end before the loop shows. */
+/** Finds members that failed to take their role after an election, in logs that end before an election loop shows. */
 export function failedJoins({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, events: all }): Problem[] => {
     const last = all.findLast(({ kind, subject }) => kind === 'join-failed' && subject === undefined)
@@ -161,7 +161,7 @@ function isOutdated(last: MemberEvent): boolean {
   return later.includes('looking') && later.lastIndexOf('serving') > later.indexOf('looking')
 }
 
-/** A peer is known to have been running from its votes in any log, and from its own elections. */
+/** The evidence that a peer was running is its votes in any log, and its own elections. */
 function lastSeen(
   { members }: History,
   { peer }: MemberEvent,

@@ -17,8 +17,8 @@ export interface Ranked {
   /** The first cause of its incident. */
   readonly root: Problem
   /**
-   * Ongoing: an outage of the incident has not ended. Recurring and stopped: its cause is, or is not, logged at the end
-   * of the evidence. Undecided: its kinds of fault never show an end.
+   * Ongoing: an outage of the incident has not ended. Recurring: its cause is still logged at the end of the evidence.
+   * Stopped: its cause is no longer logged there. Undecided: the logs never show the end of such faults.
    */
   readonly incident: 'ongoing' | 'recurring' | 'recovered' | 'stopped' | 'undecided'
   /** Whether the problem has neither a cause nor a consequence. */

@@ -32,7 +32,7 @@ export function waitsOf({ states }: Member): readonly Wait[] {
   return waits
 }
 
-/** Whether the log of a member shows that it was past its start during an event of another member. */
+/** Whether a member's log shows that it had finished starting at the time of another member's event. */
 export function wasRunning({ states }: Member, { time, until }: MemberEvent): boolean {
   const state = states.findLast((one) => one.time < until - ELECTION_MS)
   return (

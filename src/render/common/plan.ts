@@ -9,7 +9,7 @@ import { hiddenText, statesLimit } from './verbose.ts'
 const SHOWN_ZNODES = 20
 const PASSED_NOTE = 'checked: '
 
-/** Check names are fixed in the JSON output. Text output shows these ones in standard terms. */
+/** Check names in the JSON output must not change. Text output replaces these names with standard terms. */
 const CHECK_LABELS: ReadonlyMap<string, string> = new Map([
   ['the next start', 'next startup'],
   ['what it drops', 'data loss at startup'],

@@ -31,7 +31,7 @@ function commonDirectory(files: readonly string[]): string {
   return directory
 }
 
-/** One line for the snapshots and one for the logs, each of which a purge deletes oldest first. */
+/** One line for the snapshots and one for the logs. A purge deletes both oldest first. */
 function purgeLines(steps: readonly PlanStep[]): readonly string[] {
   return [...groupBy(steps, ({ target }) => basename(target).split('.')[0]!)].map(([kind, files]) => {
     const [first, ...others] = files.map(({ target }, i) => (i === 0 ? target : basename(target)))

@@ -6,7 +6,7 @@ import { hiddenText } from '../common/verbose.ts'
 
 type Row = readonly [name: string, fact: Fact<unknown>, value: string | number | null]
 
-/** One line for each fact, with its source. Without --verbose, the known facts besides the directories are counted. */
+/** One line per fact, with its source. Without --verbose, known facts other than the directories are only counted. */
 export function evidenceText(facts: ServerFacts, style: Style): string {
   const { dataDir, dataLogDir, config, myid, role, releases, jvmFlags } = facts
   const rows: readonly Row[] = [

@@ -1,4 +1,4 @@
-/* diagnose as a page: the likely cause, a lane per member, and the evidence. */
+/* The HTML report of `diagnose`: the likely cause, a lane per member, and the evidence. */
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { DiagnoseResult, DiagnosisFinding } from '../../operations/diagnose/result.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'

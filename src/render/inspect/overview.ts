@@ -21,7 +21,7 @@ function row({ kind, path, type, nodes, dataBytes, summary, checked }: Applicati
   return [printable(path), kind, countText(nodes), sizeText(dataBytes), printable(`${type}: ${state}`)]
 }
 
-/** Of many applications of one type, only those with problems are listed. */
+/** If there are many applications of one type, only those with problems are listed. */
 function summaryRows(group: readonly ApplicationSummary[]): Rows {
   const unhealthy = group.filter(({ problems }) => problems > 0)
   const others = group.filter(({ problems }) => problems === 0)

@@ -72,7 +72,7 @@ export function txnParquet(options: ValueOptions, output: ParquetOutput): Parque
     columns.name.set(row, errorName(code))
   }
 
-  /** For the ordinary body in [at, end). */
+  /** Copies the fields of the ordinary record body in [at, end). */
   const copyBody = (row: number, batch: DumpBatch, type: number, at: number, end: number): void => {
     const { view } = batch
     columns.type.set(row, opName(type)!)

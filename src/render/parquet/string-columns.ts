@@ -81,7 +81,7 @@ export class LabelColumn implements Column {
 /** A flattened list, in which each item is one string or the consecutive fields of one struct. */
 export type FlatList = readonly (string | null)[]
 
-/** The definition level of an empty list. That of a null list is 0. */
+/** The definition level of an empty list. A null list has level 0. */
 const EMPTY_LIST = 1
 
 /** A list of strings, or of structs with the given string fields. */

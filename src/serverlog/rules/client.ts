@@ -217,7 +217,7 @@ export function dialedIn(text: string): string | undefined {
   return found?.[1] ?? found?.[2] ?? found?.[3]
 }
 
-/** Text of client messages that can come without a level or at the level INFO. */
+/** The text of client messages that may be logged without a level or at INFO level. */
 export const CLIENT_LITERALS: readonly string[] = [
   'Opening socket connection to server',
   'Session establishment complete',

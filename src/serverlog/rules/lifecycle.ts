@@ -60,7 +60,7 @@ export const LIFECYCLE_RULES: readonly Rule[] = [
     pattern: /user\.dir=(?<workingDirectory>\/[^"]*?)(?: \(org\.apache.*)?\s?$/,
   },
   {
-    // The directory that this message calls datadir is the transaction log directory.
+    // In this message, "datadir" is the transaction log directory.
     literal: 'Created server with tickTime',
     kind: 'fact',
     pattern: / data(?:Log)?dir (?<dataLogDir>.+?)[/\\]version-2 snapdir (?<dataDir>.+?)[/\\]version-2/,

@@ -2,7 +2,7 @@
  * The warnings, errors and exceptions of healthy servers and clients. Everything else is reported.
  *
  * The list follows the logging calls of releases 3.4 to 3.10 and the recordings of healthy ensembles. A message is
- * routine only with the exception that its ordinary cause gives.
+ * routine only if its exception is the one that the harmless cause produces.
  */
 
 export interface Routine {
@@ -28,7 +28,7 @@ const TRANSLATED_DISCONNECT =
   /^null$|forcibly closed|connection was aborted|[^\0-\x7f]|broken pipe|Verbindung|Connexion|Conexi|Conex|Connessione|not running/i
 const ANY = /^/
 
-/** Messages of healthy servers at the level INFO, by which a quiet log is recognized. */
+/** INFO messages of healthy servers, which are used to recognize a quiet log. */
 export const QUIET_SERVER =
   /(?:Accepted|Closed) socket connection (?:from|for client)|Processing \w{4} command from|Established session 0x|Purge task (?:started|completed)|Unable to read additional data from client|Connection request from old client/
 

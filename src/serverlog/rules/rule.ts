@@ -51,7 +51,7 @@ export type SymptomKind =
 
 export type EventKind = StateKind | SymptomKind
 
-/** Matches that update what is known about a member, or that hide a later rule, but are no events. */
+/** Matches that produce no event, but update what is known about a member or suppress a later rule. */
 export type MarkerKind =
   | 'banner'
   | 'client'

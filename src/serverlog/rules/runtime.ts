@@ -258,7 +258,7 @@ export const RUNTIME_RULES: readonly Rule[] = [
     kind: 'leader-lost',
     code: 'diagnose.leader-lost',
   }),
-  // The last attempt of a follower of 3.4 names no address, unlike those before it.
+  // A 3.4 follower logs no address for its last attempt, unlike for the earlier ones.
   { literal: 'Learner.connectToLeader', kind: 'noise', trace: /ConnectException|timed out|NoRouteToHost/ },
   ...symptom('fatal-error', 'diagnose.fatal-error', ['Severe unrecoverable error']),
 ]

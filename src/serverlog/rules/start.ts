@@ -1,4 +1,4 @@
-/* Messages with which a start fails, under the codes that "zkops data doctor" gives for the same fault. */
+/* Startup failure messages. They have the codes that "zkops data doctor" reports for the same faults. */
 import { type Rule, rules } from './rule.ts'
 
 /** The first line of a record that ends a start. */

@@ -69,7 +69,7 @@ export function listingOf({ directory }: Bundle, { id }: CollectedMember): strin
   return lstatSync(file, { throwIfNoEntry: false })?.isFile() ? readTextFile(file, LIMITS.state) : ''
 }
 
-/** The check of a record also deletes the fields that it does not know, so that nothing unchecked is used. */
+/** Validating a record also deletes its unknown fields, so that no unvalidated value is used. */
 type Check = (value: unknown) => boolean
 
 const text: Check = (value) => typeof value === 'string'

@@ -17,7 +17,7 @@ export interface Output {
 
 const OUTPUT_WAIT_MS = 2000
 
-/** Output above `maxBytes` displaces the oldest. */
+/** If the output exceeds `maxBytes`, the oldest part is dropped. */
 export async function capture(
   command: MemberCommand,
   { timeoutMs, signal }: Limits,

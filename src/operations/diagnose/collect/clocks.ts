@@ -2,12 +2,12 @@
 import type { ClockReading } from '../../../ensemble/survey/model.ts'
 import { offsetName, timeZoneOf } from '../../../support/time-zone.ts'
 
-/** Synchronized clocks agree more closely than they can be measured, so a smaller difference is not corrected. */
+/** The measurement is less precise than clock synchronization, so a difference below this is not corrected. */
 const TOLERANCE_MS = 250
 
 /**
  * How far each clock is ahead of the reference: the clock that most others agree with, this machine's included. The
- * result is 0 unless the readings prove a difference, and null without a reading.
+ * result is 0 if the difference is not significant, and null without a reading.
  */
 export function clockOffsets(readings: readonly (ClockReading | undefined)[]): readonly (number | null)[] {
   const clocks = [{ minMs: 0, maxMs: 0 }, ...readings.filter((reading) => reading !== undefined)]
@@ -23,8 +23,8 @@ function agree(a: ClockReading, b: ClockReading): boolean {
 }
 
 /**
- * The zone of a server's log times: that of its JVM if one is set, else the host's. A name also gives the offset before
- * a change to daylight saving time, but the host's names count only if they match its current offset.
+ * The time zone of a server's logs: the JVM's zone if one is set, or else the host's. A zone name also gives the offset
+ * before a daylight saving transition, but a name from the host is used only if it matches the host's current offset.
  */
 export function logZone(
   jvmZones: readonly (string | undefined)[],

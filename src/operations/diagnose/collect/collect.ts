@@ -49,7 +49,7 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
   registerTemporaryName(directory, save ?? ensemble)
   progress.start(`collecting from the members of ${ensemble}`, target.servers.length, 'items')
   const surveyLimits = { timeoutMs: live.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
-  // The check comes before the logs are read, so that they cover what it saw.
+  // Run the health check before reading the logs, so that the logs cover the time of the check.
   const [health, ...all] = await Promise.all([
     checkLive(live, true, signal),
     ...target.servers.map((server) => surveyMember(server, surveyLimits)),

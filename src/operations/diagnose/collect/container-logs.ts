@@ -4,7 +4,7 @@ import { type MemberCommand, throughExec } from '../../../net/remote/command.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
 export interface ContainerLog {
-  /** The command, as the source of the log is named. */
+  /** The command, in the form that is reported as the source of the log. */
   readonly source: string
   readonly name: string
   readonly command: MemberCommand

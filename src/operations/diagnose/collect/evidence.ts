@@ -74,7 +74,7 @@ function originsOf(bundle: Bundle): (readonly [string, LogOrigin])[] {
   const myids = members.map((member) => myidOf(bundle, member))
   return members.flatMap(({ id: listed, hostname, clockOffsetMs, logs }, i) =>
     logs.map(({ file, source, timeZone: name }) => {
-      // Peers know a member by its myid, unless that is the id of another.
+      // Peers identify a member by its myid, unless another member has the same id.
       const isUnique = myids[i] !== null && myids.filter((myid) => myid === myids[i]).length === 1
       const readers = members.filter(
         (one) => one.hostname === hostname && one.logs.some((log) => log.source === source),

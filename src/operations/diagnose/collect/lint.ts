@@ -60,7 +60,7 @@ function judgeMember(
   if (dynamicFile !== undefined && !isKnown('dynamic')) return []
   const copies = new Map([[`${settings.get('dataDir')}/myid`, copy('myid')]])
   if (dynamicFile !== undefined) copies.set(dynamicFile, copy('dynamic'))
-  // The manifest has each argument whole, whereas a shell would split one with spaces in java.env.
+  // The manifest stores each argument intact, whereas a shell would split a java.env argument that contains spaces.
   const javaEnv = join(directory, memberDirectory(collected.id), 'java.env')
   const jvm = collected.jvmFlags.length === 0 ? undefined : parseJvmFlags(javaEnv, collected.jvmFlags)
   const loaded = loadMember(copy('config'), undefined, copies, jvm)

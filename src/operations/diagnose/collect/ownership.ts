@@ -1,4 +1,4 @@
-/* Finds the data files that the server's user cannot use, in the listing that a bundle has of them. */
+/* Finds the data files that the server's user cannot access, using the directory listing in a bundle. */
 
 export interface ForeignFile {
   readonly path: string

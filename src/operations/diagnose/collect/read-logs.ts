@@ -23,7 +23,7 @@ import { ownRecords } from './own-records.ts'
 export interface RawLog {
   /** The path on the member, or the command that printed it. */
   readonly source: string
-  /** A proposal for the name of the copy. */
+  /** The suggested file name for the copy. */
   readonly name: string
   /** One character per byte. */
   readonly text: string
@@ -36,7 +36,7 @@ export interface RawLog {
 export interface RawLogs {
   readonly logs: readonly RawLog[]
   readonly problems: readonly string[]
-  /** The problems of sources that may or may not hold a log. */
+  /** Problems with sources that may not contain a log. Omitted if the search found a running server's log. */
   readonly hidden?: readonly string[]
   /** Whether a log exists, even if it has nothing from the period. */
   readonly isFound: boolean
@@ -54,7 +54,7 @@ export const NO_LOGS: RawLogs = { logs: [], problems: [], isFound: false }
 const CONTAINER = 'container'
 /** The search includes home directories, which are rarely readable and rarely contain the logs. */
 const HOME = /^\/(?:root|home\/[^/]+)$/
-/** An empty or old file has no content to judge it by. */
+/** The default log file name. An empty or old file has no content by which it could be recognized. */
 const STOCK_NAME = /\/zookeeper(?:-[^/]+-server-[^/]+)?\.log$/
 /** journalctl prints the second message if no unit matches a pattern. */
 const NO_JOURNAL = /No journal files were found|filter for units: No data available/
