@@ -32,11 +32,15 @@ const CONFIG = '/etc/zookeeper/zoo.cfg'
 const DATA = '/var/lib/zookeeper'
 const MEMBERSHIP = "'^(server[.]|dynamicConfigFile=|standaloneEnabled=)'"
 
-/** Servers rewrite zoo.cfg, so a state is removed by another edit, not from a copy. */
+/**
+ * Servers rewrite zoo.cfg, so a state is removed by another edit, not from a copy. The edits keep the modification time.
+ * Otherwise `health.restart-pending` would report them or not, depending on how long the server has been running.
+ */
 function shell(apply: string, heal: string, where: 'one' | 'all' = 'one'): State['apply'] {
   return async ({ host, all }) => {
     const run = async (script: string): Promise<void> => {
-      for (const one of where === 'all' ? all : [host]) await one.must(`set -e; ${script}`)
+      for (const one of where === 'all' ? all : [host])
+        await one.must(`set -e; touch -r ${CONFIG} /tmp/modified; ${script}; touch -r /tmp/modified ${CONFIG}`)
     }
     await run(apply)
     return () => run(heal)
