@@ -29,13 +29,14 @@ export async function findElectors(survey: Survey, owner: Owner, report: Report)
   const electors = await Promise.all(marked.map((directory) => identify(directory, survey)))
   const found: TreeNode[] = []
   for (const group of groupBy(electors, ({ directory }) => parentPath(directory.path)).values()) {
-    const usual = group.find((elector) => elector.owner !== undefined)?.owner
+    const defaultOwner = group.find((elector) => elector.owner !== undefined)?.owner
     for (const elector of group) {
-      if ((elector.owner ?? usual) === owner) found.push(elector.directory)
-      else if (usual === undefined) reportUnknown(elector.directory, report)
+      if ((elector.owner ?? defaultOwner) === owner) found.push(elector.directory)
+      else if (defaultOwner === undefined) reportUnknown(elector.directory, report)
     }
     const { parent } = group[0]!.directory
-    if (parent === undefined || parent.path === '/' || group.some((one) => (one.owner ?? usual) !== owner)) continue
+    if (parent === undefined || parent.path === '/' || group.some((one) => (one.owner ?? defaultOwner) !== owner))
+      continue
     // Next to an election, an empty directory that once had children is an election whose nodes resigned gracefully.
     found.push(...[...parent.children()].filter((node) => isVacant(node) && (node.creates ?? 0) >= 2))
   }

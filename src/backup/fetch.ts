@@ -22,7 +22,7 @@ import { MIXED_TEXT } from './legacy/branch-findings.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
 import { type FetchContext, type Materialized, materialize } from './materialize.ts'
-import { branchFindings, endFindings, interludeFindings, omittedFindings } from './point-findings.ts'
+import { branchFindings, endFindings, omittedFindings, skippedTimelineFindings } from './point-findings.ts'
 import { rangesHint, requireRestorable, resolveReading, selectPoint } from './select-point.ts'
 import { selectBranch, selectTimeline, sharingTime } from './select-timeline.ts'
 
@@ -101,7 +101,7 @@ async function fetchFromTimeline(
       ...(isEnd ? await endFindings(catalog, timeline, history, at.timeMs) : []),
       ...(isEnd || at.timeMs === undefined || request.timeline !== undefined
         ? []
-        : await interludeFindings(catalog, timeline, last, at.timeMs, request.signal)),
+        : await skippedTimelineFindings(catalog, timeline, last, at.timeMs, request.signal)),
     ]
     return { ...files, timeline, history, base, zxid: last, text, findings }
   })

@@ -21,7 +21,7 @@ export async function beforeDeletion(
 
   async function search(path: string, part: readonly Piece[]): Promise<DeletionSearch> {
     const { directory, juteMaxbuffer, remove } = await materialize(repository, { snapshots: [], pieces: part }, context)
-    return lastDeletion(path, { ...context, places: [directory], juteMaxbuffer }).finally(remove)
+    return lastDeletion(path, { ...context, logPaths: [directory], juteMaxbuffer }).finally(remove)
   }
 
   /** Returns the start index of the batch of logs that ends before `end`. */

@@ -6,7 +6,7 @@
  * because a new leader would commit them, but they are unconfirmed until a majority has logged them, or a snapshot or
  * a later epoch contains them.
  */
-import { counterOf, epochOf, isFirstOfAll } from '../formats/zxid.ts'
+import { counterOf, epochOf, isInitialZxid } from '../formats/zxid.ts'
 import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import { Cover } from './cover.ts'
 import { logOrder } from './entry-order.ts'
@@ -199,7 +199,7 @@ export class History {
       if (afterZxid !== undefined)
         bases.push({ snapshot, afterZxid, fromZxid: endZxid, toZxid: this.reachFrom(afterZxid) })
     }
-    if (first !== undefined && isFirstOfAll(first) && floorZxid < first && !this.#hasPast(first)) {
+    if (first !== undefined && isInitialZxid(first) && floorZxid < first && !this.#hasPast(first)) {
       const earlier = bases.filter(({ fromZxid }) => fromZxid < first).length
       bases.splice(earlier, 0, { snapshot: null, afterZxid: 0n, fromZxid: first, toZxid: this.#runEnds[0]! })
     }

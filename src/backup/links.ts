@@ -5,7 +5,7 @@ import type { EpochLink, LogEntry, Position, SnapshotEntry } from './format.ts'
 import { isAbandoned } from './legacy/abandoned-link.ts'
 
 /** The assumed number of voters, unless a configuration states it or more members have been seen. */
-const USUAL_VOTERS = 3
+const DEFAULT_VOTERS = 3
 
 /** No committed transaction is above `after` and below `start`, the zxid with counter 0 of an epoch. */
 export interface Link {
@@ -70,7 +70,7 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
   return positions.flatMap(({ zxid }) => {
     const peers = positions.filter((other) => epochOf(other.zxid) === epochOf(zxid))
     const known = peers.flatMap(({ voters }) => voters ?? [])
-    const voters = Math.max(...(known.length > 0 ? known : [USUAL_VOTERS, new Set(peers.map(memberOf)).size]))
+    const voters = Math.max(...(known.length > 0 ? known : [DEFAULT_VOTERS, new Set(peers.map(memberOf)).size]))
     return 2 * new Set(peers.filter((other) => other.zxid >= zxid).map(memberOf)).size >= voters ? [zxid] : []
   })
 }

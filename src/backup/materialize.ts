@@ -51,7 +51,7 @@ export async function materialize(
   await repository.decryption()
   const objects = [...snapshots.map(({ snapshot }) => snapshot), ...pieces.map(({ log }) => log)]
   const temporary = await temporaryDirectory('zkops-backup-').catch((error) => Promise.reject(temporaryError(error)))
-  const versionDirectory = join(temporary.folder, 'version-2')
+  const versionDirectory = join(temporary.directory, 'version-2')
   const failed = new AbortController()
   const combinedSignal = AbortSignal.any([signal, failed.signal])
   const files: [string, AsyncIterable<Uint8Array>][] = [
@@ -87,7 +87,7 @@ export async function materialize(
   } finally {
     progress.finish()
   }
-  return { directory: temporary.folder, objects, juteMaxbuffer: juteMaxbufferFor(objects), remove: temporary.remove }
+  return { directory: temporary.directory, objects, juteMaxbuffer: juteMaxbufferFor(objects), remove: temporary.remove }
 }
 
 /** A `jute.maxbuffer` that is large enough to read the objects. */

@@ -73,7 +73,7 @@ export async function endFindings(
 }
 
 /** Names the timelines that were written entirely between the selected transaction and the requested time. */
-export async function interludeFindings(
+export async function skippedTimelineFindings(
   catalog: Catalog,
   timeline: number,
   zxid: bigint,

@@ -1,5 +1,5 @@
 /* Turns a point in time into a zxid of the committed history, or explains why it cannot be restored. */
-import { chooseReading, type ResolvedPointInTime } from '../datadir/read/resolve-point-in-time.ts'
+import { disambiguate, type ResolvedPointInTime } from '../datadir/read/resolve-point-in-time.ts'
 import { counterOf } from '../formats/zxid.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
@@ -26,26 +26,26 @@ export const spanText = ({ fromZxid, toZxid }: Span): string =>
 
 /** Resolves input that has two possible interpretations. Throws `usage.ambiguous-id`. */
 export function readingIn(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
-  if ((pointInTime.localMs ?? pointInTime.hexReading) === undefined) return { moment: pointInTime }
+  if ((pointInTime.localMs ?? pointInTime.hexReading) === undefined) return { pointInTime }
   const histories = catalog.timelines.map(({ id }) => catalog.history(id))
   const spans = histories.flatMap(({ pieces: [first, ...later] }) => {
     if (first === undefined) return []
     const last = later.at(-1) ?? first
     return { firstZxid: first.fromZxid, lastZxid: last.toZxid, firstMs: first.log.minMs, lastMs: last.log.maxMs }
   })
-  const reading = chooseReading(pointInTime, {
+  const reading = disambiguate(pointInTime, {
     spans,
     exists: (zxid) => histories.some((one) => one.baseOf(zxid) !== undefined),
   })
   // A Unix time has whole seconds, so the second in which the logs begin can precede their first transaction.
   const isFirstSecond =
-    reading.moment.timeMs === pointInTime.unixMs && (pointInTime.unixMs ?? Infinity) < (spans[0]?.firstMs ?? 0)
-  return isFirstSecond ? { moment: { beforeZxid: spans[0]!.firstZxid } } : reading
+    reading.pointInTime.timeMs === pointInTime.unixMs && (pointInTime.unixMs ?? Infinity) < (spans[0]?.firstMs ?? 0)
+  return isFirstSecond ? { pointInTime: { beforeZxid: spans[0]!.firstZxid } } : reading
 }
 
 /** Like `readingIn`, but for a restore. Also throws `refused.time-zone`. */
 export function resolveReading(catalog: Catalog, given: PointInTime): PointInTime {
-  const { moment: pointInTime, refusal } = readingIn(catalog, given)
+  const { pointInTime, refusal } = readingIn(catalog, given)
   if (refusal !== undefined) throw new ZkopsError('refused.time-zone', refusal.why)
   return pointInTime
 }

@@ -29,7 +29,7 @@ export interface RepositorySource extends RepositoryOptions {
 
 export interface FetchedSource extends Pick<DataInput, 'refusal' | 'point'> {
   /** The temporary data directory. Its latest tree is the requested one. */
-  readonly place: string
+  readonly location: string
   readonly juteMaxbuffer: number
   readonly findings: readonly Finding[]
 }
@@ -68,7 +68,7 @@ export function fetchTree(
   context: FetchContext,
 ): Promise<FetchedSource> {
   return withCatalog(source, context, async (catalog) => {
-    const { moment: at, refusal } = readingIn(catalog, request.at ?? {})
+    const { pointInTime: at, refusal } = readingIn(catalog, request.at ?? {})
     const fetchedPoint = await fetchPointInTime(catalog, { ...context, at, timeline: source.timeline })
     const { history } = request
     const files =
@@ -125,7 +125,13 @@ async function withCatalog(
     const { directory, timeline, juteMaxbuffer, findings: own, refusal, point } = await fetch(catalog)
     const findings = source.timeline === undefined ? [...own, ...unreadTimelines(catalog, timeline)] : own
     registerTemporaryName(directory, `${repository.store.location}@timeline-${timeline}`)
-    return { place: directory, juteMaxbuffer: Math.max(juteMaxbuffer, source.juteMaxbuffer), findings, refusal, point }
+    return {
+      location: directory,
+      juteMaxbuffer: Math.max(juteMaxbuffer, source.juteMaxbuffer),
+      findings,
+      refusal,
+      point,
+    }
   })
   const { path } = source
   if (path === undefined) return fetched

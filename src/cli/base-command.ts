@@ -217,13 +217,13 @@ export abstract class StreamCommand extends ZkopsCommand {
   protected override endsWithReader = true
 
   /** The flag to suggest instead of `--json`. */
-  protected readonly instead: string = '--format jsonl'
+  protected readonly jsonAlternative: string = '--format jsonl'
 
   protected override async init(): Promise<void> {
     await super.init()
     const end = this.argv.indexOf('--')
     if (!(end === -1 ? this.argv : this.argv.slice(0, end)).includes('--json')) return
     const name = this.id?.replaceAll(':', ' ')
-    throw new ZkopsError('usage.stream', `${name} writes a stream, so it takes no --json: use ${this.instead}`)
+    throw new ZkopsError('usage.stream', `${name} writes a stream, so it takes no --json: use ${this.jsonAlternative}`)
   }
 }

@@ -1,72 +1,80 @@
 /** An environment variable. With `flags`, only commands that have one of those flags read it; otherwise all do. */
 interface Variable {
   readonly name: string
-  readonly what: string
+  readonly description: string
   readonly flags?: readonly string[]
 }
 
 export const ENVIRONMENT: readonly Variable[] = [
-  { name: 'ZKOPS_ENSEMBLE', what: 'ensemble in zkops.yaml to use when --ensemble is not passed', flags: ['ensemble'] },
+  {
+    name: 'ZKOPS_ENSEMBLE',
+    description: 'ensemble in zkops.yaml to use when --ensemble is not passed',
+    flags: ['ensemble'],
+  },
   {
     name: 'ZKOPS_PASSWORD',
-    what: 'password for --auth-user; --password-file takes precedence',
+    description: 'password for --auth-user; --password-file takes precedence',
     flags: ['auth-user'],
   },
   {
     name: 'ZKOPS_CLIENT',
-    what: 'ZooKeeper client for sessions: builtin or native (default: builtin; the canary prefers native)',
+    description: 'ZooKeeper client for sessions: builtin or native (default: builtin; the canary prefers native)',
     flags: ['auth-user'],
   },
   {
     name: 'ZKOPS_REPLY_LIMIT',
-    what: 'maximum size of one reply from a server (default: 256MiB)',
+    description: 'maximum size of one reply from a server (default: 256MiB)',
     flags: ['auth-user'],
   },
   {
     name: 'ZKOPS_ADMIN_PASSWORD',
-    what: 'password for --admin-auth-user; --admin-password-file takes precedence',
+    description: 'password for --admin-auth-user; --admin-password-file takes precedence',
     flags: ['admin-auth-user'],
   },
-  { name: 'KRB5_CONFIG, KRB5CCNAME', what: 'Kerberos configuration file and ticket cache for --jaas', flags: ['jaas'] },
+  {
+    name: 'KRB5_CONFIG, KRB5CCNAME',
+    description: 'Kerberos configuration file and ticket cache for --jaas',
+    flags: ['jaas'],
+  },
   {
     name: 'ZKOPS_MAINTENANCE_DIR',
-    what: 'directory of shared maintenance windows (default: /var/lib/zkops-maintenance)',
+    description: 'directory of shared maintenance windows (default: /var/lib/zkops-maintenance)',
     flags: ['shared', 'splay'],
   },
-  { name: 'ZKOPS_BACKUP_IDENTITY', what: 'default for --identity', flags: ['identity'] },
+  { name: 'ZKOPS_BACKUP_IDENTITY', description: 'default for --identity', flags: ['identity'] },
   {
     name: 'AWS_ENDPOINT_URL',
-    what: 'default for --s3-endpoint; the other AWS_* variables apply too',
+    description: 'default for --s3-endpoint; the other AWS_* variables apply too',
     flags: ['s3-endpoint'],
   },
   {
     name: 'ZKOPS_S3_ADDRESSING_STYLE',
-    what: 'how a custom S3 endpoint names the bucket: path (default) or virtual',
+    description: 'how a custom S3 endpoint names the bucket: path (default) or virtual',
     flags: ['s3-endpoint'],
   },
-  { name: 'ZKOPS_ARCHIVE_LIMIT', what: 'maximum extracted size of an archive (default: 64GiB)' },
-  { name: 'ZKOPS_LOG_LEVEL', what: 'default for --log-level' },
-  { name: 'NO_COLOR, FORCE_COLOR', what: 'disable or force colored output' },
-  { name: 'COLUMNS', what: 'output width, also in a pipe' },
+  { name: 'ZKOPS_ARCHIVE_LIMIT', description: 'maximum extracted size of an archive (default: 64GiB)' },
+  { name: 'ZKOPS_LOG_LEVEL', description: 'default for --log-level' },
+  { name: 'NO_COLOR, FORCE_COLOR', description: 'disable or force colored output' },
+  { name: 'COLUMNS', description: 'output width, also in a pipe' },
   {
     name: 'ZOOKEEPER_HOME',
-    what: 'extracted ZooKeeper distribution that sandboxes run',
+    description: 'extracted ZooKeeper distribution that sandboxes run',
     flags: ['zookeeper-home', 'keep-data'],
   },
-  { name: 'JAVA_HOME', what: 'Java installation that runs sandbox servers', flags: ['zookeeper-home'] },
+  { name: 'JAVA_HOME', description: 'Java installation that runs sandbox servers', flags: ['zookeeper-home'] },
   {
     name: 'ZKOPS_CACHE',
-    what: 'directory of installed releases (default: zkops in XDG_CACHE_HOME or ~/.cache)',
+    description: 'directory of installed releases (default: zkops in XDG_CACHE_HOME or ~/.cache)',
     flags: ['zookeeper-home'],
   },
   {
     name: 'XDG_CONFIG_HOME',
-    what: 'base directory of zkops/zkops.yaml and zkops/templates (default: ~/.config)',
+    description: 'base directory of zkops/zkops.yaml and zkops/templates (default: ~/.config)',
     flags: ['inventory', 'eject', 'profile'],
   },
   {
     name: 'XDG_STATE_HOME',
-    what: 'base directory of journals, health check state and sandboxes, under zkops/ (default: ~/.local/state)',
+    description: 'base directory of journals, health check state and sandboxes, under zkops/ (default: ~/.local/state)',
     flags: ['journal', 'state', 'strict', 'settle', 'zookeeper-home'],
   },
 ]

@@ -7,7 +7,7 @@ export const TABLES: Readonly<Record<string, () => string>> = {
   'exit-codes': () => EXIT_CODE_TABLE.map(([code, meaning]) => `${String(code).padStart(3)}  ${meaning}\n`).join(''),
   environment: () => {
     const width = Math.max(...ENVIRONMENT.map(({ name }) => name.length))
-    return ENVIRONMENT.map(({ name, what }) => `${name.padEnd(width)}  ${what}\n`).join('')
+    return ENVIRONMENT.map(({ name, description }) => `${name.padEnd(width)}  ${description}\n`).join('')
   },
 }
 

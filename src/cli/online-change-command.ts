@@ -21,7 +21,7 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
   static override baseFlags = ChangeCommand.baseFlags
 
   /** Adds the other fields of `prepared` to the result. With `output`, the plan is saved instead of applied. */
-  protected async carryOut<P extends Prepared>(
+  protected async applyPrepared<P extends Prepared>(
     prepared: P,
     flags: { readonly 'dry-run': boolean; readonly execute: boolean; readonly output?: string | undefined },
   ): Promise<(PlanResult | ChangeResult) & Omit<P, 'change' | 'save'>> {

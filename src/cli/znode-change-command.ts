@@ -11,7 +11,7 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   static override baseFlags = ChangeCommand.baseFlags
 
   /** `typed`: what the user has to type on a terminal. A failed check after the change gives exit code 1. */
-  protected async carryOut(
+  protected async applyPrepared(
     { change, details }: PreparedZnodes,
     flags: { readonly 'dry-run': boolean; readonly execute: boolean },
     typed: string | null = null,

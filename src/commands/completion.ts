@@ -24,7 +24,7 @@ export default class Completion extends StreamCommand {
     shell: Args.string({ description: 'shell to generate the script for', options: [...SHELLS], required: true }),
     words: Args.string({ description: 'words typed so far, after --' }),
   }
-  protected override readonly instead = 'the plain output'
+  protected override readonly jsonAlternative = 'the plain output'
 
   async run(): Promise<void> {
     const { args, argv } = await this.parse(Completion)

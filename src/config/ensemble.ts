@@ -4,7 +4,7 @@ import { hostPort, unbracketed } from '../support/host-port.ts'
 import { ipv4, ipv6 } from './java/inet.ts'
 import { JavaError, parseInt64 } from './java/values.ts'
 import type { Setting } from './member.ts'
-import { hasQuorum, spareOf, type VotingGroup, votingGroups } from './quorum.ts'
+import { hasQuorum, quorumMargin, type VotingGroup, votingGroups } from './quorum.ts'
 import { NEWEST_RELEASE_LINE, releaseOf } from './release.ts'
 import { parseServerLine, type ServerSpec } from './verdict/server-line.ts'
 
@@ -72,7 +72,7 @@ export function isQuorum(ensemble: Ensemble, ids: ReadonlySet<bigint>): boolean 
 
 /** Returns how many of `ids` can fail in the worst case without losing quorum. A negative result is the shortfall. */
 export function spareVoters(ensemble: Ensemble, ids: ReadonlySet<bigint>): number {
-  return spareOf(groupsOf(ensemble), (id) => ids.has(id))
+  return quorumMargin(groupsOf(ensemble), (id) => ids.has(id))
 }
 
 function groupsOf(ensemble: Ensemble): readonly VotingGroup<bigint>[] {

@@ -4,7 +4,7 @@ import { LIMITS } from '../support/limits.ts'
 import { readTextInput } from '../support/read-file.ts'
 
 /** Skips `version=` and comments. Throws `usage` unless exactly one source is given, and `input.*`. */
-export async function entriesGiven(
+export async function readMembershipEntries(
   file: string | undefined,
   servers: readonly string[] | undefined,
 ): Promise<string[]> {

@@ -35,7 +35,7 @@ export interface Member {
   readonly ensemble: Ensemble
   readonly myid: MyId
   /** A `.dynamic.next` file exists next to the configuration file. */
-  readonly proposed: boolean
+  readonly hasNextDynamicFile: boolean
   /** Files can be created in the directory of the configuration file. */
   readonly writable: boolean
 }

@@ -46,7 +46,7 @@ export function hasQuorum<Id>(groups: readonly VotingGroup<Id>[], acknowledged: 
  * number of voters missing for a quorum, counting the highest weights first. If no quorum is possible, it is the number
  * of all voters that do not acknowledge.
  */
-export function spareOf<Id>(groups: readonly VotingGroup<Id>[], acknowledged: (id: Id) => boolean): number {
+export function quorumMargin<Id>(groups: readonly VotingGroup<Id>[], acknowledged: (id: Id) => boolean): number {
   const [failuresToLose, votesToWin]: [number[], number[]] = [[], []]
   let missing = 0
   for (const { half, votes } of groups) {

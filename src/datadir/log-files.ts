@@ -24,7 +24,7 @@ export interface FoundLogs {
   /** The zxids of the snapshots at the same paths. */
   readonly snapshots: readonly bigint[]
   /** Directories that are named like logs. */
-  readonly folders: readonly string[]
+  readonly logNamedDirectories: readonly string[]
 }
 
 /**
@@ -45,16 +45,16 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
     }
     const found = await listLogs(await versionDirectoryIn(path))
     // With a separate dataLogDir, the user may pass both directories, so snapshots alone are not an error.
-    if (found.logs.length + found.folders.length + found.snapshots.length === 0) throw noLogs(path)
+    if (found.logs.length + found.logNamedDirectories.length + found.snapshots.length === 0) throw noLogs(path)
     logs.push(...found.logs)
     snapshots.push(...found.snapshots)
-    logNamedDirectories.push(...found.folders)
+    logNamedDirectories.push(...found.logNamedDirectories)
   }
   if (inputPaths.length > 0 && logs.length + logNamedDirectories.length === 0) throw noLogs(inputPaths[0]!)
   const unnamed = logs.filter(({ nameZxid }) => nameZxid === undefined)
   const firsts = new Map<LogFile, bigint>()
   for (const log of logs.length > 1 ? unnamed : []) firsts.set(log, (await firstZxidIn(log.file)) ?? -1n)
-  return { logs: sorted(logs, firsts), snapshots, folders: logNamedDirectories }
+  return { logs: sorted(logs, firsts), snapshots, logNamedDirectories }
 }
 
 function noLogs(path: string): ZkopsError {
@@ -79,7 +79,7 @@ export async function listLogs(directory: string): Promise<FoundLogs> {
   return {
     logs: sorted(inputPaths(false).map(logFile)),
     snapshots: entries.map(({ name }) => zxidFromName(name, 'snapshot')).filter((zxid) => zxid !== undefined),
-    folders: inputPaths(true),
+    logNamedDirectories: inputPaths(true),
   }
 }
 

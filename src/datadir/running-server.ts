@@ -97,7 +97,7 @@ async function byProcess(root: string): Promise<RunningServer | undefined> {
     return { evidence: 'process', pid, why: `process ${pid} is a ZooKeeper server started with ${argv.at(-1)}` }
   }
   for (const { pid, words: argv } of own === undefined ? [] : await embeddedCandidates()) {
-    for (const path of argv.slice(1).map((word) => word.replace(/^-[^=]*=/, ''))) {
+    for (const path of argv.slice(1).map((arg) => arg.replace(/^-[^=]*=/, ''))) {
       // A program may name a directory such as "." for any purpose, so only configuration files count.
       if (!(await configuredDirectories(pid, path)).includes(own)) continue
       return { evidence: 'process', pid, why: `Java process ${pid} listens on a port and was started with ${path}` }
@@ -160,22 +160,24 @@ export async function isAnotherServer(socket: string, root: string): Promise<boo
 async function directoriesIn(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
   // ZooKeeperServerMain also accepts "PORT DATADIR [TICKTIME [MAXCNXNS]]".
   const [, dataDir] = command.slice(command.findIndex(isServerMain) + 1)
-  return dataDir === undefined ? configuredDirectories(pid, command.at(-1)!) : [await identity(seenBy(pid, dataDir))]
+  return dataDir === undefined
+    ? configuredDirectories(pid, command.at(-1)!)
+    : [await identity(pathForProcess(pid, dataDir))]
 }
 
 async function configuredDirectories(pid: number, config: string): Promise<readonly (string | undefined)[]> {
-  const found = await stat(seenBy(pid, config)).catch(() => undefined)
+  const found = await stat(pathForProcess(pid, config)).catch(() => undefined)
   if (!found?.isFile() || found.size > MAX_CONFIG_BYTES) return []
-  const settings = properties(await textOrEmpty(seenBy(pid, config)))
+  const settings = properties(await textOrEmpty(pathForProcess(pid, config)))
   const named = [settings.get('dataDir'), settings.get('dataLogDir')].filter((one) => one !== undefined)
-  return Promise.all(named.map((one) => identity(seenBy(pid, one))))
+  return Promise.all(named.map((one) => identity(pathForProcess(pid, one))))
 }
 
 /** Larger files on a command line, such as jars, are not read as configuration. */
 const MAX_CONFIG_BYTES = 1 << 20
 
 /** The path is not normalized, because ".." has to be resolved after the link in /proc. */
-function seenBy(pid: number, path: string): string {
+function pathForProcess(pid: number, path: string): string {
   return `/proc/${pid}/${path.startsWith('/') ? 'root' : 'cwd'}/${path}`
 }
 

@@ -78,7 +78,8 @@ export async function storedLogin(target: Target): ReturnType<NonNullable<Observ
 function quorumRules({ membership, members }: Overview, { servers }: Target): Membership | null {
   if (membership !== null && membership.from !== 'voting-view') return membership
   const groups = groupBy(servers, ({ group }) => (group === null ? undefined : String(group)))
-  if (groups.size === 0 && (membership !== null || !members.some(({ place }) => place.loopbackOnly))) return membership
+  if (groups.size === 0 && (membership !== null || !members.some(({ address }) => address.loopbackOnly)))
+    return membership
   const entries = servers.map(
     ({ id, host, ports, role }) => `server.${id}=${hostPort({ host, port: ports.quorum })}:${ports.election}:${role}`,
   )
@@ -91,13 +92,13 @@ function quorumRules({ membership, members }: Overview, { servers }: Target): Me
 }
 
 async function openSession(
-  { place }: ObservedMember,
+  { address }: ObservedMember,
   options: ObserveOptions,
 ): Promise<number | 'timeout' | 'rejected'> {
-  const at = clientEndpoint({ place, tls: options.tls })
+  const at = clientEndpoint({ address, tls: options.tls })
   if (at === null) return 'rejected'
   const { probeSession } = await import('../net/client/session-probe.ts')
-  return probeSession({ host: place.host, ...at }, options)
+  return probeSession({ host: address.host, ...at }, options)
 }
 
 /** Guessed client ports may all belong to one server. If all report the same role, session ids identify them. */
@@ -108,11 +109,11 @@ async function dropAliases(
   if (!['leading', 'following'].some((state) => members.every((member) => stateOf(member) === state))) return members
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
-      const { place, answer } = member
-      const id = place.guessed && answer?.id === null && !isKeeper(member) ? await openSession(member, options) : null
-      if (typeof id !== 'number' || place.id === null || id === place.id % 256) return member
-      const message = `${addressKey(place)} answers as server ${id}`
-      return { place, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
+      const { address, answer } = member
+      const id = address.guessed && answer?.id === null && !isKeeper(member) ? await openSession(member, options) : null
+      if (typeof id !== 'number' || address.id === null || id === address.id % 256) return member
+      const message = `${addressKey(address)} answers as server ${id}`
+      return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
     }),
   )
 }
@@ -125,12 +126,13 @@ async function identifyTwins(
   const isTwin = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
     a !== b &&
     b.answer !== null &&
-    clientEndpoint({ place: a.place, tls: null })?.port === clientEndpoint({ place: b.place, tls: null })?.port &&
-    sameHost(a.place.host, b.place.host, options.timeoutMs)
+    clientEndpoint({ address: a.address, tls: null })?.port ===
+      clientEndpoint({ address: b.address, tls: null })?.port &&
+    sameHost(a.address.host, b.address.host, options.timeoutMs)
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
-      const { place, answer } = member
-      if (answer?.id !== null || place.id === null || place.id > 255 || isKeeper(member)) return member
+      const { address, answer } = member
+      if (answer?.id !== null || address.id === null || address.id > 255 || isKeeper(member)) return member
       if (!['leading', 'following', 'observing'].includes(answer.state)) return member
       if (!(await Promise.all(members.map((other) => isTwin(member, other)))).includes(true)) return member
       const id = await openSession(member, options)
@@ -143,15 +145,15 @@ function markTlsProblems(members: readonly ObservedMember[], options: ObserveOpt
   const allSilent = members.every(({ answer }) => answer === null)
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
-      const { place, answer, failures } = member
-      const at = clientEndpoint({ place, tls: options.tls })
+      const { address, answer, failures } = member
+      const at = clientEndpoint({ address, tls: options.tls })
       const { code = '', stalled = false } = failures.at(-1) ?? {}
       // Some TLS servers wait for more input after a plaintext four-letter command.
       const suspect = ['server.tls', 'server.answer'].includes(code) || (stalled && allSilent && at?.tls === null)
       if (answer !== null || at === null || !suspect) return member
       const { diagnoseTls } = await import('../net/tls-diagnosis.ts')
       const timeoutMs = options.timeoutMs / 3
-      const problem = await diagnoseTls({ host: place.host, ...at }, { ...options, timeoutMs })
+      const problem = await diagnoseTls({ host: address.host, ...at }, { ...options, timeoutMs })
       if (problem === null) return member
       return {
         ...member,
@@ -179,7 +181,7 @@ async function confirmQuorum(
   const session = await openSession(witness, options)
   if (typeof session === 'number') return { members, confirmed: true }
   if (session === 'timeout' && witness.answer?.via !== 'admin') {
-    const message = `${addressKey(witness.place)} did not accept a session within ${options.timeoutMs} ms`
+    const message = `${addressKey(witness.address)} did not accept a session within ${options.timeoutMs} ms`
     const failures = [...witness.failures, { source: 'client', code: 'server.timeout', message } as const]
     return {
       members: members.map((member) => (member === witness ? { ...member, failures } : member)),

@@ -8,9 +8,9 @@ export function clientAddress({ host, clientPort, securePort }: MemberAddress, s
 }
 
 export const answeringAddresses = (
-  members: readonly Pick<ObservedMember, 'place' | 'answer'>[],
+  members: readonly Pick<ObservedMember, 'address' | 'answer'>[],
   secure: boolean,
 ): string[] =>
-  members.flatMap(({ place, answer }) =>
-    answer === null || answer.refusesClients ? [] : (clientAddress(place, secure) ?? []),
+  members.flatMap(({ address, answer }) =>
+    answer === null || answer.refusesClients ? [] : (clientAddress(address, secure) ?? []),
   )

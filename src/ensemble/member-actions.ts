@@ -29,7 +29,7 @@ export interface ActionMember {
 }
 
 export interface MemberAction {
-  readonly does: 'stop' | 'start' | 'restart' | 'install' | 'disable'
+  readonly verb: 'stop' | 'start' | 'restart' | 'install' | 'disable'
   /** The exact command line. */
   readonly text: string
   /** Throws `stopped.command`, `server.timeout`, `environment.*`, `interrupted`. */
@@ -40,7 +40,7 @@ export interface MemberAction {
 interface Executor {
   readonly exec: string | null
   readonly values: CommandValues
-  readonly commands: readonly (ServerCommand & Pick<MemberAction, 'does'>)[]
+  readonly commands: readonly (ServerCommand & Pick<MemberAction, 'verb'>)[]
   /** --exec replaces the commands of the inventory. */
   readonly overridden: boolean
 }
@@ -59,7 +59,7 @@ export interface MemberActions {
   /** Throws `usage` if a command contains a secret. */
   executor(member: ActionMember, purpose: 'restart' | 'stop'): Executor
   /** Whether the member runs on this machine, so that its files can be read without `exec`. */
-  isHere(member: ActionMember): boolean
+  isLocal(member: ActionMember): boolean
   /** Whether the process is known to have exited, so that waiting for it is pointless. */
   hasEnded(member: ActionMember): Promise<boolean>
 }
@@ -79,7 +79,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   const supplied = exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
   const sandbox = supplied ? null : await findSandbox(members)
   const known = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
-  const actionFor = (verb: MemberAction['does'], member: ActionMember, command: ServerCommand): MemberAction => {
+  const actionFor = (verb: MemberAction['verb'], member: ActionMember, command: ServerCommand): MemberAction => {
     const resolved = (text: string): MemberCommand =>
       memberCommand({ ...command, command: text }, known(member)?.exec ?? null, valuesOf(member, options))
     const resolvedCommand = resolved(command.command)
@@ -118,14 +118,14 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
       const restarting = restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
       const commands = (purpose === 'stop' ? (['stop', 'disable'] as const) : restarting).flatMap((verb) => {
         const command = verb === 'restart' ? restart : server?.[verb]
-        return command == null ? [] : [{ ...command, does: verb }]
+        return command == null ? [] : [{ ...command, verb }]
       })
       for (const { command, where } of commands) {
         refuseWrittenSecret(where === 'here' ? command : `${server?.exec ?? ''} ${command}`)
       }
       return { exec: server?.exec ?? null, values: valuesOf(member, options), commands, overridden: exec !== undefined }
     },
-    isHere: ({ host }) => ownNames().has(host),
+    isLocal: ({ host }) => ownNames().has(host),
     hasEnded: async ({ id }) =>
       sandbox !== null && (await import('../sandbox/ensemble.ts')).processOf(sandbox, id) === undefined,
   }
@@ -160,12 +160,12 @@ async function findSandbox(members: readonly ActionMember[]): Promise<SandboxSpe
 
 function stopOf(spec: SandboxSpec, id: number): MemberAction {
   const run = async () => (await import('../sandbox/ensemble.ts')).stop(spec, [id])
-  return { does: 'stop', text: `zkops sandbox stop ${spec.name} ${id}`, run }
+  return { verb: 'stop', text: `zkops sandbox stop ${spec.name} ${id}`, run }
 }
 
 function startOf(spec: SandboxSpec, id: number): MemberAction {
   const run = async () => (await import('../sandbox/ensemble.ts')).startInBackground(spec, id)
-  return { does: 'start', text: `zkops sandbox start ${spec.name} ${id}`, run }
+  return { verb: 'start', text: `zkops sandbox start ${spec.name} ${id}`, run }
 }
 
 /** The exit code of systemctl for a start that failed or was refused. */
@@ -176,13 +176,13 @@ const JOB_FAILED = 1
  * instead of the limit. `reset` clears the limit. It runs only after a failed start, because sudo may not allow it.
  */
 function commandAction(
-  verb: MemberAction['does'],
+  verb: MemberAction['verb'],
   command: MemberCommand,
   reset: MemberCommand | undefined,
   timeoutMs: number,
 ): MemberAction {
   return {
-    does: verb,
+    verb,
     text: command.text,
     async run(signal) {
       const options = { timeoutMs, signal }

@@ -44,12 +44,12 @@ export interface MemberStatus extends MemberHealth {
 }
 
 export function memberHealth(member: ObservedMember, overview: Overview): MemberHealth {
-  const { place, answer, failures } = member
+  const { address, answer, failures } = member
   return {
     id: idOf(member),
-    host: place.host,
-    clientPort: place.clientPort ?? place.securePort,
-    role: place.role,
+    host: address.host,
+    clientPort: address.clientPort ?? address.securePort,
+    role: address.role,
     state: stateOf(member),
     ...(answer?.product === undefined ? {} : { product: answer.product }),
     version: answer?.version ?? null,

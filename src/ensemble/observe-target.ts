@@ -25,8 +25,8 @@ export async function observeTarget(options: LiveOptions, signal: AbortSignal): 
 export interface FoundOptions extends Pick<ObserveOptions, 'thorough' | 'login' | 'ownLists' | 'keeper'> {
   /** Query only this server, if its address is known in advance. */
   readonly server?: number | undefined
-  readonly met?: ObserveOptions['met']
-  readonly ask?: ObserveOptions['ask']
+  readonly knownMembers?: ObserveOptions['knownMembers']
+  readonly query?: ObserveOptions['query']
   /** The members from an earlier sample. Only these are queried. */
   readonly known?: Pick<Overview, 'members' | 'membership'> | undefined
   readonly observers?: ObserveOptions['observers']
@@ -37,17 +37,18 @@ export interface FoundOptions extends Pick<ObserveOptions, 'thorough' | 'login' 
 
 export async function observeFound(
   found: FoundTarget,
-  { server, met, ask, known, observers, thorough, login, ownLists, keeper, access, signal }: FoundOptions,
+  { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal }: FoundOptions,
 ): Promise<ObservedTarget> {
   const { target } = found
-  const all = known?.members.map(({ place: endpoint }) => endpoint) ?? memberAddressesOf(target)
+  const all = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
   const one =
     server === undefined
       ? undefined
       : all.find(
-          (endpoint) => endpoint.peerHost === undefined && (endpoint.id ?? met?.[addressKey(endpoint)]?.id) === server,
+          (endpoint) =>
+            endpoint.peerHost === undefined && (endpoint.id ?? knownMembers?.[addressKey(endpoint)]?.id) === server,
         )
-  const options = { ...(access ?? (await accessOf(target))), met, ask, observers, ownLists, keeper, signal }
+  const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
   const discover = one === undefined && known === undefined
   const observed = await observeEnsemble(one === undefined ? all : [one], { ...options, discover, thorough, login })
   const complete = observed.membership?.from === 'voting-view' ? null : observed.membership

@@ -48,7 +48,7 @@ export function isCutOff(observed: Observed): boolean {
 
 /** A single address was given and does not respond, so its role and any other members are unknown. */
 export const isSingleServerUnresponsive = ({ members: [first, ...others] }: Observed): boolean =>
-  first?.answer === null && others.length === 0 && first.place.role === null
+  first?.answer === null && others.length === 0 && first.address.role === null
 
 export function cutOffError(code: ErrorCode, before: string = ''): ZkopsError {
   return new ZkopsError(code, `${before}${CUT_OFF}`, { hint: CUT_OFF_HINT })

@@ -46,7 +46,7 @@ const epochOrZero = ({ answer }: ObservedMember): bigint => epochOf(answer?.zxid
 /** `server 3`, or the queried address if the member has no id. */
 export function memberName(member: ObservedMember): string {
   const id = idOf(member)
-  const { host, clientPort, securePort } = member.place
+  const { host, clientPort, securePort } = member.address
   return id === null ? hostText(host, clientPort ?? securePort) : `server ${id}`
 }
 

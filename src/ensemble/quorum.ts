@@ -46,7 +46,7 @@ export function votingMembers(
     (member, i, all) => !voterId(member) || all.findIndex((other) => voterId(other) === voterId(member)) === i,
   )
   if (membership === null) {
-    return unique.filter((member) => member.place.role !== 'observer' && stateOf(member) !== 'observing')
+    return unique.filter((member) => member.address.role !== 'observer' && stateOf(member) !== 'observing')
   }
   const ids = votersOf(membership).map(({ id }) => Number(id))
   const named = unique.filter((member) => ids.includes(voterId(member) ?? -1))

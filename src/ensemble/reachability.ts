@@ -30,14 +30,14 @@ export function markUnreachable(
   quorumConfirmed: boolean,
 ): readonly ObservedMember[] {
   const voting = votingMembers(members, membership)
-  const observers = members.filter(({ place }) => place.role === 'observer')
+  const observers = members.filter(({ address }) => address.role === 'observer')
   const mayServe = (member: ObservedMember): boolean => {
     const votes = voting.includes(member)
     if (votes && quorumConfirmed) return true
     if (isStalled(member) || (!votes && !observers.includes(member))) return false
     const synced = votes ? syncedVoters(members, membership) : syncedObservers(members)
     // An observer may follow an observer master whose count cannot be read from here.
-    if (member.place.loopbackOnly && (synced === null || !votes)) return true
+    if (member.address.loopbackOnly && (synced === null || !votes)) return true
     // The leader keeps counting a frozen member until syncLimit expires.
     const accounted = (votes ? voting : observers).filter((other) =>
       isSilent(other) ? isStalled(other) : isSynced(other),
@@ -61,8 +61,10 @@ const isSynced = (member: ObservedMember): boolean => isServingVoter(member) || 
 
 /** Reports whether the leader's count is high enough to include every unreachable member of this member's role. */
 export function isCountedByLeader(member: ObservedMember, { members, membership }: Overview): boolean {
-  const observes = member.place.role === 'observer'
-  const peers = observes ? members.filter(({ place }) => place.role === 'observer') : votingMembers(members, membership)
+  const observes = member.address.role === 'observer'
+  const peers = observes
+    ? members.filter(({ address }) => address.role === 'observer')
+    : votingMembers(members, membership)
   const synced = observes ? syncedObservers(members) : syncedVoters(members, membership)
   return synced !== null && synced >= peers.filter((peer) => isSynced(peer) || stateOf(peer) === 'unknown').length
 }

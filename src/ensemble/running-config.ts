@@ -18,7 +18,7 @@ export interface RunningMember {
   /** `server 3`, or the queried address. */
   readonly name: string
   readonly host: string
-  readonly place: MemberAddress
+  readonly address: MemberAddress
   readonly state: MemberState
   /** The reported settings by their names in zoo.cfg, plus `serverId`, `quorumPort` and `electionPort`. */
   readonly settings: ReadonlyMap<string, string>
@@ -26,7 +26,7 @@ export interface RunningMember {
   /** Whether it was queried through its `exec`. */
   readonly isRelayed: boolean
   /** If the member reports no settings, the setting that would enable that. */
-  readonly blind: string | null
+  readonly requiredSetting: string | null
 }
 
 export interface RunningConfig {
@@ -73,18 +73,18 @@ function isUp({ answer }: ObservedMember): boolean {
 }
 
 function runningMember(member: ObservedMember): RunningMember {
-  const { place, answer } = member
+  const { address, answer } = member
   const settings = answer?.settings ?? new Map<string, string>()
   return {
     id: idOf(member),
     name: memberName(member),
-    host: place.host,
-    place,
+    host: address.host,
+    address,
     state: stateOf(member),
     settings,
-    adminPort: answer?.via === 'admin' ? place.admin!.port : null,
+    adminPort: answer?.via === 'admin' ? address.admin!.port : null,
     isRelayed: answer?.relay !== undefined,
-    blind: settings.size === 0 ? (answer?.blind[0]?.setting ?? null) : null,
+    requiredSetting: settings.size === 0 ? (answer?.missingData[0]?.setting ?? null) : null,
   }
 }
 

@@ -26,7 +26,7 @@ export type SessionAuth = NonNullable<SessionOptions['auth']>
 export type SessionAccess = Required<Pick<SessionOptions, 'timeoutMs' | 'tls' | 'sasl' | 'auth' | 'routes'>>
 
 export interface LiveContext {
-  readonly ask: SecretPrompt
+  readonly prompt: SecretPrompt
   readonly signal: AbortSignal
   /** A digest login that is already known, or null for none. It replaces that of the target. */
   readonly auth?: SessionAuth | null
@@ -48,7 +48,7 @@ export interface LiveSession {
 /** Throws as findTarget and withSession do. */
 export async function withLiveSession<T>(
   options: LiveOptions | FoundTarget,
-  { ask: prompt, auth, signal, readOnly = false, onConnection }: LiveContext,
+  { prompt, auth, signal, readOnly = false, onConnection }: LiveContext,
   work: (live: LiveSession, opened: SessionOptions) => Promise<T>,
 ): Promise<T> {
   const { target, findings } = 'target' in options ? options : await findTarget(options)

@@ -72,7 +72,7 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
       member,
       template: exec,
       subject: `the exec command of server ${member.id}`,
-      required: commands.some(({ where, does }) => where === 'member' && (member.up || does !== 'stop')),
+      required: commands.some(({ where, verb }) => where === 'member' && (member.up || verb !== 'stop')),
       plausible: overridden || namesHost || namesOwnPod(exec, values),
       probe: () => probeExecutor(exec, values, signal),
     })
@@ -86,7 +86,7 @@ function routesOf(member: Member, { actions, members, purpose, signal }: Executo
       member,
       template: command.command,
       required: false,
-      subject: `the ${command.does} command of server ${member.id} (pod ${found.pod})`,
+      subject: `the ${command.verb} command of server ${member.id} (pod ${found.pod})`,
       plausible: owner?.id === member.id || namesOwnPod(command.command, values),
       async probe() {
         if (owner !== undefined && owner.id !== member.id) {

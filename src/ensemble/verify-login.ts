@@ -28,7 +28,7 @@ export async function verifyLogins(members: readonly ObservedMember[], options: 
   for (const member of serving.slice(0, MAX_ATTEMPTS)) {
     const at = sessionEndpoint(member, tls)
     if (at === null) continue
-    const connect = hostPort({ host: member.place.host, port: at.port })
+    const connect = hostPort({ host: member.address.host, port: at.port })
     try {
       return await withSession({ connect, timeoutMs, tls, sasl, routes, ...(signal && { signal }) }, async () => {})
     } catch (error) {

@@ -10,9 +10,9 @@ export function beginsEpoch(before: bigint, zxid: bigint): boolean {
 }
 
 /** The first transaction of a standalone server, or of an ensemble. */
-export const isFirstOfAll = (zxid: bigint): boolean => zxid === 1n || zxid === 0x1_0000_0001n
+export const isInitialZxid = (zxid: bigint): boolean => zxid === 1n || zxid === 0x1_0000_0001n
 
 /** Whether no transaction is missing between two zxids. `before` is null at the start of the history. */
 export function follows(before: bigint | null, zxid: bigint): boolean {
-  return before === null ? isFirstOfAll(zxid) : zxid <= before + 1n || beginsEpoch(before, zxid)
+  return before === null ? isInitialZxid(zxid) : zxid <= before + 1n || beginsEpoch(before, zxid)
 }

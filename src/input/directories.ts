@@ -3,7 +3,7 @@ import { constants, existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { isRepository } from '../datadir/file-kind.ts'
 import { isDirectory, rootOf, versionDirectoryIn } from '../datadir/log-files.ts'
-import type { DataInput, DataPlace } from '../datadir/resolve/input.ts'
+import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import { type Layout, type LayoutOptions, namedConfig, resolveLayout } from '../datadir/resolve/layout.ts'
 import { pairOf } from '../datadir/resolve/pairs.ts'
 import { ancestors, canonical, hasData, requireReadable, statOf, storeAt } from '../datadir/resolve/stores.ts'
@@ -12,7 +12,7 @@ import { isCode, ZkopsError } from '../support/errors.ts'
 import { quoted } from '../support/shell-words.ts'
 import { warn } from '../support/warn.ts'
 
-export async function serverPlace(options: LayoutOptions): Promise<DataPlace> {
+export async function resolveServerDirectories(options: LayoutOptions): Promise<DataLocation> {
   const layout = singleLayout(serverLayout(options))
   for (const path of [layout.snapshots, layout.logs]) requireReadable(path)
   const snapshots = await versionDirectoryOf(layout.dataDir.value)
@@ -22,10 +22,10 @@ export async function serverPlace(options: LayoutOptions): Promise<DataPlace> {
 }
 
 /** Resolves the directories of several servers. Log directories must be specified for all of them or for none. */
-export async function serverPlaces(
+export async function resolveAllServerDirectories(
   directories: readonly string[],
   { config, logDirs }: { readonly config?: string | undefined; readonly logDirs?: readonly string[] | undefined },
-): Promise<DataPlace[]> {
+): Promise<DataLocation[]> {
   const count = Math.max(directories.length, 1)
   if (logDirs !== undefined && logDirs.length !== count) {
     throw new ZkopsError('usage', `--log-dir was passed ${logDirs.length} times for ${count} directories`, {
@@ -35,13 +35,13 @@ export async function serverPlaces(
   if (config !== undefined && count > 1) {
     throw new ZkopsError('usage', '--config selects one data directory: pass either --config or several directories')
   }
-  const places: DataPlace[] = []
+  const resolvedServers: DataLocation[] = []
   for (let i = 0; i < count; i++)
-    places.push(await serverPlace({ directory: directories[i], config, logDir: logDirs?.[i] }))
-  return places
+    resolvedServers.push(await resolveServerDirectories({ directory: directories[i], config, logDir: logDirs?.[i] }))
+  return resolvedServers
 }
 
-/** Unlike `serverPlace`, accepts missing and undecided directories, which the doctor reports itself. */
+/** Unlike `resolveServerDirectories`, accepts missing and undecided directories, which the doctor reports itself. */
 export function serverLayout(options: LayoutOptions): Layout {
   if (options.directory !== undefined) refuseRepository(options.directory)
   const layout = resolveLayout(options)
@@ -72,7 +72,7 @@ function repositoryAround(path: string): string | undefined {
 
 /** `own` is a named directory that contains logs. */
 export async function logDirectories(options: LayoutOptions, own: string | undefined): Promise<readonly string[]> {
-  const { place: dataPath, logDir, layout } = treeDirectories(options)
+  const { location: dataPath, logDir, layout } = treeDirectories(options)
   const logs = own ?? logDir ?? dataPath
   const { snapshots, error } = storeAt(layout.snapshots)
   if (error !== undefined && logs !== dataPath) warn(`${error.message}. Gaps that a snapshot covers are reported too.`)
@@ -82,7 +82,7 @@ export async function logDirectories(options: LayoutOptions, own: string | undef
 /** The named path keeps its spelling if it is the dataDir or its version-2. */
 export function treeDirectories(
   options: LayoutOptions,
-): Pick<DataInput, 'place' | 'logDir'> & { readonly layout: Layout } {
+): Pick<DataInput, 'location' | 'logDir'> & { readonly layout: Layout } {
   const { directory } = options
   const layout = singleLayout(resolveLayout(options))
   const { dataDir, dataLogDir, snapshots, logs } = layout
@@ -93,7 +93,7 @@ export function treeDirectories(
   }
   const dataPath =
     directory !== undefined && resolve(rootOf(directory)) === resolve(dataDir.value) ? directory : dataDir.value
-  return { place: dataPath, logDir: logs === snapshots ? undefined : (options.logDir ?? dataLogDir.value), layout }
+  return { location: dataPath, logDir: logs === snapshots ? undefined : (options.logDir ?? dataLogDir.value), layout }
 }
 
 /** Warns if a directory has both snapshots and logs, but may still have a separate dataLogDir. */
@@ -112,7 +112,7 @@ export async function isCopyOf(path: string, config: string): Promise<boolean> {
 }
 
 /** Adds a hint to the error for a missing log or snapshot, if its server keeps such files in another directory. */
-export function withOtherHalf(error: unknown, file: string): unknown {
+export function withOtherDirectoryHint(error: unknown, file: string): unknown {
   const kind = /^(log|snapshot)\./.exec(basename(file))?.[1]
   if (!isCode(error, 'input.missing') || kind === undefined || !hasData(storeAt(dirname(file)))) return error
   const { logs, snapshots } = resolveLayout({ directory: dirname(file) })

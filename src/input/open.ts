@@ -9,7 +9,7 @@ import { findLogs, isDirectory, listLogs, versionDirectoryIn } from '../datadir/
 import { isConfigName } from '../datadir/names.ts'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
-import type { DataInput, DataPlace } from '../datadir/resolve/input.ts'
+import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../datadir/resolve/layout.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
@@ -19,13 +19,13 @@ interface DataRequest extends Omit<LayoutOptions, 'directory'> {
   readonly repository?: Omit<RepositorySource, 'juteMaxbuffer'> | undefined
 }
 
-export interface TreePlace extends DataRequest, Partial<TreeRequest> {
-  readonly place?: string | undefined
+export interface TreeLocation extends DataRequest, Partial<TreeRequest> {
+  readonly location?: string | undefined
   /** If `logDir` is the dataDir, it need not contain logs, and no other directory is searched for them. */
   readonly mayLackLogs?: boolean
 }
 
-export type TreeOptions = TreePlace & Omit<ReadLogsOptions, 'places'>
+export type TreeOptions = TreeLocation & Omit<ReadLogsOptions, 'logPaths'>
 /** For a repository, only the logs that overlap `window` are fetched. */
 type LogOptions = DataRequest & ReadLogsOptions & { readonly window?: SelectionFlags }
 type LogInput = ReadLogsOptions & { readonly findings: readonly Finding[] }
@@ -36,22 +36,22 @@ const directories = () => import('./directories.ts')
 /** Throws `usage` and `input.*`, and `refused.*` for a point in time that a repository cannot restore. */
 export function openInput(request: LogOptions, need: 'logs'): Promise<LogInput>
 export function openInput(request: TreeOptions, need: 'tree'): Promise<DataInput>
-export function openInput(request: LayoutOptions, need: 'server'): Promise<DataPlace>
+export function openInput(request: LayoutOptions, need: 'server'): Promise<DataLocation>
 export async function openInput(request: object, need: string): Promise<object> {
-  if (need === 'server') return (await directories()).serverPlace(request)
+  if (need === 'server') return (await directories()).resolveServerDirectories(request)
   return need === 'logs' ? logInput(request as LogOptions) : treeInput(request as TreeOptions)
 }
 
 async function logInput(request: LogOptions): Promise<LogInput> {
-  const { places: paths, config, logDir, window = {}, juteMaxbuffer, signal, progress } = request
+  const { logPaths: paths, config, logDir, window = {}, juteMaxbuffer, signal, progress } = request
   const input = { juteMaxbuffer, signal, progress, findings: [] }
   const source = repositorySource(paths, request)
   if (source !== undefined) {
-    const { place, ...fetched } = await (await import('../backup/source.ts')).fetchLogs(source, window, request)
-    return { ...input, ...fetched, places: [place] }
+    const { location, ...fetched } = await (await import('../backup/source.ts')).fetchLogs(source, window, request)
+    return { ...input, ...fetched, logPaths: [location] }
   }
   if (paths.length === 0 && config === undefined) {
-    if (logDir !== undefined) return { ...input, places: [logDir] }
+    if (logDir !== undefined) return { ...input, logPaths: [logDir] }
     throw new ZkopsError('usage', 'no transaction logs specified', {
       hint: 'Pass log files, a directory, - for standard input, or a zoo.cfg with --config.',
     })
@@ -66,14 +66,17 @@ async function logInput(request: LogOptions): Promise<LogInput> {
     throw new ZkopsError('usage', '--log-dir can be used with only one data directory')
   }
   // The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once.
-  const places = new Map<unknown, string>()
+  const uniquePaths = new Map<unknown, string>()
   for (const server of servers) {
-    for (const place of await logsOf({ ...server, logDir })) {
-      const key = place !== '-' && (await isDirectory(place)) ? resolve(await versionDirectoryIn(place)) : places.size
-      if (!places.has(key)) places.set(key, place)
+    for (const location of await logsOf({ ...server, logDir })) {
+      const key =
+        location !== '-' && (await isDirectory(location))
+          ? resolve(await versionDirectoryIn(location))
+          : uniquePaths.size
+      if (!uniquePaths.has(key)) uniquePaths.set(key, location)
     }
   }
-  return { ...input, places: [...places.values()] }
+  return { ...input, logPaths: [...uniquePaths.values()] }
 }
 
 /** The snapshots are included because they show which gaps are harmless. */
@@ -94,39 +97,40 @@ async function logsOf(server: LayoutOptions): Promise<readonly string[]> {
 }
 
 async function treeInput(request: TreeOptions): Promise<DataInput> {
-  const { place: path, config, at, juteMaxbuffer, signal, progress } = request
+  const { location: path, config, at, juteMaxbuffer, signal, progress } = request
   const input = { at, replayed: (at ?? request.logDir) !== undefined, juteMaxbuffer, signal, progress }
   const source = repositorySource(path === undefined ? [] : [path], request)
   if (source !== undefined) {
     const fetched = await (await import('../backup/source.ts')).fetchTree(source, { ...request, at }, request)
-    const logs = await ifLogs(fetched.place)
+    const logs = await directoryIfHasLogs(fetched.location)
     return { ...input, ...fetched, kind: 'repository', logs, at: undefined, replayed: true }
   }
   if ((path ?? config) === undefined) {
     throw new ZkopsError('usage', 'missing input: pass a snapshot, a data directory, or a zoo.cfg with --config')
   }
   const file = path !== undefined && !isConfigName(path) && (await isFile(path)) ? path : undefined
-  const found: Pick<DataInput, 'place' | 'logDir'> =
+  const found: Pick<DataInput, 'location' | 'logDir'> =
     file !== undefined && config === undefined
-      ? { place: file }
+      ? { location: file }
       : (await directories()).treeDirectories({ ...request, directory: file === undefined ? path : undefined })
   const logDir = file === undefined ? found.logDir : (request.logDir ?? found.logDir)
   // An explicitly passed log directory must have logs. The snapshot directory or a configured one may have none.
   const required = logDir === undefined && request.mayLackLogs ? undefined : request.logDir
-  const logs = required === undefined ? await ifLogs(logDir ?? (file ? undefined : found.place)) : [required]
-  if (file !== undefined) return { ...input, kind: 'file', place: file, logDir, logs }
+  const logs =
+    required === undefined ? await directoryIfHasLogs(logDir ?? (file ? undefined : found.location)) : [required]
+  if (file !== undefined) return { ...input, kind: 'file', location: file, logDir, logs }
   return { ...input, ...found, kind: 'directory', logs }
 }
 
 /** Errors other than a lack of logs are left to the reader, because some commands read only the snapshots. */
-async function ifLogs(directory: string | undefined): Promise<readonly string[]> {
+async function directoryIfHasLogs(directory: string | undefined): Promise<readonly string[]> {
   if (directory === undefined) return []
   return isCode(await findLogs([directory]).catch((error) => error), 'input.no-logs') ? [] : [directory]
 }
 
 async function isFile(path: string): Promise<boolean> {
   const explain = async (error: unknown): Promise<never> =>
-    Promise.reject((await directories()).withOtherHalf(error, path))
+    Promise.reject((await directories()).withOtherDirectoryHint(error, path))
   if (path !== '-' && (await isDirectory(path).catch(explain))) return false
   rejectForeignFile(path)
   return true

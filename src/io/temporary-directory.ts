@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 /** A directory that is deleted by `remove`, or at process exit. */
 export interface TemporaryDirectory {
-  readonly folder: string
+  readonly directory: string
   remove(): Promise<void>
 }
 
@@ -14,7 +14,7 @@ export async function temporaryDirectory(prefix: string): Promise<TemporaryDirec
   const removeNow = () => rmSync(directoryPath, { recursive: true, force: true })
   process.once('exit', removeNow)
   return {
-    folder: directoryPath,
+    directory: directoryPath,
     async remove() {
       process.off('exit', removeNow)
       await rm(directoryPath, { recursive: true, force: true })

@@ -37,7 +37,7 @@ const POST_HANDSHAKE_MS = 150
 
 export interface ChainOptions extends ExchangeOptions {
   /** Closes the connection once the chain has arrived, so that the server logs a disconnect and no rejected peer. */
-  readonly hangUp?: boolean
+  readonly closeAfterChain?: boolean
   /** Carries the handshake instead of a new connection. */
   readonly wire?: Duplex
 }
@@ -78,7 +78,7 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
         failed(error as Error)
       }
       protocol = socket.getProtocol()
-      if (options.hangUp && seen.length > 0) abort()
+      if (options.closeAfterChain && seen.length > 0) abort()
     }
     const abort = () => {
       socket.destroy()

@@ -16,7 +16,7 @@ import {
   type QuorumSystem,
   quorumSystem,
   subsetsOf,
-  survives,
+  toleratedFailures,
   universeOf,
 } from './quorum.ts'
 import { type Phase, type State, type Step, type StepState, stableState, statesOfStep } from './step-states.ts'
@@ -81,7 +81,7 @@ export interface Verdict {
   readonly failures: number
   readonly counterexample: Counterexample | null
   /** The first entry is the initial state. */
-  readonly rests: readonly StepOutcome[]
+  readonly outcomes: readonly StepOutcome[]
 }
 
 /** Throws `usage` for more members than can be checked. */
@@ -98,8 +98,8 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const running = all & ~membersOf(universe, plan.down)
   const wiped = running & membersOf(universe, plan.empty)
   const current = running & ~wiped & ~membersOf(universe, plan.behind)
-  let state: State = { membership: from, running, current, forgetful: wiped }
-  const survived = (of: State) => survives([systemOf(of.membership)], of.current)
+  let state: State = { membership: from, running, current, lostWrites: wiped }
+  const survived = (of: State) => toleratedFailures([systemOf(of.membership)], of.current)
   const failures = plan.failures ?? Math.max(0, Math.min(1, survived(state)))
   const outcomeAfter = (step: number): StepOutcome => ({
     step,
@@ -118,12 +118,12 @@ export function checkPlan(plan: QuorumPlan): Verdict {
       step,
       phase: stepState.phase,
       membership,
-      away: asIds(stepState.away),
+      away: asIds(stepState.unavailable),
       lost: asIds(lost),
       down: asIds(voters & ~stepState.running),
-      behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.forgetful),
-      empty: asIds(voters & stepState.forgetful),
-      observing: asIds(voters & stepState.current & ~stepState.acting & ~stepState.away),
+      behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.lostWrites),
+      empty: asIds(voters & stepState.lostWrites),
+      observing: asIds(voters & stepState.current & ~stepState.acting & ~stepState.unavailable),
       quorums: quorums.map(asIds),
       old: kind === 'two-leaders' ? stepState.electing[0]! : null,
     }
@@ -145,7 +145,7 @@ export function checkPlan(plan: QuorumPlan): Verdict {
     state = next
     outcomes.push(outcomeAfter(i + 1))
   }
-  return { safe: counterexample === null, failures, counterexample, rests: outcomes }
+  return { safe: counterexample === null, failures, counterexample, outcomes }
 }
 
 interface Violation {
@@ -168,11 +168,14 @@ function violationIn(
   }
   for (let size = 0; size <= (emptyReturns ? budget : 0); size++) {
     for (const lost of subsetsOf(acting, size)) {
-      const wiped = stepState.forgetful | lost
+      const wiped = stepState.lostWrites | lost
       if (wiped === 0) continue
       for (const membership of electing) {
         for (const before of electing) {
-          const quorums = disjointQuorums(systemOf(before), systemOf(membership), { certain: acting, forgetful: wiped })
+          const quorums = disjointQuorums(systemOf(before), systemOf(membership), {
+            certain: acting,
+            lostWrites: wiped,
+          })
           if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
         }
       }

@@ -16,9 +16,10 @@ export function counterexampleText(example: Counterexample, names: Names): strin
   }
   if (kind === 'lost-writes') {
     const wiped = [...example.empty, ...lost]
-    const away = lost.length === 0 ? '' : `, if ${all(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
+    const unavailable =
+      lost.length === 0 ? '' : `, if ${all(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
     const writes = `writes that ${all(first!, names)} acknowledged`
-    return `${when}${away}, ${all(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${all(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
+    return `${when}${unavailable}, ${all(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${all(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
   }
   const short = [neededText(membership), ...absences(example, names)].join(', ')
   if (kind === 'undecided') {
@@ -28,7 +29,7 @@ export function counterexampleText(example: Counterexample, names: Names): strin
   return `${when}, the ensemble has no quorum: ${short}`
 }
 
-function whenText(step: number, phase: Phase, away: string): string {
+function whenText(step: number, phase: Phase, unavailable: string): string {
   switch (phase) {
     case 'before':
       return 'before step 1'
@@ -39,9 +40,9 @@ function whenText(step: number, phase: Phase, away: string): string {
     case 'changing':
       return `in the middle of step ${step}`
     case 'restarting':
-      return `while ${away} restarts in step ${step}`
+      return `while ${unavailable} restarts in step ${step}`
     case 'reconnecting':
-      return `while ${away} reconnects in step ${step}`
+      return `while ${unavailable} reconnects in step ${step}`
     case 'returning':
       return `in step ${step}, before the started members are in sync`
   }

@@ -1,2 +1,2 @@
 /** The format version of a saved membership plan. */
-export const PLAN_FORM = 1
+export const PLAN_FORMAT = 1

@@ -96,25 +96,25 @@ export function fatalLoss(systems: readonly QuorumSystem[], acting: Members, max
 }
 
 /** The number of arbitrary failures that `acting` tolerates, or -1 if it is not a quorum. */
-export function survives(systems: readonly QuorumSystem[], acting: Members): number {
+export function toleratedFailures(systems: readonly QuorumSystem[], acting: Members): number {
   const lost = fatalLoss(systems, acting, MAX_MEMBERS)
   return lost === undefined ? countOf(acting) : countOf(lost) - 1
 }
 
 /**
- * Returns minimal quorums of `a` and `b` that share only `forgetful` members, or undefined if there are none. The first
+ * Returns minimal quorums of `a` and `b` that share only `lostWrites` members, or undefined if there are none. The first
  * may have acknowledged a write, so it includes the members that are `certain` to have that write.
  */
 export function disjointQuorums(
   a: QuorumSystem,
   b: QuorumSystem,
-  { certain = 0, forgetful = 0 }: { readonly certain?: Members; readonly forgetful?: Members } = {},
+  { certain = 0, lostWrites = 0 }: { readonly certain?: Members; readonly lostWrites?: Members } = {},
 ): readonly [Members, Members] | undefined {
-  const inner = a.voters & b.voters & ~certain & ~forgetful
-  const always = a.voters & (certain | forgetful | ~b.voters)
+  const inner = a.voters & b.voters & ~certain & ~lostWrites
+  const always = a.voters & (certain | lostWrites | ~b.voters)
   // Enumerate the subsets of the members that may be in either quorum, starting with the full set.
   for (let part = inner; ; part = (part - 1) & inner) {
-    const second = b.voters & ~part & ~(certain & ~forgetful)
+    const second = b.voters & ~part & ~(certain & ~lostWrites)
     if (a.isQuorum(always | part) && b.isQuorum(second)) {
       return [smallest(a, always | part) | (a.voters & certain), smallest(b, second)]
     }

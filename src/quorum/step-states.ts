@@ -11,7 +11,15 @@
  *   stop       after
  *   start      returning: running without the latest writes, or without any; after: caught up
  */
-import { countOf, type Members, type Membership, membersOf, type QuorumSystem, subsetsOf, survives } from './quorum.ts'
+import {
+  countOf,
+  type Members,
+  type Membership,
+  membersOf,
+  type QuorumSystem,
+  subsetsOf,
+  toleratedFailures,
+} from './quorum.ts'
 
 export type Step =
   | { readonly kind: 'reconfig' | 'files'; readonly to: Membership }
@@ -30,7 +38,7 @@ export interface StepState extends Omit<State, 'membership'> {
   readonly electing: readonly Membership[]
   /** The running members that have the latest writes and can acknowledge. */
   readonly acting: Members
-  readonly away: Members
+  readonly unavailable: Members
   readonly budget: number
 }
 
@@ -40,12 +48,12 @@ export interface State {
   /** The running members that have the latest writes. */
   readonly current: Members
   /** The running members that have lost the writes that they acknowledged. */
-  readonly forgetful: Members
+  readonly lostWrites: Members
 }
 
 export function stableState(phase: Phase, { membership, ...members }: State, budget: number): StepState {
   const systems = [membership]
-  return { ...members, phase, needed: systems, electing: systems, acting: members.current, away: 0, budget }
+  return { ...members, phase, needed: systems, electing: systems, acting: members.current, unavailable: 0, budget }
 }
 
 export interface Context {
@@ -57,7 +65,7 @@ export interface Context {
 /** Returns the intermediate states of a step, and the state after it. */
 export function statesOfStep(step: Step, state: State, context: Context): { moments: StepState[]; next: State } {
   const { universe, failures } = context
-  const { membership: old, running, current, forgetful } = state
+  const { membership: old, running, current, lostWrites } = state
   const stable = stableState('after', state, failures)
   if ('to' in step) {
     const next = { ...state, membership: step.to }
@@ -84,7 +92,7 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
   const ids = membersOf(universe, step.ids)
   if (step.kind === 'restart') return { moments: restarts(stable, ids, context), next: state }
   if (step.kind === 'stop') {
-    const next = { ...state, running: running & ~ids, current: current & ~ids, forgetful: forgetful & ~ids }
+    const next = { ...state, running: running & ~ids, current: current & ~ids, lostWrites: lostWrites & ~ids }
     return { moments: [], next }
   }
   const started = step.empty ? ids : ids & ~running
@@ -92,9 +100,9 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
     ...state,
     running: running | ids,
     current: current & ~started,
-    forgetful: step.empty ? forgetful | ids : forgetful,
+    lostWrites: step.empty ? lostWrites | ids : lostWrites,
   }
-  const next = { ...returned, current: returned.current | ids, forgetful: forgetful & ~ids }
+  const next = { ...returned, current: returned.current | ids, lostWrites: lostWrites & ~ids }
   const returning = stableState('returning', returned, failures)
   return { moments: [withMembersDown(returning, current & started)], next }
 }
@@ -104,14 +112,14 @@ function idsWithRole({ servers }: Membership, wanted: string): number[] {
 }
 
 /** The members that the step itself takes down count against the failure budget. */
-function withMembersDown(stepState: StepState, away: Members): StepState {
-  const budget = Math.max(0, stepState.budget - countOf(away))
-  return { ...stepState, acting: stepState.acting & ~away, away, budget }
+function withMembersDown(stepState: StepState, unavailable: Members): StepState {
+  const budget = Math.max(0, stepState.budget - countOf(unavailable))
+  return { ...stepState, acting: stepState.acting & ~unavailable, unavailable, budget }
 }
 
 /** One state per restart of an acting voter. Memberships that tolerate no failure at full strength are exempt. */
 function restarts(stepState: StepState, members: Members, { systemOf }: Context): StepState[] {
-  const needed = stepState.needed.filter((one) => survives([systemOf(one)], systemOf(one).voters) >= 1)
+  const needed = stepState.needed.filter((one) => toleratedFailures([systemOf(one)], systemOf(one).voters) >= 1)
   if (needed.length === 0) return []
   const voters = stepState.needed.reduce((all, one) => all | systemOf(one).voters, 0)
   return [...subsetsOf(members & stepState.acting & voters, 1)].map((one) =>

@@ -21,7 +21,7 @@ import type { SandboxSpec, ServerSpec } from './state.ts'
 const HOST = '127.0.0.1'
 
 export interface ServerFiles {
-  readonly folder: string
+  readonly directory: string
   readonly config: string
   readonly dataDir: string
   readonly logDir: string
@@ -32,7 +32,7 @@ export interface ServerFiles {
 export function serverFiles(spec: SandboxSpec, { id }: ServerSpec): ServerFiles {
   const directory = join(spec.dir, `server.${id}`)
   return {
-    folder: directory,
+    directory,
     config: join(directory, 'zoo.cfg'),
     dataDir: join(directory, 'data'),
     logDir: join(directory, 'datalog'),
@@ -68,7 +68,7 @@ export async function writeServerFiles(
   await writeFile(files.config, text, { mode: 0o600 })
   if (isDynamic(spec, server)) await writeFile(`${files.config}.dynamic`, memberLines(spec))
   for (const name of ['logback.xml', 'log4j.properties'])
-    await copyFile(join(templates, name), join(files.folder, name))
+    await copyFile(join(templates, name), join(files.directory, name))
 }
 
 /**
@@ -93,7 +93,7 @@ export function restoreMembership(spec: SandboxSpec, server: ServerSpec): void {
 
 /** Removes the files that `writeFiles` and the servers created, and the directory if it is then empty. */
 export async function removeFiles(spec: SandboxSpec): Promise<void> {
-  for (const server of spec.servers) await rm(serverFiles(spec, server).folder, { recursive: true, force: true })
+  for (const server of spec.servers) await rm(serverFiles(spec, server).directory, { recursive: true, force: true })
   await rm(passwordFile(spec), { force: true })
   await rmdir(spec.dir).catch(() => {})
 }

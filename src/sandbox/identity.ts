@@ -9,8 +9,8 @@ import type { SandboxSpec, ServerSpec } from './state.ts'
  * process is found by the path of its zoo.cfg, which no other process has on its command line.
  */
 export function identityOf(spec: SandboxSpec, server: ServerSpec): ProcessIdentity | undefined {
-  const { folder, config, pidFile } = serverFiles(spec, server)
-  if (existsSync(folder)) return readIdentity(pidFile)
+  const { directory, config, pidFile } = serverFiles(spec, server)
+  if (existsSync(directory)) return readIdentity(pidFile)
   const pid = pids().find((pid) => argumentsOf(pid).includes(config))
   return pid === undefined ? undefined : processIdentity(pid)
 }

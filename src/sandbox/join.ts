@@ -57,7 +57,7 @@ async function reserve(name: string, role: 'participant' | 'observer') {
 
 async function removeServer(spec: SandboxSpec, server: ServerSpec): Promise<void> {
   await kill(spec, [server.id])
-  await rm(serverFiles(spec, server).folder, { recursive: true, force: true })
+  await rm(serverFiles(spec, server).directory, { recursive: true, force: true })
   await withLock(async () => {
     const now = await findSandbox(spec.name)
     await writeState({ ...now, servers: now.servers.filter(({ id }) => id !== server.id) })

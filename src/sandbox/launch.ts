@@ -9,7 +9,7 @@ import type { SandboxSpec, ServerSpec } from './state.ts'
 const JVM_FLAGS = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Djava.awt.headless=true']
 
 export function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
-  const { folder: directory, config, pidFile, logFile } = serverFiles(spec, server)
+  const { directory, config, pidFile, logFile } = serverFiles(spec, server)
   // Remove the stale pid file of an earlier run.
   rmSync(pidFile, { force: true })
   restoreMembership(spec, server)

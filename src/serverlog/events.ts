@@ -51,7 +51,7 @@ export interface Stream {
   readonly facts: Map<number | undefined, Facts>
   /** The peers whose last vote is on a later line than the last failure to reach them. */
   readonly returnedPeers: Set<number>
-  readonly setAside: RoutineCounts
+  readonly routineCounts: RoutineCounts
   readonly departures: Departures
 }
 

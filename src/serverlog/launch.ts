@@ -16,7 +16,7 @@ const IMAGE_RULE: Rule = { literal: '', kind: 'start-failed', code: 'diagnose.st
 
 /** Applies to a record that no rule matched. */
 export function asImageError(match: Match): Match {
-  return IMAGE_ERROR.test(match.header.text) && !isSurvived(match) ? { ...match, rule: IMAGE_RULE } : match
+  return IMAGE_ERROR.test(match.header.text) && !hasStartupContinued(match) ? { ...match, rule: IMAGE_RULE } : match
 }
 
 function isRecord({ isStamped, text }: LogLine): boolean {
@@ -46,7 +46,7 @@ export function errorAfter(banner: Match): Match | undefined {
 }
 
 /** Whether startup continued after a script error. */
-export function isSurvived({ window, line, lineEnd }: Match): boolean {
+export function hasStartupContinued({ window, line, lineEnd }: Match): boolean {
   for (const below of window.linesAfter(line.tag, lineEnd, MAX_LINES)) {
     if (isRecord(below.line) || below.line.text.includes('... STARTED')) return true
   }

@@ -136,16 +136,16 @@ function codeOfEvent({ code, rule, advice, clientFault, subject, decoded, kind }
 
 function detailsOf(advice: Advice | undefined, subject: string | undefined): Partial<FindingExplanation> {
   if (advice === undefined) return {}
-  const { says, remedy } = advice
-  return says === undefined ? { remedy } : { summary: `The server ${phraseOf(says, subject)}.`, remedy }
+  const { phrase, remedy } = advice
+  return phrase === undefined ? { remedy } : { summary: `The server ${phraseOf(phrase, subject)}.`, remedy }
 }
 
 function codeOfClientFault(
-  { code, says, remedy }: ClientFault,
+  { code, phrase, remedy }: ClientFault,
   address: string | undefined,
   decoded: string | undefined,
 ): MessageCode {
-  const summary = `The client ${phraseOf(says, address && addressText(address))}${decoded ? `: its length field is ${decoded}` : ''}.`
+  const summary = `The client ${phraseOf(phrase, address && addressText(address))}${decoded ? `: its length field is ${decoded}` : ''}.`
   const evidence = code.startsWith('server.') ? { evidence: APPLICATION_EVIDENCE } : {}
   return { code, alternatives: [], details: { summary, ...evidence, ...(remedy === undefined ? {} : { remedy }) } }
 }

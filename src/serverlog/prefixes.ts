@@ -43,14 +43,15 @@ export class Prefixes {
     const familiar = line.search(FAMILIAR_RECORD)
     if (familiar === 0) return undefined
     const known = this.longestKnown(line)
-    if (familiar > 0) return known?.prefix.length === familiar ? known : this.learn(line, familiar, true)
+    if (familiar > 0) return known?.prefix.length === familiar ? known : this.registerPrefix(line, familiar, true)
     if (known !== undefined) return known
     const other = line.search(OTHER_RECORD)
-    if (other > 0) return this.learn(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
+    if (other > 0)
+      return this.registerPrefix(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
     const frame = other === -1 && this.isSampling ? line.search(FRAME) : -1
     const before = line.slice(0, Math.max(0, frame)).trimEnd()
     if (before === '' || NOT_A_PREFIX.test(before)) return undefined
-    return this.learn(line, before.length + (/\s/.test(line[before.length]!) ? 1 : 0), true)
+    return this.registerPrefix(line, before.length + (/\s/.test(line[before.length]!) ? 1 : 0), true)
   }
 
   private longestKnown(line: string): Prefixed | undefined {
@@ -62,7 +63,7 @@ export class Prefixes {
     return prefix === '' ? undefined : prefixed(line, prefix.length, namesOrigin)
   }
 
-  private learn(line: string, length: number, namesOrigin: boolean): Prefixed | undefined {
+  private registerPrefix(line: string, length: number, namesOrigin: boolean): Prefixed | undefined {
     if (length > MAX_PREFIX_LENGTH) return undefined
     const prefix = line.slice(0, length)
     const pattern = patternOf(prefix)

@@ -13,7 +13,7 @@ export interface RoutineCount {
 /** Keyed by the table entry that matched, which bounds the size. */
 export type RoutineCounts = Map<Routine | Rule, RoutineCount>
 
-export function setAside(counts: RoutineCounts, entry: Routine | Rule, match: Match): void {
+export function countRoutine(counts: RoutineCounts, entry: Routine | Rule, match: Match): void {
   const known = counts.get(entry)
   if (known !== undefined) known.count++
   else counts.set(entry, { text: evidenceText(match), line: match.lineNumber, count: 1 })

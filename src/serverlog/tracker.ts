@@ -6,9 +6,9 @@ import { Departures } from './departures.ts'
 import { type EventStore, type Facts, newEvent, type Run, type Stream } from './events.ts'
 import { type Match, ownCopy, textsOf } from './evidence.ts'
 import { Faults } from './faults.ts'
-import { asImageError, errorAfter, isSurvived } from './launch.ts'
+import { asImageError, errorAfter, hasStartupContinued } from './launch.ts'
 import { levelOf } from './record.ts'
-import { setAside } from './routine-counts.ts'
+import { countRoutine } from './routine-counts.ts'
 import { MAX_MEMBERS, Runs } from './runs.ts'
 import type { Groups } from './unexplained.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
@@ -42,7 +42,7 @@ export class Tracker {
   constructor(file: string, tag: string, store: EventStore) {
     const flags = { isServer: false, isClient: false, hasStockLayout: false, hasMatch: false, isStamped: false }
     const peers = { returnedPeers: new Set<number>(), departures: new Departures() }
-    this.stream = { file, tag, ...flags, ...peers, facts: new Map(), setAside: new Map() }
+    this.stream = { file, tag, ...flags, ...peers, facts: new Map(), routineCounts: new Map() }
     this.store = store
     this.runs = new Runs(this.stream)
     this.faults = new Faults(store, this.runs)
@@ -66,12 +66,12 @@ export class Tracker {
     stream.isServer ||= !rule.isGeneric || verdict?.writer === 'server'
     const isProbe = rule.kind === 'sasl-failure' && verdict!.routine?.needsException
     if (rule.kind === 'unmatched' || rule.kind === 'client' || isProbe) return this.unexplained(match, verdict!)
-    if (rule.launch === 'possible' && isSurvived(match))
+    if (rule.launch === 'possible' && hasStartupContinued(match))
       return this.unexplained(match, { ...verdict!, level: 'warning' })
     stream.isServer ||= rule.launch !== undefined && SERVER_NAME.test(stream.tag)
     stream.hasMatch ||= !isFromOtherProgram(match)
     this.apply(this.runOf(match), match, verdict)
-    if (isMarked && rule.kind === 'noise') setAside(stream.setAside, rule, match)
+    if (isMarked && rule.kind === 'noise') countRoutine(stream.routineCounts, rule, match)
     if (!isMarked || !PARTIAL_KINDS.has(rule.kind)) return
     const recordVerdict = verdictOf(match)
     if (recordVerdict.isNotable && (recordVerdict.level === 'error' || recordVerdict.routine !== undefined))
@@ -112,7 +112,7 @@ export class Tracker {
         if (stream.returnedPeers.size < MAX_MEMBERS) stream.returnedPeers.add(Number(groups?.subject))
         return stream.departures.accept(run, match)
       case 'fact':
-        this.learn(run, facts, groups!)
+        this.updateFacts(run, facts, groups!)
         stream.departures.accept(run, match)
         // A loopback address may turn out to be the cause, so this line is kept as evidence.
         if (LOOPBACK.test(groups!.electionAddress ?? '')) faults.listen(run, match)
@@ -162,7 +162,7 @@ export class Tracker {
     }
   }
 
-  private learn(run: Run, facts: Facts, groups: NonNullable<Match['groups']>): void {
+  private updateFacts(run: Run, facts: Facts, groups: NonNullable<Match['groups']>): void {
     for (const key of ['version', 'dataDir', 'dataLogDir'] as const) {
       if (groups[key] !== undefined) facts[key] = ownCopy(groups[key])
     }
@@ -182,7 +182,7 @@ export class Tracker {
   /** Counts a warning or an error that no rule explains, unless it is routine. */
   private unexplained(match: Match, { writer, level, routine, signature }: Verdict): void {
     if (level !== 'error' && level !== 'warning') return
-    if (routine !== undefined) setAside(this.stream.setAside, routine, match)
+    if (routine !== undefined) countRoutine(this.stream.routineCounts, routine, match)
     if (routine !== undefined && !routine.mayFlood) return
     const run =
       writer === 'client' ? this.client.run : routine === undefined ? this.runOf(match) : this.runs.peek(match)

@@ -52,7 +52,7 @@ const CHECKSUM_BYTES = 13
 const DIGEST_BYTES = 20
 
 /** The trailer is known to be accepted by a server, even if damaged. `digest`: the server reads the digest block. */
-export interface JudgedEnd {
+export interface AcceptedTrailer {
   readonly digest: boolean
 }
 
@@ -64,7 +64,7 @@ export async function loadSnapshot(
   tree: Tree,
   read: ReadBytes,
   source: number,
-  judged?: JudgedEnd,
+  acceptedTrailer?: AcceptedTrailer,
 ): Promise<LoadedSnapshot> {
   const { kernel, limit } = tree
   const window = new Window(kernel.log, read, CHUNK_BYTES)
@@ -127,9 +127,9 @@ export async function loadSnapshot(
       currentOffset(),
     )
   }
-  if (judged !== undefined) {
+  if (acceptedTrailer !== undefined) {
     while (window.fill - window.head < CHECKSUM_BYTES + DIGEST_BYTES && (await window.more()));
-    const hasDigest = judged.digest && window.fill - window.head >= CHECKSUM_BYTES + DIGEST_BYTES
+    const hasDigest = acceptedTrailer.digest && window.fill - window.head >= CHECKSUM_BYTES + DIGEST_BYTES
     window.head += Math.min(CHECKSUM_BYTES, window.fill - window.head)
     const digest = hasDigest ? { zxid: await long(), version: await int(), value: await long() } : null
     kernel.purgeAcls()

@@ -83,7 +83,7 @@ export async function lazyDiskUsage(
 /** `depth` is small: the caller bounds it. */
 function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number): LazyUsage {
   const { firsts } = sizes
-  const { nodes, dataBytes } = sizes.weights()
+  const { nodes, dataBytes } = sizes.totals()
   const children: number[] = []
   for (let i = firsts[number]!; depth > 0 && i < firsts[number + 1]!; i++) children.push(i)
   const heavy = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
@@ -123,7 +123,7 @@ function highest(sizes: SubtreeSizes, top: number, measure: (number: number) => 
   for (const { from, to } of levelsOf(sizes)) {
     for (let i = from; i < to; i++) {
       const value = measure(i)
-      if (value > found.least()) found.put(value, { number: i, value })
+      if (value > found.minimum()) found.put(value, { number: i, value })
     }
   }
   return found.all()
@@ -135,7 +135,7 @@ export function best<T>(limit: number) {
   let minValue = 0
   return {
     /** The value that a new entry must exceed. */
-    least: () => minValue,
+    minimum: () => minValue,
     put(value: number, entry: T) {
       const at = found.findIndex((one) => one.value < value)
       found.splice(at === -1 ? found.length : at, 0, { value, entry })

@@ -72,7 +72,7 @@ export async function treeBelow(source: TreeSource, { path, depth, limit }: Tree
 
 /** `depth` is small: the caller bounds it. */
 function branchAt(sizes: SubtreeSizes, number: number, depth: number, limit: number): TreeBranch {
-  const { nodes, dataBytes } = sizes.weights()
+  const { nodes, dataBytes } = sizes.totals()
   const all = depth === 0 ? [] : childrenOf(sizes, number)
   const left = all.slice(limit)
   return {

@@ -28,14 +28,14 @@ export async function openOfflineTree(options: OpenTreeOptions): Promise<Offline
   const { rows, parents, firsts, numberOf } = treeIndexOf(tree)
   const acls = aclTable([...tree.acls()].map(([id, bytes]) => [id, readAcls(juteReader(bytes))] as const))
   const valueLocation = (number: number) => kernel.value(rows[number]!)
-  let weights: SubtreeTotals | undefined
+  let totals: SubtreeTotals | undefined
   const all: SubtreeSizes = {
     root: 0,
     firsts,
     path: (number) => textOf(kernel.pathView(rows[number]!)) || '/',
     name: (number) => kernel.nameOf(rows[number]!),
     dataBytes: (number) => Math.max(0, valueLocation(number).length),
-    weights: () => (weights ??= subtreeTotals(rows.length, parents, all.dataBytes)),
+    totals: () => (totals ??= subtreeTotals(rows.length, parents, all.dataBytes)),
   }
   const at = <T>(path: string, read: (number: number) => T): T | 'missing' => {
     checkStoredPath(path)

@@ -9,7 +9,7 @@ export interface SubtreeSizes {
   path(number: number): string
   name(number: number): Uint8Array
   dataBytes(number: number): number
-  weights(): SubtreeTotals
+  totals(): SubtreeTotals
 }
 
 /** The range of numbers of each level. */

@@ -53,7 +53,7 @@ export interface PathValue {
 }
 
 /** The names and stats of a subtree, numbered as in SubtreeSizes. */
-export interface TreeShape extends Omit<SubtreeSizes, 'weights'> {
+export interface TreeShape extends Omit<SubtreeSizes, 'totals'> {
   /** Valid only until the next call. */
   name(number: number): Uint8Array
   /** The raw ephemeralOwner; null for an unreadable znode. */

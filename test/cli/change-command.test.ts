@@ -20,7 +20,7 @@ test.each<[string, Partial<Applied>, number]>([
     async run(): Promise<CheckedResult> {
       await this.parse(Command)
       const change = { plan, refused: null, findings: [], apply: async () => ({ ...applied, ...given }) }
-      return this.carryOut({ change, prechecks: [], save: async () => {} }, { 'dry-run': false, execute: true })
+      return this.applyPrepared({ change, prechecks: [], save: async () => {} }, { 'dry-run': false, execute: true })
     }
   }
   await Command.run([], process.cwd())

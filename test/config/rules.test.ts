@@ -109,7 +109,7 @@ test('no rule throws on any file, and evidence is printable', { tags: ['slow'], 
     name: `noise ${i}`,
     files: { 'zoo.cfg': Buffer.from(Array.from({ length: 2000 }, () => Math.floor(random() * 256))) },
   }))
-  const places = [...CORPUS, ...randomCases(random, FULL ? 2000 : 200), ...noise].map(({ files }, i) => {
+  const paths = [...CORPUS, ...randomCases(random, FULL ? 2000 : 200), ...noise].map(({ files }, i) => {
     const folder = join(stage, `any${i}`)
     for (const [name, content] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true })
@@ -118,8 +118,8 @@ test('no rule throws on any file, and evidence is printable', { tags: ['slow'], 
     return join(folder, 'zoo.cfg')
   })
   const options = { checkFiles: true, resolve: false, detect: true, signal: new AbortController().signal }
-  for (const place of places) {
-    const { findings, verdicts } = await lintConfigs({ ...options, places: [place] })
+  for (const place of paths) {
+    const { findings, verdicts } = await lintConfigs({ ...options, paths: [place] })
     expect(verdicts).toHaveLength(7)
     for (const { code, message, level } of findings) {
       expect(CONFIG_FINDINGS[code], code).toBeDefined()
@@ -128,5 +128,5 @@ test('no rule throws on any file, and evidence is printable', { tags: ['slow'], 
     }
     expect(() => jsonText(findings)).not.toThrow()
   }
-  expect((await lintConfigs({ ...options, places })).files).toHaveLength(places.length)
+  expect((await lintConfigs({ ...options, paths })).files).toHaveLength(paths.length)
 })

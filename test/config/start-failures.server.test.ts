@@ -41,7 +41,7 @@ test.each([
     `dataDir=${dataDir}\nclientPort=${port}\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\n${setting}\n`,
   )
   const { signal } = new AbortController()
-  const { findings } = await lintConfigs({ places: [file], checkFiles: false, resolve: false, detect: false, signal })
+  const { findings } = await lintConfigs({ paths: [file], checkFiles: false, resolve: false, detect: false, signal })
   expect(findings.filter(({ severity }) => severity === 'error')).toMatchObject([{ code: 'config.unknown-class' }])
   const { classPath } = await locate({ version: '3.9.7', progress: noProgress })
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'

@@ -38,8 +38,8 @@ describe.each(ASKED.map((release) => [release] as const))('%s', (release) => {
       const path = paths[i]!
       // the names that the corpus uses are in every hosts file, or nowhere
       const view = diskView({ flags: new Map() })
-      view.learn('localhost', { address: '127.0.0.1' })
-      view.learn('g::1', { error: 'g::1: Name or service not known' })
+      view.addResolved('localhost', { address: '127.0.0.1' })
+      view.addResolved('g::1', { error: 'g::1: Name or service not known' })
       const ours = predictVerdict(path, view, releaseOf(release)!)
       const real = JSON.parse(theirs[i]!) as { accepted: boolean; serverError: string | null }
       const same = ours.accepted === real.accepted && ours.serverError === real.serverError

@@ -139,7 +139,7 @@ describe.each(['reconfig', 'roll'] as const)('the journal of a %s', { tags: ['sl
 })
 
 describe('the removal of observer 4', { tags: ['slow'] }, () => {
-  const context = { ask: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
+  const context = { prompt: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
   const live = () => ({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
   const line = (id: number, role?: string): string => model.ensemble.servers.get(id)!.line(role)
 

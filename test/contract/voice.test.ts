@@ -58,7 +58,7 @@ test('topics, environment variables and exit codes use no banned term', () => {
   }
   expect([
     ...Object.entries(oclif.topics).flatMap(([name, { description }]) => bannedTerms(name, [description])),
-    ...ENVIRONMENT.flatMap(({ name, what }) => bannedTerms(name, [what])),
+    ...ENVIRONMENT.flatMap(({ name, description }) => bannedTerms(name, [description])),
     ...EXIT_CODE_TABLE.flatMap(([code, meaning]) => bannedTerms(`exit code ${code}`, [meaning])),
   ]).toEqual([])
 })

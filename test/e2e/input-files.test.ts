@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { entriesGiven } from '../../src/config/entries.ts'
+import { readMembershipEntries } from '../../src/config/entries.ts'
 import { readInventory } from '../../src/ensemble/inventory/read.ts'
 import { passwordIn } from '../../src/ensemble/inventory/target.ts'
 import { LIMITS, MAX_WAIT_DAYS, type SizeLimit } from '../../src/support/limits.ts'
@@ -74,7 +74,7 @@ describe.each<[string, (text: string) => string | Buffer]>([
 
   test('a membership list saved by Java', async () => {
     const file = written(encode('#Tue Nov 24\nserver.1=zk1\\:2888\\:3888;2181\nversion=100000000\n'))
-    expect(await entriesGiven(file, undefined)).toEqual(['server.1=zk1:2888:3888;2181'])
+    expect(await readMembershipEntries(file, undefined)).toEqual(['server.1=zk1:2888:3888;2181'])
   })
 
   test('an inventory with quoted numbers', () => {
@@ -101,7 +101,9 @@ test.each([
 })
 
 test('quotes around a member are not part of its address', async () => {
-  expect(await entriesGiven(written('server.1="zk1:2888:3888"\n'), undefined)).toEqual(['server.1=zk1:2888:3888'])
+  expect(await readMembershipEntries(written('server.1="zk1:2888:3888"\n'), undefined)).toEqual([
+    'server.1=zk1:2888:3888',
+  ])
 })
 
 test('an empty or padded password is reported without showing or changing it', () => {

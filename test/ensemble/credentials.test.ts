@@ -11,22 +11,22 @@ import { sessionEndpoint } from '../../src/net/observe/source.ts'
 import { onWarning } from '../../src/support/warn.ts'
 import { makeCertificates } from '../helpers/tls.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'zkops-credentials-'))
-const path = (name: string): string => join(folder, name)
+const directory = mkdtempSync(join(tmpdir(), 'zkops-credentials-'))
+const path = (name: string): string => join(directory, name)
 const warnings: string[] = []
 onWarning((text) => warnings.push(text))
-beforeAll(async () => void (await makeCertificates(folder)))
-afterAll(() => rmSync(folder, { recursive: true }))
+beforeAll(async () => void (await makeCertificates(directory)))
+afterAll(() => rmSync(directory, { recursive: true }))
 
 let count = 0
 function write(content: string | Buffer, name = `file-${++count}`): string {
   writeFileSync(path(name), content)
   return path(name)
 }
-const openssl = (args: string): Buffer => execFileSync('openssl', args.split(' '), { cwd: folder, stdio: 'pipe' })
+const openssl = (args: string): Buffer => execFileSync('openssl', args.split(' '), { cwd: directory, stdio: 'pipe' })
 const properties = (...lines: readonly string[]): string => write(lines.map((line) => `zookeeper.${line}\n`).join(''))
 const find = async (options: LiveOptions): Promise<Target> =>
-  (await findTarget(options, { folder, home: folder, environment: {} })).target
+  (await findTarget(options, { directory, home: directory, environment: {} })).target
 const targetOf = (...lines: readonly string[]): Promise<Target> =>
   find({ connect: 'zk1', clientConfig: properties(...lines) })
 const load = async (...lines: readonly string[]): Promise<Access> => accessOf(await targetOf(...lines))
@@ -202,10 +202,10 @@ test('a zoo.cfg with only a secureClientPort needs TLS settings', async () => {
 })
 
 test('with TLS settings, a session never uses plaintext', () => {
-  const place = { id: 1, host: 'zk1', clientPort: 2181, securePort: 2281, admin: null, role: null }
-  expect(sessionEndpoint({ place }, null)).toEqual({ port: 2181, tls: null })
-  expect(sessionEndpoint({ place }, {})).toEqual({ port: 2281, tls: {} })
-  expect(sessionEndpoint({ place: { ...place, securePort: null } }, {})).toEqual({ port: 2181, tls: {} })
+  const address = { id: 1, host: 'zk1', clientPort: 2181, securePort: 2281, admin: null, role: null }
+  expect(sessionEndpoint({ address }, null)).toEqual({ port: 2181, tls: null })
+  expect(sessionEndpoint({ address }, {})).toEqual({ port: 2281, tls: {} })
+  expect(sessionEndpoint({ address: { ...address, securePort: null } }, {})).toEqual({ port: 2181, tls: {} })
 })
 
 test('printed commands leave out a password that was typed after the user', async () => {

@@ -14,9 +14,15 @@ function overview(voters: number, lines: readonly string[], down: readonly numbe
   const ids = Array.from({ length: voters }, (_, i) => i + 1)
   const servers = ids.map((id) => `server.${id}=zk${id}:2888:3888:participant;2181`)
   const members = ids.map((id): ObservedMember => {
-    const place = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: null }
-    const answer = { state: id === 1 ? 'leading' : 'following', id, metrics: new Map(), settings: new Map(), blind: [] }
-    return { place, answer: down.includes(id) ? null : (answer as unknown as MemberResponse), failures: [] }
+    const address = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: null }
+    const answer = {
+      state: id === 1 ? 'leading' : 'following',
+      id,
+      metrics: new Map(),
+      settings: new Map(),
+      missingData: [],
+    }
+    return { address, answer: down.includes(id) ? null : (answer as unknown as MemberResponse), failures: [] }
   })
   return overviewOf({ at: new Date(), tookMs: 1, members, membership: membershipOf([...servers, ...lines], 'conf') })
 }
@@ -43,7 +49,7 @@ test.each([
   [[2, 3], '3 of 5 voters are serving, 2 are needed, not counting the 2 with weight 0'],
 ])('voters with weight 0 are not reported as needed (down: %j)', (down, message) => {
   const seen = overview(5, ['group.1=1:2:3:4:5', 'weight.4=0', 'weight.5=0'], down)
-  const view = healthView(seen, { servers: null, zones: new Map(), ensemble: true, alone: false }, null)
+  const view = healthView(seen, { servers: null, zones: new Map(), ensemble: true, singleMember: false }, null)
   const found = judge(
     view,
     chosenRules(['no-spare', 'no-quorum'], []),
@@ -81,7 +87,7 @@ test('a member that every quorum needs is restarted after the leader', () => {
 
 test('a zone that is a group may fail if the other groups form a quorum', () => {
   const zones = new Map([1, 2, 3, 4, 5, 6].map((id) => [id, `zone ${Math.ceil(id / 2)}`]))
-  const expected = { servers: null, zones, ensemble: true, alone: false }
+  const expected = { servers: null, zones, ensemble: true, singleMember: false }
   const rules = chosenRules(['domain-majority'], [])
   const found = (down: readonly number[]) =>
     judge(healthView(overview(6, PAIRS, down), expected, null), rules, limitsFrom({}, { warn: [], critical: [] }), null)

@@ -42,15 +42,15 @@ function serving(id: number, membership: Membership | null, more: Partial<Member
     metrics: new Map(),
     settings: new Map(),
     membership,
-    blind: [],
+    missingData: [],
     answerMs: 1,
     ...more,
   }
-  return { place: placeOf(id), answer, failures: [] }
+  return { address: placeOf(id), answer, failures: [] }
 }
 
 const silent = (id: number, unreached: boolean): ObservedMember => ({
-  place: placeOf(id),
+  address: placeOf(id),
   answer: null,
   failures: [{ source: '4lw', code: unreached ? 'server.timeout' : 'server.refused', message: 'failed', unreached }],
 })
@@ -97,9 +97,9 @@ describe('server lists', () => {
       [1, 2, 3, 4, 5],
     ],
   ])('discovery from a member that lists %j ends at the common list %j', async (own, common) => {
-    const ask = async ({ id }: MemberAddress) =>
+    const query = async ({ id }: MemberAddress) =>
       common.includes(id!) ? serving(id!, listOf(id === 1 ? own : common)) : silent(id!, true)
-    const { members, membership } = await observeEnsemble([placeOf(1)], { timeoutMs: 100, tls: null, ask })
+    const { members, membership } = await observeEnsemble([placeOf(1)], { timeoutMs: 100, tls: null, query })
     expect([members.map(idOf), membership!.servers.size]).toEqual([common, common.length])
   })
 
@@ -120,7 +120,7 @@ describe('server lists', () => {
 
 describe('members that do not respond', () => {
   function health(members: readonly ObservedMember[]) {
-    const expected = { servers: null, zones: new Map(), ensemble: true, alone: false }
+    const expected = { servers: null, zones: new Map(), ensemble: true, singleMember: false }
     const view = healthView(overview(markCutOff(members, null), null), expected, null)
     const findings = judge(view, RULES, limitsFrom({}, { warn: [], critical: [] }), null)
     return { status: statusOf(view, findings), states: view.members.map(stateOf), text: JSON.stringify(findings) }

@@ -20,7 +20,7 @@ function write(name: string, text: string): string {
 
 const place = (environment: Record<string, string> = {}, folder = 'work') => {
   mkdirSync(join(root, folder), { recursive: true })
-  return { folder: join(root, folder), home: join(root, 'home'), environment }
+  return { directory: join(root, folder), home: join(root, 'home'), environment }
 }
 const target = async (options: LiveOptions = {}, environment: Record<string, string> = {}) =>
   (await findTarget(options, place(environment))).target

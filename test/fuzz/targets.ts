@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { isInProgress, progressOf, readJournal } from '../../src/change/ensemble/journal.ts'
 import { listBundles, staleOutsideTarget } from '../../src/change/files/undo-bundle.ts'
-import { bundleState, changedBeside } from '../../src/change/files/undo-state.ts'
+import { bundleState, findChangedSibling } from '../../src/change/files/undo-state.ts'
 import { jaasLogin } from '../../src/config/client/jaas-login.ts'
 import { parseClientConfig } from '../../src/config/client/properties.ts'
 import { openKey } from '../../src/config/files/open-key.ts'
@@ -164,7 +164,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
     },
     async read(input) {
       assert.deepEqual(await readSnapshot(snapshot, input), await readSnapshot(plainSnapshot, input))
-      const options = { limit: LIMIT, trusted: false, mostEpoch: 10, lastZxid: null, breaks: [] }
+      const options = { limit: LIMIT, trusted: false, maxEpoch: 10, lastZxid: null, breaks: [] }
       await surveySnapshot(plainSnapshot, readBytes(input), options)
     },
   },
@@ -358,7 +358,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
       for (const one of await listBundles(folder)) {
         await bundleState(one)
         await staleOutsideTarget(one)
-        await changedBeside(one)
+        await findChangedSibling(one)
       }
     },
   },

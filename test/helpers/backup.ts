@@ -105,7 +105,7 @@ export async function restored(
   const moment = typeof at === 'bigint' ? hex(at) : at
   const { code } = await backup('restore', repo, '--at', moment, '--output', output, '--execute', ...confirm, ...args)
   if (code !== undefined) return code
-  const { tree } = await openTree({ ...READING, place: output })
+  const { tree } = await openTree({ ...READING, location: output })
   return tree.children('/')!.filter((name) => name !== 'zookeeper')
 }
 

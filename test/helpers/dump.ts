@@ -14,11 +14,11 @@ export interface Dumped {
 }
 
 /** `log dump --format jsonl` in this process, parsed. */
-export async function dump(places: readonly string[], options: Partial<DumpLogOptions> = {}): Promise<Dumped> {
+export async function dump(logPaths: readonly string[], options: Partial<DumpLogOptions> = {}): Promise<Dumped> {
   const records: Record<string, unknown>[] = []
   const findings: Finding[] = []
   let readable = true
-  const parts = dumpLogs({ ...COMMON, places, filter: {}, signal: new AbortController().signal, ...options })
+  const parts = dumpLogs({ ...COMMON, logPaths, filter: {}, signal: new AbortController().signal, ...options })
   for await (const part of parts) {
     if (part.kind === 'end') {
       findings.push(...part.findings)
@@ -34,6 +34,6 @@ export async function dump(places: readonly string[], options: Partial<DumpLogOp
 }
 
 /** `log verify` in this process. */
-export function verify(places: readonly string[], juteMaxbuffer = COMMON.juteMaxbuffer): Promise<VerifyLogResult> {
-  return verifyLogs({ ...COMMON, places, juteMaxbuffer, signal: new AbortController().signal })
+export function verify(logPaths: readonly string[], juteMaxbuffer = COMMON.juteMaxbuffer): Promise<VerifyLogResult> {
+  return verifyLogs({ ...COMMON, logPaths, juteMaxbuffer, signal: new AbortController().signal })
 }

@@ -10,7 +10,7 @@ import type { RollKindOf, RollOptions } from '../../src/operations/roll/work.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { FakeEnsemble } from './fake-ensemble.ts'
 
-export const setting = (...set: string[]): RollKindOf => configKind(wantedFiles({ place: undefined, set }), () => {})
+export const setting = (...set: string[]): RollKindOf => configKind(wantedFiles({ path: undefined, set }), () => {})
 
 const kubectl = (dir: string): string => `#!/bin/sh
 [ "$1" = exec ] || exit 2

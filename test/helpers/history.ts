@@ -10,8 +10,8 @@ import { noProgress } from '../../src/support/progress.ts'
 
 export type Json = Record<string, unknown>
 
-const logs = (places: readonly string[]) => ({
-  places,
+const logs = (logPaths: readonly string[]) => ({
+  logPaths,
   juteMaxbuffer: 1_048_575,
   signal: new AbortController().signal,
   progress: noProgress,

@@ -14,7 +14,7 @@ export async function openOfflineTree(options: Options): Promise<OfflineTree> {
   return openResolvedOffline({ ...(await openInput(options, 'tree')), focus: options.focus })
 }
 
-export async function logPlaces(places: readonly string[]): Promise<readonly string[]> {
-  const request = { places, juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
-  return (await openInput(request, 'logs')).places
+export async function logPlaces(logPaths: readonly string[]): Promise<readonly string[]> {
+  const request = { logPaths, juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
+  return (await openInput(request, 'logs')).logPaths
 }

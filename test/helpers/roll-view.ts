@@ -43,8 +43,8 @@ export function rollView(spec: Spec): RollView {
   const joiners = ids.filter(joins).length
   const members = ids.map((id): ObservedMember => {
     const letter = states[id - 1]!
-    const place = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: null }
-    if (letter === '-') return { place: { ...place, role: silent ? null : roleOf(id) }, answer: null, failures: [] }
+    const address = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: null }
+    if (letter === '-') return { address: { ...address, role: silent ? null : roleOf(id) }, answer: null, failures: [] }
     const synced = { synced_followers: (spec.synced ?? followers) + joiners, synced_non_voting_followers: joiners }
     const leads = letter === 'L' ? { ...synced, learners } : {}
     const answer = {
@@ -57,11 +57,11 @@ export function rollView(spec: Spec): RollView {
       metrics: new Map(Object.entries({ ...leads, ...metrics[id] })),
       settings: new Map(),
       membership: membership(id),
-      blind: [],
+      missingData: [],
       answerMs: 1,
       voting: null,
     } as MemberResponse
-    return { place, answer, failures: [] }
+    return { address, answer, failures: [] }
   })
   const [first] = members.flatMap(({ answer }) => answer?.membership ?? [])
   return viewOf(overviewOf({ at: new Date(0), tookMs: 1, members, membership: first ?? null }))

@@ -3,9 +3,9 @@ import { verifySnapshot } from '../../src/operations/snapshot/verify.ts'
 import { noProgress } from '../../src/support/progress.ts'
 
 /** `snapshot verify` in this process. */
-export function verifyOne(place: string, juteMaxbuffer = 1_048_575): Promise<VerifySnapshotResult> {
+export function verifyOne(location: string, juteMaxbuffer = 1_048_575): Promise<VerifySnapshotResult> {
   return verifySnapshot({
-    place,
+    location,
     digest: true,
     juteMaxbuffer,
     signal: new AbortController().signal,

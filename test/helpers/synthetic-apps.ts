@@ -43,9 +43,13 @@ export function writeTree(tree: SyntheticTree, directory = temporaryDirectory(),
   return file
 }
 
-export function offline(place: string, root?: string, history?: { limit: number; sinceMs?: number }): InspectOptions {
+export function offline(
+  location: string,
+  root?: string,
+  history?: { limit: number; sinceMs?: number },
+): InspectOptions {
   return {
-    input: { tree: { place, juteMaxbuffer: 1_048_575 }, history },
+    input: { tree: { location, juteMaxbuffer: 1_048_575 }, history },
     root,
     signal: new AbortController().signal,
     progress: noProgress,
@@ -54,13 +58,13 @@ export function offline(place: string, root?: string, history?: { limit: number;
 
 /** With `limit`, the history is read too. */
 export function offlineAt(
-  place: string,
+  location: string,
   zxid: string,
   { root, limit }: { root?: string; limit?: number } = {},
 ): InspectOptions {
-  const tree = { place, juteMaxbuffer: 1_048_575, at: { zxid: BigInt(zxid) } }
+  const tree = { location, juteMaxbuffer: 1_048_575, at: { zxid: BigInt(zxid) } }
   return {
-    ...offline(place, root),
+    ...offline(location, root),
     input: { tree, history: limit === undefined ? undefined : { limit, sinceMs: undefined } },
   }
 }

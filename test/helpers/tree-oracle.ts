@@ -164,7 +164,7 @@ export function startsOf(snapshots: string): readonly bigint[] {
 /** The zxid of every record in the logs of a directory. */
 export async function zxidsOf(logs: string): Promise<readonly bigint[]> {
   const signal = new AbortController().signal
-  const { read } = await openLogs({ places: [logs], juteMaxbuffer: 1_048_575, signal, progress: noProgress })
+  const { read } = await openLogs({ logPaths: [logs], juteMaxbuffer: 1_048_575, signal, progress: noProgress })
   const zxids: bigint[] = []
   for await (const part of read()) {
     for (let i = 0; part.kind === 'records' && i < part.count; i++) zxids.push(zxidAt(part, i))

@@ -32,11 +32,11 @@ test.each([
   ['the data directory', data],
   ['its version-2', snapshots],
   ['the zoo.cfg', config],
-])('%s', async (_name, place) => {
+])('%s', async (_name, location) => {
   const layout = expect.objectContaining({ snapshots, logs, unknowns: [] })
-  expect(await openInput({ directory: place }, 'server')).toEqual({ directory: place, snapshots, logs, layout })
-  expect(await Promise.all((await logPlaces([place])).map(versionDirectoryIn))).toEqual([logs, snapshots])
-  expect(await openInput({ ...READ, place }, 'tree')).toMatchObject({ logDir: datalog, replayed: false })
+  expect(await openInput({ directory: location }, 'server')).toEqual({ directory: location, snapshots, logs, layout })
+  expect(await Promise.all((await logPlaces([location])).map(versionDirectoryIn))).toEqual([logs, snapshots])
+  expect(await openInput({ ...READ, location }, 'tree')).toMatchObject({ logDir: datalog, replayed: false })
 })
 
 test('a directory of logs is paired with the snapshots of its server', async () => {
@@ -49,12 +49,12 @@ test('ignores a zoo.cfg that names another directory', async () => {
   writeFileSync(join(copy, 'zoo.cfg'), `dataDir=${data}\ndataLogDir=${datalog}\n`)
   expect(await openInput({ directory: copy }, 'server')).toMatchObject({ logs: join(copy, 'version-2') })
   expect(await logPlaces([copy])).toEqual([copy])
-  expect(await openInput({ ...READ, place: copy }, 'tree')).toMatchObject({ place: copy, logDir: undefined })
+  expect(await openInput({ ...READ, location: copy }, 'tree')).toMatchObject({ location: copy, logDir: undefined })
 })
 
 test('explicit paths override nearby directories', async () => {
-  const place = await openInput({ directory: data, logDir: snapshots }, 'server')
-  expect(place.logs).toBe(snapshots)
+  const location = await openInput({ directory: data, logDir: snapshots }, 'server')
+  expect(location.logs).toBe(snapshots)
 })
 
 test('rejects a file that is neither a directory nor a zoo.cfg', async () => {

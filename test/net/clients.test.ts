@@ -213,12 +213,15 @@ describe('members that misbehave', () => {
   test('reports a forbidden command with the setting that allows it', async () => {
     await using member = await fakeMember({ kind: 'words', words: { srvr } })
     const one = await observed(member.port)
-    const untold = [
+    const unreported = [
       { why: expect.stringContaining('cons is not in the whitelist'), setting: expect.stringMatching(/,cons$/) },
     ]
-    expect(await readConnections(one, ask)).toEqual({ via: null, connections: [], untold })
-    for (const told of [await readDump(one, ask), await readWatchSummary(one, ask)]) expect(told.untold).toHaveLength(1)
-    expect((await readWatches(one, ask, () => {})).untold).toMatchObject([{ setting: expect.stringMatching(/,wchp$/) }])
+    expect(await readConnections(one, ask)).toEqual({ via: null, connections: [], unreported })
+    for (const told of [await readDump(one, ask), await readWatchSummary(one, ask)])
+      expect(told.unreported).toHaveLength(1)
+    expect((await readWatches(one, ask, () => {})).unreported).toMatchObject([
+      { setting: expect.stringMatching(/,wchp$/) },
+    ])
   })
 
   test('reports an invalid response and a truncated one', async () => {
@@ -227,13 +230,13 @@ describe('members that misbehave', () => {
     const one = await observed(member.port)
     expect(await readConnections(one, ask)).toMatchObject({
       connections: [],
-      untold: [{ why: expect.stringMatching(/connection list could not be parsed/) }],
+      unreported: [{ why: expect.stringMatching(/connection list could not be parsed/) }],
     })
     expect(await readDump(one, ask)).toMatchObject({
       dump: null,
-      untold: [{ why: 'the response to dump is incomplete' }],
+      unreported: [{ why: 'the response to dump is incomplete' }],
     })
-    expect(await readWatchSummary(one, ask)).toMatchObject({ summary: null, untold: [{}] })
+    expect(await readWatchSummary(one, ask)).toMatchObject({ summary: null, unreported: [{}] })
   })
 
   test.each<[string, FakeBehaviour]>([
@@ -245,10 +248,10 @@ describe('members that misbehave', () => {
     await member[Symbol.asyncDispose]()
     await using bad = await fakeMember(behaviour, member.port)
     expect(bad.port).toBe(member.port)
-    const told = await queryMember({ command: 'dump', word: 'dump' }, one, { ...ask, timeoutMs: 500 })
+    const told = await queryMember({ command: 'dump', fourLetterWord: 'dump' }, one, { ...ask, timeoutMs: 500 })
     expect(told).toMatchObject({
       answer: null,
-      untold: [{ why: expect.stringMatching(/did not answer|exceeds \d+ bytes/) }],
+      unreported: [{ why: expect.stringMatching(/did not answer|exceeds \d+ bytes/) }],
     })
   })
 
@@ -257,6 +260,6 @@ describe('members that misbehave', () => {
     await using member = await fakeMember({ kind: 'words', words: { srvr, cons } })
     const told = await readConnections(await observed(member.port), { ...ask, timeoutMs: 10_000 })
     expect(told.connections).toHaveLength(200_000)
-    expect(told.untold).toMatchObject([{ why: expect.stringContaining('200000') }])
+    expect(told.unreported).toMatchObject([{ why: expect.stringContaining('200000') }])
   })
 })

@@ -51,9 +51,9 @@ test('the clock bounds contain the real offset', async () => {
 
 function memberAt(clientPort: number | null, adminPort: number | null): ObservedMember {
   const admin = adminPort === null ? null : { host: '127.0.0.1', port: adminPort }
-  const place = { id: 1, host: '127.0.0.1', clientPort, securePort: null, admin, role: null }
+  const address = { id: 1, host: '127.0.0.1', clientPort, securePort: null, admin, role: null }
   return {
-    place,
+    address,
     answer: {
       via: adminPort === null ? '4lw' : 'admin',
       settings: new Map() as MemberResponse['settings'],

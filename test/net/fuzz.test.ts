@@ -60,7 +60,7 @@ test('arbitrary responses always lead to a verdict', { tags: ['slow'], timeout: 
     const at = { ...place, admin: i % 2 === 0 ? null : { host: '127.0.0.1', port: server.port } }
     const observed = await observeEnsemble([at], { timeoutMs: 500, tls: null, discover: false })
     const overview = overviewOf(observed)
-    const expected = { servers: null, zones: new Map(), ensemble: false, alone: false }
+    const expected = { servers: null, zones: new Map(), ensemble: false, singleMember: false }
     const limits = limitsFrom({}, { warn: [], critical: [] })
     const first = healthView(overview, expected, null)
     const state = nextState(first, 'fuzz', judge(first, RULES, limits, null))

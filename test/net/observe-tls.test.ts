@@ -14,16 +14,16 @@ async function portsQueried(code: string | null, client = '2181'): Promise<reado
     'conf',
   )
   const ports: (number | null)[] = []
-  const ask = async (place: MemberAddress): Promise<ObservedMember> => {
-    const id = Number(place.host.at(-1))
-    if (id === 2) ports.push(place.clientPort ?? place.securePort)
-    if (id === 2 && code !== null && place.clientPort === null) {
-      return { place, answer: null, failures: [{ source: '4lw', code, message: code }] }
+  const query = async (address: MemberAddress): Promise<ObservedMember> => {
+    const id = Number(address.host.at(-1))
+    if (id === 2) ports.push(address.clientPort ?? address.securePort)
+    if (id === 2 && code !== null && address.clientPort === null) {
+      return { address, answer: null, failures: [{ source: '4lw', code, message: code }] }
     }
-    return { place, answer: { via: '4lw', state: 'following', id, membership } as MemberResponse, failures: [] }
+    return { address, answer: { via: '4lw', state: 'following', id, membership } as MemberResponse, failures: [] }
   }
   const first = { id: null, host: '192.0.2.1', clientPort: null, securePort: 2281, admin: null, role: null }
-  await observeEnsemble([first], { timeoutMs: 1000, tls: {}, ask })
+  await observeEnsemble([first], { timeoutMs: 1000, tls: {}, query })
   return ports
 }
 

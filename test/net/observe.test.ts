@@ -51,12 +51,12 @@ test.each(BAD)('a port that %s is down in time and delays no other', async (_wha
     if (stalls && at.clientPort === good.port) vi.advanceTimersByTime(options.timeoutMs)
     return member
   }
-  const options = { timeoutMs: 2000, tls: null, ask: askAndAdvance }
+  const options = { timeoutMs: 2000, tls: null, query: askAndAdvance }
   const { members } = await observeEnsemble([place(bad.port), place(good.port)], options)
-  const down = members.find(({ place: { clientPort } }) => clientPort === bad.port)!
+  const down = members.find(({ address: { clientPort } }) => clientPort === bad.port)!
   expect(down.answer).toBeNull()
   expect(down.failures.at(-1)?.message).toMatch(reason)
-  const up = members.find(({ place: { clientPort } }) => clientPort === good.port)!
+  const up = members.find(({ address: { clientPort } }) => clientPort === good.port)!
   expect(up.answer).toMatchObject({ state: 'standalone', zxid: 5n, version: '3.9.5', via: '4lw' })
 })
 
@@ -76,7 +76,7 @@ test('data that a slow AdminServer would report is not blamed on the whitelist a
   useFakeClock()
   const member = observeMember(place(good.port, hanging.port, 1), { timeoutMs: 6000, tls: null })
   await vi.advanceTimersToNextTimerAsync()
-  expect((await member).answer?.blind).toMatchObject([
+  expect((await member).answer?.missingData).toMatchObject([
     { why: expect.stringMatching(/^the AdminServer did not answer/), remedy: expect.stringContaining('--timeout') },
   ])
 })
@@ -132,7 +132,7 @@ test('discovers members from the configuration of one, and verifies their ids', 
   await using impostor = await fakeMember(words(7))
   ports.push(one.port, two.port, impostor.port)
   const { members, membership: told } = await ask([place(two.port)])
-  expect(members.map(({ place: { id }, answer }) => [id, answer?.state ?? 'down'])).toEqual([
+  expect(members.map(({ address: { id }, answer }) => [id, answer?.state ?? 'down'])).toEqual([
     [1, 'leading'],
     [2, 'following'],
     [3, 'down'],
@@ -185,7 +185,7 @@ test('reports the missing data if only srvr is allowed', async () => {
   const { srvr } = GOOD.words
   await using member = await fakeMember({ kind: 'words', words: { srvr: srvr! } })
   const { members } = await ask([place(member.port)])
-  expect(members[0]!.answer?.blind.map(({ setting }) => setting)).toEqual([
+  expect(members[0]!.answer?.missingData.map(({ setting }) => setting)).toEqual([
     '4lw.commands.whitelist=srvr,mntr,conf',
     '4lw.commands.whitelist=srvr,mntr,conf',
   ])
@@ -239,13 +239,13 @@ test('a thousand checks leak no sockets, timers or memory', {
 test('uses a remembered id only for a member that reports none', async () => {
   await using looking = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
   await using moved = await fakeMember(GOOD)
-  const met = {
+  const knownMembers = {
     [`127.0.0.1:${looking.port}`]: { id: 3, role: 'observer' as const },
     [`127.0.0.1:${moved.port}`]: { id: 9, role: null },
   }
-  const options = { timeoutMs: 5000, tls: null, met }
+  const options = { timeoutMs: 5000, tls: null, knownMembers }
   const { members } = await observeEnsemble([place(looking.port), place(moved.port)], options)
-  expect(members.map(({ place: { id, role }, answer }) => [id ?? answer?.id, role])).toEqual([
+  expect(members.map(({ address: { id, role }, answer }) => [id ?? answer?.id, role])).toEqual([
     [1, null],
     [3, 'observer'],
   ])

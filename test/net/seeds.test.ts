@@ -49,29 +49,29 @@ interface Network extends Pick<ObserveOptions, 'met'> {
 async function observe(
   connect: string,
   states: readonly State[],
-  { met, routes = {}, ownAddresses, wildcards }: Network = {},
+  { knownMembers, routes = {}, ownAddresses, wildcards }: Network = {},
 ) {
-  const ask = async (place: MemberAddress): Promise<ObservedMember> => {
-    const own = ownAddresses === false ? NaN : Number(/^(?:zk|192\.0\.2\.)([123]):2181$/.exec(addressKey(place))?.[1])
-    const id = routes[addressKey(place)] ?? own
+  const query = async (address: MemberAddress): Promise<ObservedMember> => {
+    const own = ownAddresses === false ? NaN : Number(/^(?:zk|192\.0\.2\.)([123]):2181$/.exec(addressKey(address))?.[1])
+    const id = routes[addressKey(address)] ?? own
     const state = states[id - 1] ?? 'stopped'
     if (state === 'stopped' || state === 'hung') {
       const code = state === 'hung' ? 'server.timeout' : 'server.refused'
-      return { place, answer: null, failures: [{ source: '4lw', code, message: state }] }
+      return { address, answer: null, failures: [{ source: '4lw', code, message: state }] }
     }
     const told =
       state === 'looking'
         ? { id: null, version: null, membership: null }
         : { id, version: '3.9.5', membership: listOf(wildcards && id) }
-    const rest = { zxid: null, zabState: null, voting: null, metrics: new Map(), settings: new Map(), blind: [] }
-    return { place, answer: { via: '4lw', state, answerMs: 1, ...told, ...rest }, failures: [] }
+    const rest = { zxid: null, zabState: null, voting: null, metrics: new Map(), settings: new Map(), missingData: [] }
+    return { address, answer: { via: '4lw', state, answerMs: 1, ...told, ...rest }, failures: [] }
   }
   const places = connect.split(',').map((address): MemberAddress => {
     const [host, port = 2181] = address.split(':')
     return { id: null, host: host!, clientPort: Number(port), securePort: null, admin: null, role: null }
   })
-  const { members } = await observeEnsemble(places, { timeoutMs: 1000, tls: null, ask, met })
-  return members.map((member) => `${idOf(member)} ${member.place.host} ${stateOf(member)}`).join(', ')
+  const { members } = await observeEnsemble(places, { timeoutMs: 1000, tls: null, query, knownMembers })
+  return members.map((member) => `${idOf(member)} ${member.address.host} ${stateOf(member)}`).join(', ')
 }
 
 const HEALTHY: readonly State[] = ['following', 'following', 'leading']
@@ -99,20 +99,20 @@ test('a mapped port is used for its member if the configured addresses do not re
 })
 
 test('remembered members are tried if the named one is down, but not one that was removed', async () => {
-  const met = { ...MET, 'zk4:2181': { id: 4, role: null } }
-  expect(await observe('zk1', ['stopped', 'following', 'leading'], { met })).toBe(
+  const knownMembers = { ...MET, 'zk4:2181': { id: 4, role: null } }
+  expect(await observe('zk1', ['stopped', 'following', 'leading'], { knownMembers })).toBe(
     '1 zk1 down, 2 zk2 following, 3 zk3 leading',
   )
 })
 
 test.each(['zk1', 'lb', 'zk'])('without a quorum, %s shows each remembered member once', async (connect) => {
-  expect(await observe(connect, ['looking', 'stopped', 'stopped'], { met: MET, routes: { 'lb:2181': 1 } })).toBe(
-    '1 zk1 looking, 2 zk2 down, 3 zk3 down',
-  )
+  expect(
+    await observe(connect, ['looking', 'stopped', 'stopped'], { knownMembers: MET, routes: { 'lb:2181': 1 } }),
+  ).toBe('1 zk1 looking, 2 zk2 down, 3 zk3 down')
 })
 
 test('a balancer that is down stays visible beside the remembered members', async () => {
-  expect(await observe('lb', HEALTHY, { met: MET })).toBe(`${ALL}, null lb down`)
+  expect(await observe('lb', HEALTHY, { knownMembers: MET })).toBe(`${ALL}, null lb down`)
 })
 
 test.each<[readonly State[], string]>([

@@ -36,8 +36,8 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : 
       const { text, version } = await open((session) => session.config())
       const { servers } = await ensemble.observe()
       const seen = servers.map(({ id, state }) => {
-        const as = seenAs(state)
-        return [id, { runs: as !== null, synced: as !== null, as }] as const
+        const connectedAs = seenAs(state)
+        return [id, { runs: connectedAs !== null, synced: connectedAs !== null, connectedAs }] as const
       })
       const membership = membershipIn(text)
       return {
@@ -90,7 +90,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : 
         .poll(states, WAIT)
         .toSatisfy((all: string[]) => all.filter((state) => state === 'following').length === 3)
       const before = await present()
-      const leaving = [...before.seen].find(([, { as }]) => as === 'follower')![0]
+      const leaving = [...before.seen].find(([, { connectedAs }]) => connectedAs === 'follower')![0]
       await carryOut({ kind: 'remove', ids: [leaving] })
       const line = entriesOf(before.membership).find((entry) => entry.startsWith(`server.${leaving}=`))!
       await following(leaving)

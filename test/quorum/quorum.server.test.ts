@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { spareOf, votingGroups } from '../../src/config/quorum.ts'
+import { quorumMargin, votingGroups } from '../../src/config/quorum.ts'
 import { parseMembership } from '../../src/quorum/membership.ts'
 import {
   disjointQuorums,
@@ -8,7 +8,7 @@ import {
   membersOf,
   quorumSystem,
   subsetsOf,
-  survives,
+  toleratedFailures,
   universeOf,
   votersOf,
 } from '../../src/quorum/quorum.ts'
@@ -83,8 +83,8 @@ test('failure tolerance and missing votes match an exhaustive search', () => {
     const voting = votingGroups({ voters: votersOf(membership), groups: groups.values(), weights })
     for (let acting = 0; acting <= system.voters; acting++) {
       if ((acting & ~system.voters) !== 0) continue
-      const spare = spareOf(voting, (id) => (acting & membersOf(universe, [id])) !== 0)
-      const most = survives([system], acting)
+      const spare = quorumMargin(voting, (id) => (acting & membersOf(universe, [id])) !== 0)
+      const most = toleratedFailures([system], acting)
       if (most >= 0) expect([entries, acting, spare]).toEqual([entries, acting, most])
       else {
         const others = [...subsetsOf(system.voters & ~acting, -spare)]
@@ -138,7 +138,7 @@ test.each([
   const membership = parse(list)
   const universe = universeOf([membership])
   const system = quorumSystem(membership, universe)
-  expect(survives([system], system.voters)).toBe(most)
+  expect(toleratedFailures([system], system.voters)).toBe(most)
   expect(idsOf(universe, system.voters)).toEqual(votersOf(membership))
 })
 

@@ -55,7 +55,7 @@ const HEALTH: HealthResult = {
 const places = { directories: [1, 2, 3].map((id) => join(member(id), 'data')) }
 const PAGES: Readonly<Record<string, (spoil: <T>(result: T) => T) => Promise<string>>> = {
   'log stat': async (spoil) => {
-    const options = { places: [join(member(1), 'datalog')], filter: dumpFilter({}), top: 10, depth: 2, exact: false }
+    const options = { logPaths: [join(member(1), 'datalog')], filter: dumpFilter({}), top: 10, depth: 2, exact: false }
     return logStatPage(spoil(await statLogs({ ...common, ...options })), made)
   },
   'data compare': async (spoil) => {
@@ -64,8 +64,8 @@ const PAGES: Readonly<Record<string, (spoil: <T>(result: T) => T) => Promise<str
   },
   'health check': async (spoil) => healthCheckPage(spoil(HEALTH), made),
   'snapshot du': async (spoil) => {
-    const place = join(FIXTURES, 'examples/snapshot.184')
-    return snapshotDuPage(spoil(await duSnapshot({ ...common, place, path: '/', depth: 3 })), made)
+    const location = join(FIXTURES, 'examples/snapshot.184')
+    return snapshotDuPage(spoil(await duSnapshot({ ...common, location, path: '/', depth: 3 })), made)
   },
 }
 

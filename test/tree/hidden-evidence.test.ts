@@ -90,7 +90,11 @@ test('only a member in the minority is reported as divergent', () => {
     const { state, verdicts } = judged(seed, false)
     const sideOf = (name: string) =>
       state.names.filter((one) => state.faulty.includes(one) === state.faulty.includes(name))
-    const named = verdicts.flatMap(({ odd, outliers, replaceable }) => [...odd, ...outliers, ...replaceable])
+    const named = verdicts.flatMap(({ divergent, outliers, replaceable }) => [
+      ...divergent,
+      ...outliers,
+      ...replaceable,
+    ])
     return named.some((name) => 2 * sideOf(name).length >= state.names.length)
   })
   expect(wrong).toEqual([])

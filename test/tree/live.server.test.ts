@@ -75,16 +75,16 @@ test.each(VERSIONS)(
     const folder = mkdtempSync(join(tmpdir(), 'zkops-live-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
     const [server] = ensemble.status.servers
-    const [place, logDir] = [join(folder, 'data'), join(folder, 'logs')]
-    cpSync(server!.dataDir, place, { recursive: true })
+    const [location, logDir] = [join(folder, 'data'), join(folder, 'logs')]
+    cpSync(server!.dataDir, location, { recursive: true })
     cpSync(server!.logDir, logDir, { recursive: true })
-    const starts = startsOf(join(place, 'version-2'))
+    const starts = startsOf(join(location, 'version-2'))
     expect(starts.length).toBeGreaterThan(3)
     // 3.4 writes its first snapshot when it has something to write
     const known = [...moments].filter(([zxid]) => zxid >= starts[0]!)
     expect(known.length).toBeGreaterThan(LOOKS >> 1)
     for (const [zxid, expected] of known) {
-      const options = { place, logDir, at: { zxid }, juteMaxbuffer: 1_048_575, signal, progress: noProgress }
+      const options = { location, logDir, at: { zxid }, juteMaxbuffer: 1_048_575, signal, progress: noProgress }
       const look = await openOfflineTree(options)
       expect([look.zxid, look.findings.filter(({ severity }) => severity === 'error')]).toEqual([zxid, []])
       if (isAtLeast(version, '3.6'))
@@ -94,7 +94,7 @@ test.each(VERSIONS)(
 
     const [zxid, expected] = known[known.length >> 1]!
     const output = join(folder, 'built')
-    const { plan } = await build({ place, logDir, at: { zxid }, output })
+    const { plan } = await build({ location, logDir, at: { zxid }, output })
     expect((plan.base.proof as { verdict: string }).verdict).toBe(!isAtLeast(version, '3.6') ? 'unproved' : 'proved')
     for (const old of [server!.dataDir, server!.logDir]) {
       rmSync(join(old, 'version-2'), { recursive: true })

@@ -40,7 +40,7 @@ async function restoreBoth(one: RestoreCase) {
 
 async function txnsOf(logs: string): Promise<Txn[]> {
   const { read } = await openLogs({
-    places: [logs],
+    logPaths: [logs],
     juteMaxbuffer: 1_048_575,
     signal: new AbortController().signal,
     progress: noProgress,

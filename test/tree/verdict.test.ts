@@ -20,7 +20,7 @@ const three = (digests = {}, more = {}) => ['1', '2', '3'].map((name) => member(
 test('equal zxids and equal counts do not verify agreement', () => {
   const judged = judgeData(three({}, { counts: { znodes: 5, ephemerals: 0 } }))
   expect(judged).toMatchObject({ verdict: 'unknown', zxid: null, majority: [] })
-  expect(judged.doubts.map(({ reason }) => reason)).toEqual(Array(3).fill('not-compared'))
+  expect(judged.unverified.map(({ reason }) => reason)).toEqual(Array(3).fill('not-compared'))
   expect(judgeData([member('1', { 128: 1 })]).verdict).toBe('unknown')
 })
 
@@ -34,7 +34,7 @@ test.each([
   [undefined, 'unchecked-tail'],
 ])('a mismatch counter of %s rules out "same" after the last digest', (mismatches, reason) => {
   const members = [member('1', { 128: 1 }), member('2', { 128: 1 }), member('3', { 128: 1 }, { mismatches })]
-  expect(judgeData(members)).toMatchObject({ verdict: 'unknown', odd: [], doubts: [{ member: '3', reason }] })
+  expect(judgeData(members)).toMatchObject({ verdict: 'unknown', divergent: [], unverified: [{ member: '3', reason }] })
   expect(judgeData(members, trees([])).verdict).toBe('same')
   expect(judgeData(members, trees([], false)).verdict).toBe('unknown')
 })
@@ -43,7 +43,7 @@ test('a counter of 0 does not cover an epoch without a common digest', () => {
   const reused = { zxid: 0x2_0000_0090n }
   const judged = judgeData(three({ 4294967424: 1 }, reused))
   expect(judged.verdict).toBe('unknown')
-  expect(judged.doubts.map(({ reason }) => reason)).toEqual(Array(3).fill('unchecked-tail'))
+  expect(judged.unverified.map(({ reason }) => reason)).toEqual(Array(3).fill('unchecked-tail'))
   expect(judgeData(three({ 8589934720: 1 }, reused)).verdict).toBe('same')
 })
 
@@ -51,7 +51,7 @@ test('a growing mismatch counter or differing counts show a difference, but no d
   const [one, two] = three({ 128: 1 }, { counts: { znodes: 87, ephemerals: 0 } })
   for (const more of [{ mismatches: 2, mismatchesLeader: '2' }, { counts: { znodes: 36, ephemerals: 0 } }]) {
     const judged = judgeData([one, two, member('3', {}, more)])
-    expect(judged).toMatchObject({ verdict: 'different', zxid: 1000n, odd: [] })
+    expect(judged).toMatchObject({ verdict: 'different', zxid: 1000n, divergent: [] })
   }
   const lagging = member('3', { 128: 1 }, { zxid: 999n, counts: { znodes: 86, ephemerals: 0 } })
   expect(judgeData([one, two, lagging]).verdict).toBe('same')
@@ -59,15 +59,20 @@ test('a growing mismatch counter or differing counts show a difference, but no d
 
 test('a majority at a later zxid resolves an earlier tie', () => {
   const members = [member('1', { 256: 2 }), member('2', { 128: 1, 256: 2 }), member('3', { 128: 8, 256: 9 })]
-  expect(judgeData(members)).toMatchObject({ verdict: 'different', majority: ['1', '2'], odd: ['3'], replaceable: [] })
+  expect(judgeData(members)).toMatchObject({
+    verdict: 'different',
+    majority: ['1', '2'],
+    divergent: ['3'],
+    replaceable: [],
+  })
 })
 
 test('a tie identifies no divergent member, and neither observers nor an older agreement break it', () => {
   const [two, third] = [member('2', { 128: 1, 256: 2 }), member('3', { 256: 9 })]
   for (const one of [member('1'), member('1', { 128: 1 }), member('1', { 256: 2 }, { observer: true })]) {
-    expect(judgeData([one, two, third])).toMatchObject({ verdict: 'different', odd: [] })
+    expect(judgeData([one, two, third])).toMatchObject({ verdict: 'different', divergent: [] })
   }
-  expect(judgeData([member('1', { 256: 2 }), two, third, member('4'), member('5')]).odd).toEqual([])
+  expect(judgeData([member('1', { 256: 2 }), two, third, member('4'), member('5')]).divergent).toEqual([])
 })
 
 test('digests of different release lines are not compared', () => {
@@ -86,15 +91,15 @@ test.each([
   ['another znode at the same path', copy({ czxid: 2n }), copy(), []],
 ])('a member with %s is divergent, and replaceable only if nothing is lost', (_, own, others, replaceable) => {
   const judged = judgeData(three({ 128: 1 }), trees([[others, others, own]]))
-  expect(judged).toMatchObject({ verdict: 'different', odd: ['3'], replaceable })
+  expect(judged).toMatchObject({ verdict: 'different', divergent: ['3'], replaceable })
   // The digests keep the member odd if the trees are incomplete.
   const partly = judgeData(three({ 1000: 1 }), trees([[others, others, own]], false))
-  expect(partly).toMatchObject({ odd: ['3'], replaceable: [] })
+  expect(partly).toMatchObject({ divergent: ['3'], replaceable: [] })
 })
 
 test('a member that may have deleted a persistent znode is not replaceable', () => {
   const judge = (others) => judgeData(three(), trees([[others, others, null]], true, 2n))
-  expect(judge(copy())).toMatchObject({ odd: ['3'], replaceable: [] })
+  expect(judge(copy())).toMatchObject({ divergent: ['3'], replaceable: [] })
   expect(judge(copy({ ephemeral: true })).replaceable).toEqual(['3'])
 })
 
@@ -121,8 +126,8 @@ test('"same" covers ACLs only if trees link every member', () => {
 
 test('equal trees of two followers do not explain their mismatch counters', () => {
   const members = [member('1', { 128: 1 }), ...['2', '3'].map((name) => member(name, { 128: 1 }, { mismatches: 4 }))]
-  const { verdict, doubts } = judgeData(members, pairOf('2', '3'))
-  expect([verdict, doubts.map(({ member }) => member)]).toEqual(['unknown', ['2', '3']])
+  const { verdict, unverified } = judgeData(members, pairOf('2', '3'))
+  expect([verdict, unverified.map(({ member }) => member)]).toEqual(['unknown', ['2', '3']])
 })
 
 test('a digest at the last zxid needs no counter, and a member without a zxid has an unchecked tail', () => {
@@ -136,25 +141,25 @@ test('the largest agreeing group is the examined one, and the others are not com
   )
   expect(judgeData(members)).toMatchObject({
     examined: { members: ['3', '4', '5'] },
-    doubts: ['1', '2'].map((member) => ({ member, reason: 'not-compared' })),
+    unverified: ['1', '2'].map((member) => ({ member, reason: 'not-compared' })),
   })
 })
 
 test('a group that contains a difference is not a majority', () => {
   const judged = judgeData(three(), pairOf('1', '2'), pairOf('2', '3'), pairOf('1', '3', OLDER))
-  expect(judged).toMatchObject({ verdict: 'different', majority: [], odd: [], outliers: [] })
+  expect(judged).toMatchObject({ verdict: 'different', majority: [], divergent: [], outliers: [] })
 })
 
 test.each([
   ['trees at the same zxid', {}, [pairOf('1', '2')], ['3']],
   ['trees before the difference', {}, [pairOf('1', '2', [], 999n)], []],
   ['digests, which omit ACLs', { 1000: 1 }, [], []],
-])('a member that differs from one of two that agree by %s', (_, digests, agreement, odd) => {
+])('a member that differs from one of two that agree by %s', (_, digests, agreement, divergent) => {
   const members = [member('1', digests), member('2', digests), member('3')]
   expect(judgeData(members, ...agreement, pairOf('1', '3', OLDER))).toMatchObject({
-    odd,
-    outliers: odd,
-    replaceable: odd,
+    divergent,
+    outliers: divergent,
+    replaceable: divergent,
   })
 })
 
@@ -192,13 +197,13 @@ test.each([
 })
 
 test('each pair is judged once, and a member that differs is not listed as unverified', () => {
-  const { pairs, doubts } = judgeData([member('1', { 128: 1 }), member('2', { 128: 1 }), member('3', { 128: 2 })])
+  const { pairs, unverified } = judgeData([member('1', { 128: 1 }), member('2', { 128: 1 }), member('3', { 128: 2 })])
   expect(pairs.map(({ a, b, verdict }) => `${a} ${b} ${verdict}`)).toEqual([
     '1 2 same',
     '1 3 different',
     '2 3 different',
   ])
-  expect(doubts).toEqual([])
+  expect(unverified).toEqual([])
 })
 
 test('the newest common digest decides, in whatever order the digests are listed', () => {
@@ -223,7 +228,7 @@ test('counts without a zxid are not compared', () => {
 
 test.each([0, 1, 2])('member %i of three is an outlier if its counts differ from those of the other two', (index) => {
   const members = three().map((one, i) => ({ ...one, counts: { znodes: i === index ? 6 : 5, ephemerals: 0 } }))
-  expect(judgeData(members)).toMatchObject({ odd: [], outliers: [`${index + 1}`] })
+  expect(judgeData(members)).toMatchObject({ divergent: [], outliers: [`${index + 1}`] })
 })
 
 test('a growing counter shows a difference from a leader that is listed later', () => {
@@ -232,7 +237,7 @@ test('a growing counter shows a difference from a leader that is listed later', 
 
 test('a digest that differs from one member of a majority differs from all of it', () => {
   const members = [member('1', { 128: 1, 256: 2 }), member('2', { 256: 2 }), member('3', { 128: 9 })]
-  expect(judgeData(members).odd).toEqual(['3'])
+  expect(judgeData(members).divergent).toEqual(['3'])
 })
 
 test('a later difference between other members does not confirm that a majority still agrees', () => {
@@ -242,7 +247,7 @@ test('a later difference between other members does not confirm that a majority 
     ),
     member('4', { 256: 9 }),
   ]
-  expect(judgeData(members, pairOf('3', '4', OLDER))).toMatchObject({ majority: ['1', '2', '3'], odd: [] })
+  expect(judgeData(members, pairOf('3', '4', OLDER))).toMatchObject({ majority: ['1', '2', '3'], divergent: [] })
 })
 
 test('a member whose digest equals one of the majority is not divergent', () => {
@@ -267,7 +272,7 @@ test('a member whose digest equals one of the majority is not divergent', () => 
       counts: counted(6),
     },
   ]
-  expect(judgeData(members, undefined)).toMatchObject({ verdict: 'different', majority: ['a', 'b'], odd: [] })
+  expect(judgeData(members, undefined)).toMatchObject({ verdict: 'different', majority: ['a', 'b'], divergent: [] })
   expect(judgeData([members[1], members[0]]).pairs).toMatchObject([{ verdict: 'same' }])
 })
 

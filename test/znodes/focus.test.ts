@@ -43,13 +43,13 @@ async function answers(source: OfflineTree, path: string, children: boolean): Pr
 }
 
 /** Compares the answers for each path, and returns whether the snapshot was streamed. */
-async function compare(place: string, paths: readonly string[], at?: PointInTime): Promise<boolean> {
-  const whole = openOfflineTree({ ...OPTIONS, place, at })
+async function compare(location: string, paths: readonly string[], at?: PointInTime): Promise<boolean> {
+  const whole = openOfflineTree({ ...OPTIONS, location, at })
   let isStreamed = false
   for (const path of paths) {
     for (const children of [true, false]) {
       const expected = await whole.then((source) => answers(source, path, children)).catch(failure)
-      const actual = await openOfflineTree({ ...OPTIONS, place, at, focus: { path, children, minBytes: 0 } })
+      const actual = await openOfflineTree({ ...OPTIONS, location, at, focus: { path, children, minBytes: 0 } })
         .then((source) => {
           isStreamed = source.snapshot?.childCounts !== undefined
           return answers(source, path, children)
@@ -167,12 +167,12 @@ describe('is loaded completely', () => {
 describe('the size limit', () => {
   test('refuses a tree before it is loaded, by an estimate that the loaded tree confirms', async () => {
     const nodes = Array.from({ length: 40_000 }, (_, i) => node(`/${'n'.repeat(i % 30)}${i}`))
-    const place = join(directoryOf({ 'snapshot.1': snapshot([...BASE, ...nodes]) }), 'snapshot.1')
-    const bytes = (await openOfflineTree({ ...OPTIONS, place })).tree.kernel.memoryBytes()
-    await checkTreeSize(place, OPTIONS.signal, bytes)
-    await expect(checkTreeSize(place, OPTIONS.signal, 0.98 * bytes)).rejects.toMatchObject({
+    const location = join(directoryOf({ 'snapshot.1': snapshot([...BASE, ...nodes]) }), 'snapshot.1')
+    const bytes = (await openOfflineTree({ ...OPTIONS, location })).tree.kernel.memoryBytes()
+    await checkTreeSize(location, OPTIONS.signal, bytes)
+    await expect(checkTreeSize(location, OPTIONS.signal, 0.98 * bytes)).rejects.toMatchObject({
       code: 'input.too-large',
-      file: place,
+      file: location,
     })
   })
 

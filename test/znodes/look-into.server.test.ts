@@ -19,9 +19,9 @@ import { type RestoreCase, restoreWithServer, startsOf } from '../helpers/tree-o
 import { isolatedCopy } from '../helpers/volumes.ts'
 
 const { signal } = new AbortController()
-const lookAt = (place: string, logDir?: string, zxid?: bigint): Promise<OfflineTree> =>
+const lookAt = (location: string, logDir?: string, zxid?: bigint): Promise<OfflineTree> =>
   openOfflineTree({
-    place,
+    location,
     logDir,
     at: zxid === undefined ? {} : { zxid },
     juteMaxbuffer: 1_048_575,
@@ -185,24 +185,24 @@ test('handles non-UTF-8 names, a deep tree and a wide tree', async () => {
 test('the shell tracks the current path, and handles quoting and completion', async () => {
   const look = await lookAt(made([...BASE, node('/app'), node('/app/with blank', { data: 'v' }), node('/apple')]))
   const shell = shellIn(look)
-  expect(await shell.answer('  ')).toEqual({ kind: 'nothing' })
-  await shell.answer('cd app')
-  expect(await shell.answer('pwd')).toEqual({ kind: 'path', path: '/app' })
+  expect(await shell.evaluate('  ')).toEqual({ kind: 'nothing' })
+  await shell.evaluate('cd app')
+  expect(await shell.evaluate('pwd')).toEqual({ kind: 'path', path: '/app' })
   for (const line of [
     "stat 'with blank'",
     'stat with\\ blank',
     'stat "/app/with blank"',
     'stat ../app/./with\\ blank',
   ]) {
-    expect(await shell.answer(line)).toMatchObject({ kind: 'stat', znode: { path: '/app/with blank' } })
+    expect(await shell.evaluate(line)).toMatchObject({ kind: 'stat', znode: { path: '/app/with blank' } })
   }
-  expect(await shell.answer('find w*')).toMatchObject({ znodes: [{ path: '/app/with blank' }], more: false })
-  await expect(shell.answer('cd nothing')).rejects.toMatchObject({ code: 'input.no-znode' })
+  expect(await shell.evaluate('find w*')).toMatchObject({ znodes: [{ path: '/app/with blank' }], more: false })
+  await expect(shell.evaluate('cd nothing')).rejects.toMatchObject({ code: 'input.no-znode' })
   expect(shell.path()).toBe('/app')
   for (const line of ['rm /app', 'constructor', '__proto__']) {
-    await expect(shell.answer(line)).rejects.toMatchObject({ code: 'usage' })
+    await expect(shell.evaluate(line)).rejects.toMatchObject({ code: 'usage' })
   }
-  expect(await shell.answer('cd ../../..')).toEqual({ kind: 'nothing' })
+  expect(await shell.evaluate('cd ../../..')).toEqual({ kind: 'nothing' })
   expect(shell.path()).toBe('/')
   expect(shell.complete('ca')).toEqual([['cat '], 'ca'])
   expect(shell.complete('ls ap')).toEqual([['app/', 'apple '], 'ap'])

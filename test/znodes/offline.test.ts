@@ -14,12 +14,12 @@ let source: OfflineTree
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'zkops-source-'))
-  const place = join(directory, 'snapshot.1')
+  const location = join(directory, 'snapshot.1')
   const nodes = SAMPLE.map(([path, data]) => node(path, { data, aclRef: path === READ_ONLY ? 2n : 1n }))
   const acls = [[1n, OPEN_ACL] as const, [2n, READ_ACL] as const]
-  writeFileSync(place, snapshot([...BASE, ...nodes, node('/dangling', { data: null, aclRef: 99n })], { acls }))
+  writeFileSync(location, snapshot([...BASE, ...nodes, node('/dangling', { data: null, aclRef: 99n })], { acls }))
   const { signal } = new AbortController()
-  source = await openOfflineTree({ place, juteMaxbuffer: 1_048_575, signal, progress: noProgress })
+  source = await openOfflineTree({ location, juteMaxbuffer: 1_048_575, signal, progress: noProgress })
 })
 afterAll(() => rmSync(directory, { recursive: true }))
 

@@ -70,7 +70,7 @@ test('sizes number the znodes level by level, with sorted siblings', async () =>
     for (const name of tree.get(path)!.toSorted()) expected.push(childPath(path, name))
   }
   expect(expected.map((_, number) => sizes.path(number))).toEqual(expected)
-  expect(sizes.weights().nodes[0]).toBe(tree.size)
+  expect(sizes.totals().nodes[0]).toBe(tree.size)
 })
 
 test('a znode that is deleted after it was listed is omitted', async () => {

@@ -62,7 +62,7 @@ export async function readDdlQueue(
   return {
     kind: 'ddl-queue',
     path: queue.path,
-    problems: (await Promise.all(hosts)).filter((hangs) => hangs).length,
+    problems: (await Promise.all(hosts)).filter((isStuck) => isStuck).length,
     tasks: nodes.length,
     unfinished: tasks.map(({ node, statement, pending }) => ({
       name: node.name,
@@ -121,7 +121,7 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
   const idleMs = Math.min(ageMs ?? 0, ageOf(previous, context).ageMs ?? Number.POSITIVE_INFINITY)
   const isRunning = (await context.stat(node.below(`active/${id}`))) !== 'missing'
   const isStopped = !isRunning && (await isDown(id))
-  const hangs = isHalfRemoved || (ageMs ?? 0) > DDL_TIMEOUT_MS || isStopped || (!isRunning && idleMs > DDL_START_MS)
+  const isStuck = isHalfRemoved || (ageMs ?? 0) > DDL_TIMEOUT_MS || isStopped || (!isRunning && idleMs > DDL_START_MS)
 
   const idle = isHalfRemoved ? 'cannot start it, because its active znode is missing' : 'has not started it'
   const state = isRunning ? 'is still running it' : isStopped ? 'seems to be down' : idle
@@ -135,9 +135,9 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
     : isHalfRemoved && !isStopped
       ? `Check the log of ${host} for DDLWorker errors with code 341, and whether the statement has taken effect there.`
       : undefined
-  if (hangs) context.report.add('clickhouse.ddl-hanging', 'warning', message, { ...details, remedy })
+  if (isStuck) context.report.add('clickhouse.ddl-hanging', 'warning', message, { ...details, remedy })
   else context.report.add('clickhouse.ddl-unfinished', 'info', message, details)
-  return hangs
+  return isStuck
 }
 
 interface Server {

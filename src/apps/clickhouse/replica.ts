@@ -131,11 +131,11 @@ export async function withAges(facts: ReplicaFacts, logs: Logs, context: Context
   const queued = numbers.map((number) => queue!.below(sequenceName('queue-', number)))
   const lagMs = unread === undefined ? null : await ageAt(logs.root.below(sequenceName('log/log-', unread)), context)
   const queueAgeMs = queued.length === 0 ? null : await ageAt(queued[0]!, context)
-  const isInDoubt =
+  const mayBeOverdue =
     replica.active === true &&
     queued.length > 0 &&
     ((queueAgeMs ?? 0) > MAX_DELAY_MS || (await hasOldMutation(logs, mutationPointer, context)))
-  const entries = isInDoubt ? await readEntries(queued, context) : []
+  const entries = mayBeOverdue ? await readEntries(queued, context) : []
   return { ...facts, replica: { ...replica, lagMs, queueAgeMs }, entries }
 }
 

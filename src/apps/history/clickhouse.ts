@@ -20,7 +20,7 @@ export function clickhouseTrackers(): readonly Tracker[] {
     role: 'replica',
     levels: 3,
     matches: (path, isEphemeral) => isEphemeral && ACTIVE.test(path),
-    who: (_, path) => baseName(parentPath(path)),
+    holderName: (_, path) => baseName(parentPath(path)),
   })
   const leaders: Tracker = {
     groupOf: (path, isEphemeral) => (isEphemeral && CANDIDATE.test(path) ? parentPath(path) : undefined),

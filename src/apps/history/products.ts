@@ -20,7 +20,7 @@ export function kafkaTrackers(): readonly Tracker[] {
     role: 'controller',
     levels: 1,
     matches: (path) => path.endsWith('/controller'),
-    who: (data) => CONTROLLER.parse(data)?.id.toString() ?? null,
+    holderName: (data) => CONTROLLER.parse(data)?.id.toString() ?? null,
   })
   const observe = (path: string): void => {
     if (path.endsWith('/controller_epoch')) roots.add(parentPath(path))
@@ -30,7 +30,7 @@ export function kafkaTrackers(): readonly Tracker[] {
     role: 'broker',
     levels: 3,
     matches: (path, isEphemeral) => isEphemeral && /\/brokers\/ids\/\d+$/.test(path),
-    who: (data, path) => BROKER.parse(data) && baseName(path),
+    holderName: (data, path) => BROKER.parse(data) && baseName(path),
   })
   return [{ ...controller, observe, confirms: (path) => roots.has(path) }, brokers]
 }
@@ -42,7 +42,7 @@ export function hbaseTrackers(): readonly Tracker[] {
       role: 'master',
       levels: 1,
       matches: (path, isEphemeral) => isEphemeral && path.endsWith('/master'),
-      who(data) {
+      holderName(data) {
         const master = decodeMaster(data)
         return master && serverText(master.server)
       },
@@ -52,7 +52,7 @@ export function hbaseTrackers(): readonly Tracker[] {
       role: 'region-server',
       levels: 2,
       matches: (path, isEphemeral) => isEphemeral && parentPath(path).endsWith('/rs'),
-      who: (_, path) => parseServerName(baseName(path)) && baseName(path),
+      holderName: (_, path) => parseServerName(baseName(path)) && baseName(path),
     }),
   ]
 }
@@ -88,14 +88,14 @@ export function serviceTrackers(): readonly Tracker[] {
     role: 'instance',
     levels: 1,
     matches: (_path, _isEphemeral, dataBytes) => dataBytes >= MIN_INSTANCE_BYTES,
-    who: instanceName,
+    holderName: instanceName,
   })
   const dubbo = single({
     kind: 'services',
     role: 'instance',
     levels: 2,
     matches: (path) => parentPath(path).endsWith('/providers') && isDubboUrl(baseName(path)),
-    who: (_, path) => parseProvider(baseName(path))?.id ?? null,
+    holderName: (_, path) => parseProvider(baseName(path))?.id ?? null,
   })
   return [{ ...curator, accepts: ({ data, path }) => instanceName(data ?? EMPTY, path) !== null }, dubbo]
 }

@@ -10,17 +10,17 @@ interface Single {
   readonly levels: number
   matches(path: string, isEphemeral: boolean, dataBytes: number): boolean
   /** Null if the znode does not name an occupant. */
-  who(data: Uint8Array, path: string): string | null
+  holderName(data: Uint8Array, path: string): string | null
   part?(path: string): string
 }
 
 /** Tracks a role that is determined by a single znode. */
-export function single({ kind, role, levels, matches, who, part }: Single): Tracker {
+export function single({ kind, role, levels, matches, holderName, part }: Single): Tracker {
   return {
     groupOf: (path, isEphemeral, dataBytes) => (matches(path, isEphemeral, dataBytes) ? path : undefined),
     occupants: (group, nodes) =>
       nodes.flatMap((node) => {
-        const name = who(node.data ?? EMPTY, node.path)
+        const name = holderName(node.data ?? EMPTY, node.path)
         let path = group
         for (let level = 0; level < levels; level++) path = parentPath(path)
         return name === null ? [] : [{ kind, path, part: part?.(group), role, node, who: name, waiting: false }]

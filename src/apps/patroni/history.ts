@@ -12,7 +12,7 @@ export function patroniTrackers(): readonly Tracker[] {
     role: 'member',
     levels: 2,
     matches: (path, isEphemeral) => isEphemeral && parentPath(path).endsWith('/members'),
-    who: (data, path) => (MEMBER.parse(data)?.host ? baseName(path) : null),
+    holderName: (data, path) => (MEMBER.parse(data)?.host ? baseName(path) : null),
   })
   return [members, primaryTracker()]
 }

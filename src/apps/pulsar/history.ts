@@ -8,12 +8,16 @@ import { LEADER } from './brokers.ts'
 import { AUDITOR, VOTE } from './recovery.ts'
 
 /** `relative` is the znode's path below the application, where a final slash stands for any child. */
-function ephemeral(role: Role, relative: string, who: (data: Uint8Array, path: string) => string | null): Tracker {
+function ephemeral(
+  role: Role,
+  relative: string,
+  holderName: (data: Uint8Array, path: string) => string | null,
+): Tracker {
   const isChild = relative.endsWith('/')
   const suffix = `/${relative}`
   const matches = (path: string, isEphemeral: boolean): boolean =>
     isEphemeral && path.endsWith(suffix, isChild ? path.lastIndexOf('/') + 1 : path.length)
-  return single({ kind: 'pulsar', role, levels: relative.split('/').length, matches, who })
+  return single({ kind: 'pulsar', role, levels: relative.split('/').length, matches, holderName })
 }
 
 function brokerId(data: Uint8Array, path: string): string | null {

@@ -64,14 +64,14 @@ export async function findStorage(
     }),
   )
   const matching = candidates.flat().filter(({ matches }) => matches)
-  const usual = candidates.flat().find((storage) => storage.root.path === root.below('ledgers'))
-  if (usual?.matches) return usual
+  const defaultStorage = candidates.flat().find((storage) => storage.root.path === root.below('ledgers'))
+  if (defaultStorage?.matches) return defaultStorage
   // The storage of another Pulsar cluster can have the same topic names and ledger ids.
   const others = matching.filter(
     (storage) => storage.root.name !== 'ledgers' || !storage.root.sibling('managed-ledgers'),
   )
   if (others.length === 1) return others[0]
-  if (usual !== undefined && !usual.isLeftover()) return usual
+  if (defaultStorage !== undefined && !defaultStorage.isLeftover()) return defaultStorage
   return matching.length === 1 ? matching[0] : undefined
 }
 

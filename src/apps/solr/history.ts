@@ -16,7 +16,7 @@ export function solrTrackers(): readonly Tracker[] {
     levels: 3,
     matches: (path, isEphemeral) => isEphemeral && SHARD_LEADER.test(path),
     part: (path) => baseName(parentPath(path)),
-    who(data) {
+    holderName(data) {
       const leader = LEADER.parse(data)
       return leader && `${leader.replica ?? leader.core} on ${leader.node}`
     },
@@ -26,14 +26,14 @@ export function solrTrackers(): readonly Tracker[] {
     role: 'overseer',
     levels: 2,
     matches: (path, isEphemeral) => isEphemeral && path.endsWith('/overseer_elect/leader'),
-    who: OVERSEER.parse,
+    holderName: OVERSEER.parse,
   })
   const nodes = single({
     kind: 'solr',
     role: 'node',
     levels: 2,
     matches: isLiveNode,
-    who: (_, path) => baseName(path),
+    holderName: (_, path) => baseName(path),
   })
   const roots = new Set<string>()
   const observe = (path: string): void => {

@@ -7,7 +7,7 @@ import { isDiskFull } from '../../datadir/disk-full.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { type Adopt, adoptionBy } from './directory-owner.ts'
+import { ownerSetterFor, type SetOwner } from './directory-owner.ts'
 import type { ObjectBody, ObjectEntry, ObjectStore } from './object-store.ts'
 
 const INCOMPLETE = 'tmp'
@@ -109,12 +109,12 @@ export class DirectoryStore implements ObjectStore {
     const file = join(this.location, key)
     const temporary = join(this.location, INCOMPLETE, `${randomBytes(12).toString('hex')}.partial`)
     try {
-      const adopt = await adoptionBy(this.location)
-      await makeDirectory(dirname(temporary), adopt)
-      await makeDirectory(dirname(file), adopt)
+      const setOwner = await ownerSetterFor(this.location)
+      await makeDirectory(dirname(temporary), setOwner)
+      await makeDirectory(dirname(file), setOwner)
       const handle = await open(temporary, 'wx', 0o600)
       try {
-        await adopt(temporary)
+        await setOwner(temporary)
         await writeFile(handle, body)
         await handle.sync()
       } finally {
@@ -163,11 +163,11 @@ export class DirectoryStore implements ObjectStore {
 }
 
 /** Creates missing directories and makes their entries durable. */
-async function makeDirectory(directory: string, adopt: Adopt): Promise<void> {
+async function makeDirectory(directory: string, setOwner: SetOwner): Promise<void> {
   const first = await mkdir(directory, { recursive: true, mode: 0o700 })
   if (first === undefined) return
   for (let newDirectory = directory; newDirectory.length >= first.length; newDirectory = dirname(newDirectory)) {
-    await adopt(newDirectory)
+    await setOwner(newDirectory)
     await syncDirectory(dirname(newDirectory))
   }
 }

@@ -37,13 +37,13 @@ export async function openS3Store(
 class S3Store implements ObjectStore {
   readonly location: string
   readonly #client: S3Client
-  readonly #place: S3Location
+  readonly #s3Location: S3Location
   readonly #options: { readonly abortSignal: AbortSignal }
 
   constructor(client: S3Client, s3Location: S3Location, signal: AbortSignal) {
     this.location = s3Location.url
     this.#client = client
-    this.#place = s3Location
+    this.#s3Location = s3Location
     this.#options = { abortSignal: signal }
   }
 
@@ -120,7 +120,7 @@ class S3Store implements ObjectStore {
         // Consoles represent a directory as an empty object whose key ends with a slash.
         if (Key.endsWith('/')) continue
         yield {
-          key: Key.slice(this.#place.prefix.length),
+          key: Key.slice(this.#s3Location.prefix.length),
           size: Size,
           modifiedMs: LastModified?.getTime() ?? Date.now(),
         }
@@ -157,7 +157,7 @@ class S3Store implements ObjectStore {
 
   async #discard({ Key, UploadId, Initiated }: MultipartUpload, beforeMs: number): Promise<void> {
     if (Initiated === undefined || Initiated.getTime() >= beforeMs) return
-    const upload = { Bucket: this.#place.bucket, Key, UploadId }
+    const upload = { Bucket: this.#s3Location.bucket, Key, UploadId }
     const { Parts = [] } = await this.#client.send(new ListPartsCommand(upload), this.#options)
     if (Parts.some(({ LastModified }) => (LastModified?.getTime() ?? beforeMs) >= beforeMs)) return
     await this.#client.send(new AbortMultipartUploadCommand(upload), this.#options)
@@ -172,7 +172,7 @@ class S3Store implements ObjectStore {
   }
 
   #object(key: string): { readonly Bucket: string; readonly Key: string } {
-    return { Bucket: this.#place.bucket, Key: this.#place.prefix + key }
+    return { Bucket: this.#s3Location.bucket, Key: this.#s3Location.prefix + key }
   }
 
   #request<T>(verb: S3Verb, key: string, reply: Promise<T>): Promise<T> {

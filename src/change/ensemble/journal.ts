@@ -182,11 +182,11 @@ export async function readJournal(file: string): Promise<Journal> {
   const [first, ...entries] = lines.map(parsed)
   const { zkopsJournal: form, ...head } = first ?? {}
   if (form !== FORM) {
-    const what =
+    const problem =
       typeof form === 'number'
         ? `was written by another version of zkops (journal format ${form}; this version reads format ${FORM})`
         : 'is not a zkops journal'
-    throw new ZkopsError('input.journal', `${file} ${what}`, { file })
+    throw new ZkopsError('input.journal', `${file} ${problem}`, { file })
   }
   const line = [isHead(head), ...entries.map(isEntry)].indexOf(false) + 1
   if (line > 0) throw new ZkopsError('input.journal', `${file} is damaged in line ${line}`, { file })

@@ -21,10 +21,12 @@ export const MAINTENANCE_FINDINGS = {
 export async function findTargetToChange(live: LiveOptions): Promise<FoundTarget> {
   const found = await findTarget(live)
   const now = await maintenanceOf(found.target)
-  return now === null || now.by === userName() ? found : { ...found, findings: [...found.findings, others(now)] }
+  return now === null || now.by === userName()
+    ? found
+    : { ...found, findings: [...found.findings, otherUserFinding(now)] }
 }
 
-function others({ by, until, why }: Silence): Finding {
+function otherUserFinding({ by, until, why }: Silence): Finding {
   const code = 'maintenance.others'
   const message = `${by} has a maintenance window on this ensemble until ${until}: ${why}`
   return { code, severity: 'warning', message, remedy: MAINTENANCE_FINDINGS[code].remedy }

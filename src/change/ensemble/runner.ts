@@ -23,7 +23,7 @@ export interface OnlineChange<J extends Journal> {
   /** `done`: the steps that the journal or the ensemble shows as done. `changed`: earlier runs may have had an effect. */
   readonly resumed: { readonly journal: Journal; readonly done: Iterable<number>; readonly changed: boolean } | null
   /** For a change that may run concurrently with rolls and reconfigs: its own local lock and journal directory. */
-  readonly scope?: { readonly lock: string; readonly folder: string }
+  readonly scope?: { readonly lock: string; readonly directory: string }
   readonly signal: AbortSignal
   /** Holds the lock znode during `work`; see lock-znode.ts. */
   withLock<T>(work: (lock: HeldLock) => Promise<T>): Promise<T>
@@ -78,7 +78,7 @@ export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (
 async function openJournal({ head, resumed, begin, scope }: OnlineChange<Journal>): Promise<OpenJournal> {
   if (resumed === null) {
     await begin?.()
-    return createJournal(head, scope?.folder)
+    return createJournal(head, scope?.directory)
   }
   const recorded = progressOf(resumed.journal).done
   const journal = await resumeJournal(resumed.journal)

@@ -46,13 +46,13 @@ export async function changeLockFor(
   const unchanged = async () => {
     const now = await filesIn(directories)
     const other = [...new Map([...seen, ...now])].find(([file]) => seen.get(file) !== now.get(file))
-    if (other !== undefined) throw moved(root, `${other[0]} was created, modified or removed`)
+    if (other !== undefined) throw changedSincePlanError(root, `${other[0]} was created, modified or removed`)
   }
   return async (work) => {
     let begun = false
     const begin = async () => {
       begun = true
-      if ((await bundles()) !== before) throw moved(root, `another change was made to ${root}`)
+      if ((await bundles()) !== before) throw changedSincePlanError(root, `another change was made to ${root}`)
       await unchanged()
       return { done: await work(unchanged) }
     }
@@ -97,7 +97,7 @@ async function createUndoDirectory(root: string, directory: string): Promise<voi
   }
 }
 
-function moved(file: string, what: string): ZkopsError {
+function changedSincePlanError(file: string, what: string): ZkopsError {
   const message = `${what} after this change was planned: no changes were made`
   return new ZkopsError('refused.moved', message, { file, hint: 'Run the command again.' })
 }

@@ -10,7 +10,7 @@ export function keptName(file: string, before: Uint8Array): string {
   const directory = dirname(existsSync(file) ? realpathSync(file) : file)
   for (let copy = 1; ; copy++) {
     const name = `${basename(file)}.before-${sha256(before).slice(0, 8)}${copy === 1 ? '' : `-${copy}`}`
-    if (!existsSync(join(directory, name)) || holds(join(directory, name), before)) return name
+    if (!existsSync(join(directory, name)) || hasContent(join(directory, name), before)) return name
   }
 }
 
@@ -20,7 +20,7 @@ export function restoreCommand(file: string, keep: string): string {
 }
 
 /** Whether the file currently has this content. A null content means that the file must not exist. */
-export function holds(file: string, content: Uint8Array | null): boolean {
+export function hasContent(file: string, content: Uint8Array | null): boolean {
   const now = readBytes(file)
   return content === null ? now === 'missing' : typeof now !== 'string' && Buffer.from(now).equals(content)
 }

@@ -227,22 +227,22 @@ export async function moveAtomically(file: string, target: string): Promise<void
     await rename(file, target)
   } catch (error) {
     if (systemErrorCode(error) !== 'EXDEV') throw error
-    const near = join(dirname(target), `.zkops-${basename(target)}`)
+    const temporaryPath = join(dirname(target), `.zkops-${basename(target)}`)
     const from = await lstat(file)
     if (from.isSymbolicLink()) {
-      await symlink(await readlink(file), near)
-      return rename(near, target)
+      await symlink(await readlink(file), temporaryPath)
+      return rename(temporaryPath, target)
     }
-    await rm(near, { force: true })
-    await copyFile(file, near, constants.COPYFILE_EXCL)
-    await copyAttributes(near, from)
-    const handle = await open(near, 'r')
+    await rm(temporaryPath, { force: true })
+    await copyFile(file, temporaryPath, constants.COPYFILE_EXCL)
+    await copyAttributes(temporaryPath, from)
+    const handle = await open(temporaryPath, 'r')
     try {
       await handle.sync()
     } finally {
       await handle.close()
     }
-    await rename(near, target)
+    await rename(temporaryPath, target)
   }
 }
 

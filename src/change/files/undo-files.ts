@@ -12,7 +12,7 @@ import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { cannotLink, moveAtomically, removeLeftovers, stopped } from './swap-files.ts'
 import { type Bundle, type BundleEntry, staleOutsideTarget, staleTargetReason } from './undo-bundle.ts'
-import { bundleState, changedBeside, contentOf, entryState, lstatOf, sameContent } from './undo-state.ts'
+import { bundleState, contentOf, entryState, findChangedSibling, lstatOf, sameContent } from './undo-state.ts'
 
 export interface UndoObstacle {
   readonly why: string
@@ -25,7 +25,7 @@ export async function undoObstacle(bundle: Bundle): Promise<UndoObstacle | undef
   if (staleTarget !== undefined) return { why: staleTargetReason(bundle, staleTarget), file: staleTarget }
   const { other } = await bundleState(bundle)
   if (other !== undefined) return { why: `${other} matches neither the original nor the changed version`, file: other }
-  const changedSibling = await changedBeside(bundle)
+  const changedSibling = await findChangedSibling(bundle)
   if (changedSibling !== undefined)
     return { why: `${changedSibling} was created, modified or removed after the change`, file: changedSibling }
   for (const entry of bundle.entries) {
@@ -70,15 +70,15 @@ async function restoreEntry({ target, old }: BundleEntry, directory: string): Pr
   if (old === null) return unlink(target)
   const saved = join(directory, old.name)
   if (old.kind === 'directory') return rename(saved, target)
-  const near = join(dirname(target), `.zkops-${basename(target)}`)
+  const temporaryPath = join(dirname(target), `.zkops-${basename(target)}`)
   try {
     // A hard link leaves the saved file in the bundle.
-    await link(saved, near)
+    await link(saved, temporaryPath)
   } catch (error) {
     if (!cannotLink(error)) throw error
     return moveAtomically(saved, target)
   }
-  await rename(near, target)
+  await rename(temporaryPath, target)
 }
 
 /** Removes the bundle of an undone change, and the undo directory if it is then empty. */

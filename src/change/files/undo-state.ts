@@ -32,7 +32,7 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
 export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
   const current: Bundle[] = []
   for (const bundle of await listBundles(root).catch(() => [])) {
-    if (states.includes((await bundleState(bundle)).state) && (await changedBeside(bundle)) === undefined)
+    if (states.includes((await bundleState(bundle)).state) && (await findChangedSibling(bundle)) === undefined)
       current.push(bundle)
   }
   return current
@@ -67,7 +67,7 @@ export function sameContent(now: Content, recorded: Content | null): boolean {
 }
 
 /** Returns a file outside the change that was added, removed or written since, or undefined. */
-export async function changedBeside({ entries, folders }: Bundle): Promise<string | undefined> {
+export async function findChangedSibling({ entries, folders }: Bundle): Promise<string | undefined> {
   const own = new Set(entries.map(({ target }) => target))
   for (const { folder: dir, others } of folders) {
     if ((await lstatOf(dir)) === undefined) return dir
@@ -75,7 +75,7 @@ export async function changedBeside({ entries, folders }: Bundle): Promise<strin
     const known = new Map(others.map((one) => [one.name, one]))
     for (const { name, bytes, mtimeMs } of now) {
       const recorded = known.get(name)
-      if (recorded?.bytes !== bytes || !isTime(mtimeMs, recorded.mtimeMs)) return join(dir, name)
+      if (recorded?.bytes !== bytes || !isSameTime(mtimeMs, recorded.mtimeMs)) return join(dir, name)
       known.delete(name)
     }
     for (const name of known.keys()) return join(dir, name)
@@ -84,10 +84,10 @@ export async function changedBeside({ entries, folders }: Bundle): Promise<strin
 }
 
 /** Equal times, allowing for a copy that has reduced the precision to microseconds, milliseconds or seconds. */
-function isTime(now: number, recorded: number): boolean {
-  const differ = Math.abs(now - recorded)
+function isSameTime(now: number, recorded: number): boolean {
+  const delta = Math.abs(now - recorded)
   const isRoundedTo = (unit: number) => Math.abs(now - Math.round(now / unit) * unit) < 0.001
-  return differ < 0.001 || (differ < 1 && isRoundedTo(1)) || (differ < 1000 && now <= recorded && isRoundedTo(1000))
+  return delta < 0.001 || (delta < 1 && isRoundedTo(1)) || (delta < 1000 && now <= recorded && isRoundedTo(1000))
 }
 
 export async function othersIn(dir: string, own: ReadonlySet<string>): Promise<BundleDirectory['others']> {

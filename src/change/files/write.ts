@@ -9,7 +9,7 @@ import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FileDiff } from './file-diff.ts'
-import { holds, keptName, restoreCommand } from './kept-file.ts'
+import { hasContent, keptName, restoreCommand } from './kept-file.ts'
 
 export interface Draft {
   readonly file: string
@@ -38,7 +38,7 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
 
 /** Throws `stopped.*`, or `refused.changed` if the file was modified concurrently and nothing has been written yet. */
 async function writeDraft({ file, bytes, before, keep, mode, secret }: Draft, done: number): Promise<void> {
-  if (!holds(file, before)) {
+  if (!hasContent(file, before)) {
     throw new ZkopsError(done === 0 ? 'refused.changed' : 'stopped.changed', `${file} was modified after it was read`, {
       file,
       hint: 'Run the command again.',
@@ -101,7 +101,7 @@ export function writingChange(
   const apply = async () => {
     for (const [i, draft] of drafts.entries()) await writeDraft(draft, i)
     const detail = `${drafts.length} files were read back and match`
-    const verified = [{ check: 'files', ok: drafts.every(({ file, bytes }) => holds(file, bytes)), detail }]
+    const verified = [{ check: 'files', ok: drafts.every(({ file, bytes }) => hasContent(file, bytes)), detail }]
     return { stepsDone: drafts.length, verified, journal: null, undo }
   }
   return { plan, refused: null, findings, apply }

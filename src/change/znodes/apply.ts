@@ -51,7 +51,7 @@ export function applyEdits(work: ZnodeWork): Promise<Applied> {
   const change: OnlineChange<ZnodeJournal> = {
     head: { kind: 'znode', ...name, plan, data },
     resumed: resumed === undefined ? null : { journal: resumed, done: [], changed: true },
-    scope: { lock: `${connection.real(data.path)} on ${name.ensemble}`, folder: changesDirectory() },
+    scope: { lock: `${connection.real(data.path)} on ${name.ensemble}`, directory: changesDirectory() },
     signal: connection.signal,
     async withLock(run) {
       if (resumed !== undefined) await checkUnchanged(resumed)

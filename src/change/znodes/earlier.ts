@@ -46,7 +46,7 @@ export async function earlierRuns(
   return {
     deletes,
     ancestors: [...ancestors].sort(comparePaths),
-    isSealed: (path) => unreadable.has(path),
+    hasRestrictiveAcl: (path) => unreadable.has(path),
     isProvisional({ path, stat, data, acl }) {
       const written = provisional.get(path)
       if (written === undefined || stat.aversion !== 0 || stat.version > written.sets) return false

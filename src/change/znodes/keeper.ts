@@ -14,15 +14,15 @@ export async function srvrReportsKeeper({
   timeoutMs,
   routes,
 }: SessionOptions): Promise<boolean | undefined> {
-  const over = new AbortController()
+  const controller = new AbortController()
   const replies = parseEndpoints(connect).map(async ({ host, port }) => {
-    const reply = await fourLetterCommand(host, port, 'srvr', { tls, timeoutMs, routes, signal: over.signal })
+    const reply = await fourLetterCommand(host, port, 'srvr', { tls, timeoutMs, routes, signal: controller.signal })
     if (reply === '') throw new Error('no reply')
     return isKeeperReply(reply)
   })
   return Promise.any(replies)
     .catch(() => undefined)
-    .finally(() => over.abort())
+    .finally(() => controller.abort())
 }
 
 /** A ZooKeeper server may hold a copy of /keeper, so if that znode exists, the server is queried to confirm. */

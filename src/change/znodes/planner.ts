@@ -62,7 +62,7 @@ export function createPlanner(
   }
 
   /** Moves to an existing znode. An interrupted run may have restored it without advancing the counter of its parent. */
-  async function approach(path: string, wanted: Wanted | undefined): Promise<void> {
+  async function moveToExisting(path: string, wanted: Wanted | undefined): Promise<void> {
     if (wanted?.counter === undefined || sequenceOf(path) < 0) return leave(path)
     const parent = await parentOf(path, false)
     if (parent !== undefined) noteSequence(parent, path, true)
@@ -127,7 +127,7 @@ export function createPlanner(
     async update(live, wanted) {
       const { path } = live
       const { data, acl } = wanted
-      await approach(path, wanted)
+      await moveToExisting(path, wanted)
       const frame = push(live, wanted)
       if (acl !== undefined && !sameAcl(access.expand(acl), live.acl) && (await allowed('admin', path, frame))) {
         if (isMasked(acl)) record(observed.masked, path)
@@ -150,7 +150,7 @@ export function createPlanner(
       frame.remove = parent === undefined || (await allowed('delete', live.path, parent))
     },
     async keep(live, wanted) {
-      await approach(live.path, wanted)
+      await moveToExisting(live.path, wanted)
       const parent = branch.top()
       if (live.state === 'missing' && parent?.path === parentPath(live.path)) parent.children--
       const frame = push(live, wanted)

@@ -18,7 +18,7 @@ export interface EarlierWrites {
   /** Znodes that still lack their final value or ACL. */
   isProvisional(live: FoundZnode): boolean
   /** Znodes that were written with an ACL that may deny the caller access. */
-  isSealed(path: string): boolean
+  hasRestrictiveAcl(path: string): boolean
 }
 
 const all = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
@@ -40,7 +40,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
     const content = { data: decodeData(before.data)!, acl: decodeAcl(before.acl)!, counter, version: before.version }
     if (live.state === 'missing') return planner.create(path, { ...content, type: 'persistent' })
     if (!isFound(live) || live.unreadable) {
-      return earlier.isSealed(path) ? planner.keep(live) : conflict('exists again, and may not be read')
+      return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : conflict('exists again, and may not be read')
     }
     if (earlier.isProvisional(live)) return planner.update(live, content)
     const same = sameData(live.data, content.data) && sameAcl(withoutMasked(content.acl), live.acl)
@@ -51,7 +51,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   const created = writes.some(({ op }) => op === 'create')
   if (live.state === 'missing') return created ? undefined : conflict('deleted by another client')
   if (!isFound(live) || (live.unreadable && writes.some(({ op }) => op !== 'setacl'))) {
-    return earlier.isSealed(path) ? planner.keep(live) : conflict('permission denied')
+    return earlier.hasRestrictiveAcl(path) ? planner.keep(live) : conflict('permission denied')
   }
   if (created) {
     if (isEphemeral(live) || !hasOurValue(history, live)) return conflict('the value was changed by another client')

@@ -7,5 +7,5 @@ export const CLIENTS = {
   top: Flags.integer({ summary: 'Maximum rows per list.', min: 1, max: 100_000, default: 20 }),
 }
 
-export const heavyFlag = (what: string) =>
-  Flags.boolean({ summary: `${what} This can stall a large server: do not run it on a schedule.` })
+export const heavyFlag = (description: string) =>
+  Flags.boolean({ summary: `${description} This can stall a large server: do not run it on a schedule.` })

@@ -80,5 +80,5 @@ export function inspectInput(inputPath: string | undefined, flags: InspectFlags,
     })
   }
   const history = flags.history ? { sinceMs: flags.since?.timeMs, limit: flags.limit ?? DEFAULT_LIMIT } : undefined
-  return { tree: { ...inputOf(flags), place: inputPath }, history }
+  return { tree: { ...inputOf(flags), location: inputPath }, history }
 }

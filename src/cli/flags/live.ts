@@ -115,7 +115,7 @@ export function liveOptions(flags: LiveFlags) {
 
 /** Gives a session the password prompt and the abort signal. */
 export function liveContext(signal: AbortSignal) {
-  return { ask: (question: string) => askSecret(question, signal), signal }
+  return { prompt: (question: string) => askSecret(question, signal), signal }
 }
 
 /** Flags for offline commands that can optionally query running members. */

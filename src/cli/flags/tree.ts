@@ -73,7 +73,7 @@ export function treeArguments(
   { config }: InputFlags,
 ) {
   const isPathOnly = config !== undefined && path === undefined
-  return { place: isPathOnly ? undefined : inputPath, path: parseZnodePath((isPathOnly ? inputPath : path) ?? '/') }
+  return { location: isPathOnly ? undefined : inputPath, path: parseZnodePath((isPathOnly ? inputPath : path) ?? '/') }
 }
 
 /** An error finding means that the tree is unreliable, and gives exit code 1. */

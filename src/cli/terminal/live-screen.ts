@@ -4,11 +4,11 @@ import { openScreen, type ScreenSize } from './screen.ts'
 export interface ScrollExtent {
   /** `page` is the number of lines per scroll page, and `beyond` is the number of lines that do not fit. */
   readonly page: number
-  readonly beyond: number
+  readonly hiddenLines: number
 }
 
 export interface LiveScreenOptions<Picture> {
-  readonly pictures: AsyncIterable<Picture>
+  readonly updates: AsyncIterable<Picture>
   /** `update` is undefined until the first update arrives. */
   readonly frame: (
     update: Picture | undefined,
@@ -23,14 +23,14 @@ export interface LiveScreenOptions<Picture> {
 }
 
 export async function showLive<Picture>({
-  pictures: updates,
+  updates,
   frame,
   key,
   isPaused,
   quit,
 }: LiveScreenOptions<Picture>): Promise<void> {
   let shown: Picture | undefined
-  let extent: ScrollExtent = { page: 0, beyond: 0 }
+  let extent: ScrollExtent = { page: 0, hiddenLines: 0 }
   let isDone = false
   const draw = () => {
     const next = frame(shown, screen.size)

@@ -43,7 +43,7 @@ export default class ConfigConvert extends ChangeCommand {
   async run(): Promise<(PlanResult | ChangeResult) & { members: readonly ConvertedFile[]; order: readonly string[] }> {
     const { args, flags } = await this.parse(ConfigConvert)
     const { change, diffs, members, order } = planConvert({
-      place: args.config,
+      path: args.config,
       zookeeper: flags.zookeeper,
       layout: flags.to ?? 'as-is',
       output: flags.output,

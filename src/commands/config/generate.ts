@@ -87,7 +87,7 @@ export default class ConfigGenerate extends ChangeCommand {
       },
     }
     const { change, diffs, members, evidence, next, isUpdate } = await generateConfig(options, {
-      place: flags['from-data'],
+      location: flags['from-data'],
       logDir: flags['from-logs'],
       juteMaxbuffer: flags['jute-maxbuffer'],
       signal: this.signal,

@@ -65,7 +65,7 @@ export default class ConfigLint extends ZkopsCommand {
     const { argv, flags } = await this.parse(ConfigLint)
     const running = runningOptions(flags)
     const result = await lintConfigs({
-      places: argv as string[],
+      paths: argv as string[],
       zookeeper: flags.zookeeper,
       checkFiles: flags['check-files'],
       resolve: flags.resolve,

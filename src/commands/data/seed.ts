@@ -37,7 +37,7 @@ export default class DataSeed extends ChangeCommand {
     const { config } = flags
     const source = await openInput({ ...this.input(flags), directory: args.directory }, 'server')
     const change = await planSeed({
-      place: source,
+      location: source,
       acceptLoss: flags['accept-loss'],
       zookeeper: flags.zookeeper,
       ...this.input(flags),

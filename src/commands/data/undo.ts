@@ -33,7 +33,7 @@ export default class DataUndo extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
     const { argv, flags } = await this.parse(DataUndo)
-    const undoInput = { words: argv as string[], config: flags.config }
+    const undoInput = { args: argv as string[], config: flags.config }
     if (!flags.list) return this.change(await checkUnseenServer(await planUndo(undoInput), flags.config), flags)
     const listing = await listUndo(undoInput)
     this.print(undoListText(listing))

@@ -46,7 +46,9 @@ export default class EnsembleDivergence extends ZkopsCommand {
     const { path, rate } = flags
     const wantsTrees = flags.trees || path !== undefined
     if (rate !== undefined && !wantsTrees) throw new ZkopsError('usage', '--rate requires --trees')
-    const trees = wantsTrees ? { path, rate, progress: this.progress, ask: liveContext(this.signal).ask } : undefined
+    const trees = wantsTrees
+      ? { path, rate, progress: this.progress, prompt: liveContext(this.signal).prompt }
+      : undefined
     const result = await findDivergence(liveOptions(flags), this.signal, trees)
     this.print(divergenceText(result, this.stdoutTerminal))
     process.exitCode = EXIT_CODES[result.verdict]

@@ -11,7 +11,7 @@ import { type TopUpdate, watchTop } from '../../operations/ensemble/top/watch.ts
 import { jsonLine } from '../../render/common/json.ts'
 import { topFrame, topText } from '../../render/ensemble/top.ts'
 
-export type JsonLine = TopUpdate['look']
+export type JsonLine = TopUpdate['sample']
 
 /** The table width if stdout has no known width, as in a pipe. */
 const DEFAULT_WIDTH = 132
@@ -60,7 +60,7 @@ export default class EnsembleTop extends StreamCommand {
     const { sort, filter, clients, count, interval: everyMs } = flags
     let view = firstView({ sort, filter, clients })
     const quitController = new AbortController()
-    const options = { ...liveOptions(flags), everyMs, mostConnections: flags['most-connections'], count }
+    const options = { ...liveOptions(flags), everyMs, maxConnections: flags['most-connections'], count }
     const signal = AbortSignal.any([this.signal, quitController.signal])
     const updates = watchTop({ ...options, wantsClients: () => view.clients }, signal)
     const { style, width = DEFAULT_WIDTH } = this.stdoutTerminal
@@ -70,10 +70,10 @@ export default class EnsembleTop extends StreamCommand {
         return !view.quit
       }
       const frame = (update: TopUpdate | undefined, size: ScreenSize) => topFrame(update, view, size, style)
-      await showLive({ pictures: updates, frame, key, isPaused: () => view.paused, quit: () => quitController.abort() })
+      await showLive({ updates, frame, key, isPaused: () => view.paused, quit: () => quitController.abort() })
     } else {
       for await (const update of updates) {
-        const { look: sample } = update
+        const { sample } = update
         this.output.write(flags.format === 'jsonl' ? jsonLine(sample) : topText(update, view, width, style))
         this.output.flush()
         process.exitCode = noMemberResponds(sample.members) ? ExitCode.Unreachable : ExitCode.Ok

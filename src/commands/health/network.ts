@@ -28,7 +28,7 @@ export default class HealthNetwork extends ZkopsCommand {
 
   async run(): Promise<NetworkCheck> {
     const { flags } = await this.parse(HealthNetwork)
-    const result = await checkNetwork({ ...liveOptions(flags), hereOnly: flags.here }, this.signal)
+    const result = await checkNetwork({ ...liveOptions(flags), localOnly: flags.here }, this.signal)
     this.print(networkText(result, this.stdoutTerminal.style))
     const isUnreachable = result.links.every(({ outcome }) => outcome !== 'open')
     process.exitCode = isUnreachable ? ExitCode.Unreachable : result.verdict === 'ok' ? ExitCode.Ok : ExitCode.Findings

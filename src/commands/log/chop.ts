@@ -35,7 +35,7 @@ export default class LogChop extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags } = await this.parse(LogChop)
-    const logs = await openInput({ ...this.input(flags), places: argv as string[] }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv as string[] }, 'logs')
     this.report(logs.findings)
     const { toZxid } = await resolveSelection(flags, logs)
     const change = await planChop({ ...logs, toZxid: toZxid!, output: flags.output })

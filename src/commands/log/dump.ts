@@ -49,7 +49,7 @@ export default class LogDump extends StreamCommand {
       throw new ZkopsError('usage', '--format toolkit cannot be combined with --no-data, --decode or --decode-with')
     }
     const decode = command === undefined ? flags.decode : { command }
-    const logs = await openInput({ ...this.input(flags), places: argv as string[], window: flags }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv as string[], window: flags }, 'logs')
     this.report(logs.findings)
     const filter = dumpFilter({ ...flags, ...(await resolveSelection(flags, logs)), minBytes: flags['min-bytes'] })
     const parts = dumpLogs({ ...logs, filter, limit: flags.limit, passFlawed: flags.format === 'toolkit', decode })

@@ -62,7 +62,7 @@ export default class LogHistory extends ZkopsCommand {
     const { argv, args, flags } = await this.parse(LogHistory)
     const json = this.jsonEnabled()
     const path = parseZnodePath(args.znode)
-    const logs = await openInput({ ...this.input(flags), places: argv.slice(1) as string[], window: flags }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv.slice(1) as string[], window: flags }, 'logs')
     this.report(logs.findings)
     const window = await resolveSelection(flags, logs)
     const options = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }

@@ -39,7 +39,7 @@ export default class LogPatch extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags } = await this.parse(LogPatch)
-    const logs = await openInput({ ...this.input(flags), places: argv as string[] }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv as string[] }, 'logs')
     this.report(logs.findings)
     return this.change(await planPatch({ ...logs, peers: flags.from, output: flags.output }), flags)
   }

@@ -28,7 +28,7 @@ export default class LogSalvage extends ChangeCommand {
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags } = await this.parse(LogSalvage)
-    const logs = await openInput({ ...this.input(flags), places: argv as string[] }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv as string[] }, 'logs')
     this.report(logs.findings)
     return this.change(await planSalvage({ ...logs, output: flags.output }), flags)
   }

@@ -51,7 +51,7 @@ export default class LogSession extends ZkopsCommand {
       throw new ZkopsError('usage', 'missing session id: pass one, or --list to list all sessions')
     }
     const id = flags.list ? undefined : parseId(args.session!, 'session id')
-    const logs = await openInput({ ...this.input(flags), places: argv.slice(flags.list ? 0 : 1) as string[] }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv.slice(flags.list ? 0 : 1) as string[] }, 'logs')
     this.report(logs.findings)
     const json = this.jsonEnabled()
     const { style } = this.stdoutTerminal

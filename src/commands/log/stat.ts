@@ -59,7 +59,7 @@ export default class LogStat extends ZkopsCommand {
   async run(): Promise<StatLogResult> {
     const { argv, flags } = await this.parse(LogStat)
     const csv = flags.format === 'csv'
-    const logs = await openInput({ ...this.input(flags), places: argv as string[], window: flags }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: argv as string[], window: flags }, 'logs')
     this.report(logs.findings)
     const result = await statLogs({
       ...logs,

@@ -53,7 +53,7 @@ export default class LogTail extends StreamCommand {
     const decode = command === undefined ? flags.decode : { command }
     const paths = args.place === undefined ? [] : [args.place]
     if (flags.follow && paths.some(isRepositoryPath)) throw new ZkopsError('usage', 'cannot follow a backup repository')
-    const logs = await openInput({ ...this.input(flags), places: paths }, 'logs')
+    const logs = await openInput({ ...this.input(flags), logPaths: paths }, 'logs')
     this.report(logs.findings)
     const filter = dumpFilter({ ...flags, ...(await resolveSelection(flags, logs)) })
     const renderer = dumpRenderer(
@@ -65,7 +65,7 @@ export default class LogTail extends StreamCommand {
       },
       (text) => this.output.write(text),
     )
-    const options = { place: logs.places[0]!, lines: flags.lines, follow: flags.follow, filter, decode }
+    const options = { location: logs.logPaths[0]!, lines: flags.lines, follow: flags.follow, filter, decode }
     for await (const part of tailLogs({ ...logs, ...options })) {
       if (part.kind === 'records') renderer.records(part)
       // With --follow, the reader is waiting for each record. Otherwise the final flush is soon enough.

@@ -42,6 +42,6 @@ export default class ReconfigAdd extends OnlineChangeCommand {
     const { argv, flags } = await this.parse(ReconfigAdd)
     const request = { kind: 'add', servers: argv as string[], specs: flags.spec ?? [] } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

@@ -37,6 +37,6 @@ export default class ReconfigAddress extends OnlineChangeCommand {
     const { args, flags } = await this.parse(ReconfigAddress)
     const request = { kind: 'address', id: args.id, spec: flags.spec } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

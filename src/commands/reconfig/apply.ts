@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
 import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { entriesGiven } from '../../config/entries.ts'
+import { readMembershipEntries } from '../../config/entries.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 import { prepareSaved, readSavedPlan } from '../../operations/reconfig/saved-plan.ts'
 
@@ -44,9 +44,9 @@ export default class ReconfigApply extends OnlineChangeCommand {
     const options = reconfigOptions(flags)
     const context = liveContext(this.signal)
     if (flags.plan !== undefined) {
-      return this.carryOut(await prepareSaved(await readSavedPlan(flags.plan), options, context), flags)
+      return this.applyPrepared(await prepareSaved(await readSavedPlan(flags.plan), options, context), flags)
     }
-    const request = { kind: 'apply', entries: await entriesGiven(args.file, flags.servers) } as const
-    return this.carryOut(await prepareReconfig({ ...options, request }, context), flags)
+    const request = { kind: 'apply', entries: await readMembershipEntries(args.file, flags.servers) } as const
+    return this.applyPrepared(await prepareReconfig({ ...options, request }, context), flags)
   }
 }

@@ -48,8 +48,8 @@ export default class ReconfigEnable extends OnlineChangeCommand {
       allowDowntime: flags['allow-downtime'],
       assumeNoSuperuser: flags['assume-no-superuser'],
     }
-    const { change, files, manual } = await prepareEnable(options, this.context, liveContext(this.signal).ask)
-    const result = await this.carryOut({ change, files, manual }, flags)
+    const { change, files, manual } = await prepareEnable(options, this.context, liveContext(this.signal).prompt)
+    const result = await this.applyPrepared({ change, files, manual }, flags)
     this.print(manualStepsText(manual))
     return result
   }

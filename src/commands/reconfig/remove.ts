@@ -29,6 +29,6 @@ export default class ReconfigRemove extends OnlineChangeCommand {
     const { argv, flags } = await this.parse(ReconfigRemove)
     const request = { kind: 'remove', ids: argv as string[] } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

@@ -34,6 +34,6 @@ export default class ReconfigReplace extends OnlineChangeCommand {
     const { args, flags } = await this.parse(ReconfigReplace)
     const request = { kind: 'replace', id: args.id, by: flags.with } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

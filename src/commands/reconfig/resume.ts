@@ -25,6 +25,6 @@ export default class ReconfigResume extends OnlineChangeCommand {
   async run(): Promise<CheckedResult> {
     const { flags } = await this.parse(ReconfigResume)
     const options = { ...reconfigOptions(flags), journal: flags.journal }
-    return this.carryOut(await prepareResume(options, liveContext(this.signal)), flags)
+    return this.applyPrepared(await prepareResume(options, liveContext(this.signal)), flags)
   }
 }

@@ -33,6 +33,6 @@ export default class ReconfigRole extends OnlineChangeCommand {
     const { args, flags } = await this.parse(ReconfigRole)
     const request = { kind: 'role', id: args.id, role: args.role as (typeof ROLES)[number] } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

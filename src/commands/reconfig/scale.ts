@@ -4,7 +4,7 @@ import { liveContext } from '../../cli/flags/live.ts'
 import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
-import { votersGiven } from '../../operations/reconfig/requested.ts'
+import { parseVoterCount } from '../../operations/reconfig/requested.ts'
 
 export default class ReconfigScale extends OnlineChangeCommand {
   static override summary = 'Scale an ensemble to N voting members.'
@@ -26,7 +26,7 @@ export default class ReconfigScale extends OnlineChangeCommand {
   static override args = {
     voters: Args.custom<number>({
       description: 'target number of voters',
-      parse: async (text) => votersGiven(text),
+      parse: async (text) => parseVoterCount(text),
     })({ required: true }),
   }
   static override flags = {
@@ -38,6 +38,6 @@ export default class ReconfigScale extends OnlineChangeCommand {
     const { args, flags } = await this.parse(ReconfigScale)
     const request = { kind: 'scale', voters: args.voters, joiners: flags.with ?? [] } as const
     const prepared = await prepareReconfig({ ...reconfigOptions(flags), request }, liveContext(this.signal))
-    return this.carryOut(prepared, flags)
+    return this.applyPrepared(prepared, flags)
   }
 }

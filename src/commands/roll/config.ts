@@ -42,12 +42,12 @@ export default class RollConfig extends OnlineChangeCommand {
 
   async run(): Promise<RollResult & { readonly files: readonly ConfigDiff[] }> {
     const { args, flags } = await this.parse(RollConfig)
-    const wanted = wantedFiles({ place: args.file, set: flags.set ?? [] })
+    const wanted = wantedFiles({ path: args.file, set: flags.set ?? [] })
     let files: readonly ConfigDiff[] = []
     const kind = configKind(wanted, (diffs) => {
       files = diffs
     })
     const change = await prepareRoll(rollOptions(flags), this.context, kind)
-    return this.carryOut({ change, files }, flags)
+    return this.applyPrepared({ change, files }, flags)
   }
 }

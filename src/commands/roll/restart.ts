@@ -29,6 +29,6 @@ export default class RollRestart extends OnlineChangeCommand {
 
   async run(): Promise<RollResult> {
     const { flags } = await this.parse(RollRestart)
-    return this.carryOut({ change: await prepareRoll(rollOptions(flags), this.context, restartKind) }, flags)
+    return this.applyPrepared({ change: await prepareRoll(rollOptions(flags), this.context, restartKind) }, flags)
   }
 }

@@ -41,6 +41,6 @@ export default class RollResume extends OnlineChangeCommand {
       rollback: flags.rollback,
       otherKinds: { 'reconfig enable': resumedEnable },
     }
-    return this.carryOut({ change: await prepareResume(options, this.context) }, flags)
+    return this.applyPrepared({ change: await prepareResume(options, this.context) }, flags)
   }
 }

@@ -56,6 +56,6 @@ export default class RollTls extends OnlineChangeCommand {
       this.context,
       kind,
     )
-    return this.carryOut({ change, files }, flags)
+    return this.applyPrepared({ change, files }, flags)
   }
 }

@@ -34,6 +34,9 @@ export default class RollUpgrade extends OnlineChangeCommand {
     const { flags } = await this.parse(RollUpgrade)
     const { context } = this
     const kind = upgradeKind(flags.to, context.progress)
-    return this.carryOut({ change: await prepareRoll({ ...rollOptions(flags), to: flags.to }, context, kind) }, flags)
+    return this.applyPrepared(
+      { change: await prepareRoll({ ...rollOptions(flags), to: flags.to }, context, kind) },
+      flags,
+    )
   }
 }

@@ -22,7 +22,7 @@ export default class SandboxLogs extends StreamCommand {
   static override flags = {
     follow: Flags.boolean({ char: 'f', summary: 'Keep printing new entries until interrupted.' }),
   }
-  protected override readonly instead = 'the plain output'
+  protected override readonly jsonAlternative = 'the plain output'
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(SandboxLogs)

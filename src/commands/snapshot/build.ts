@@ -87,7 +87,7 @@ export default class SnapshotBuild extends ChangeCommand {
     const change = await planBuild({
       ...flags,
       ...this.input(flags),
-      place: args.place,
+      location: args.place,
       resetAcl: flags['reset-acl'],
       keepEpoch: flags['keep-epoch'],
       acceptLoss: flags['accept-loss'],

@@ -34,8 +34,8 @@ export default class SnapshotCat extends ZkopsCommand {
 
   async run(): Promise<ValueJson> {
     const { args, flags } = await this.parse(SnapshotCat)
-    const { place, path } = treeArguments(args, flags)
-    const input = await openInput({ ...this.input(flags), place }, 'tree')
+    const { location, path } = treeArguments(args, flags)
+    const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const stored = await valueAt(source, path, flags.decode)
     const value = flags['show-secrets'] ? stored : withoutSecret(stored)

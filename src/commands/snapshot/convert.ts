@@ -56,7 +56,7 @@ export default class SnapshotConvert extends ChangeCommand {
     const change = await planConvert({
       ...flags,
       ...this.input(flags),
-      place: args.place,
+      location: args.place,
       keep: flags.keep ?? [],
       prune: flags.prune ?? [],
     })

@@ -67,8 +67,8 @@ export default class SnapshotDiff extends ZkopsCommand {
     const { style } = this.stdoutTerminal
     const writer = changeWriter({ format, style, ...valueOptions(flags) }, (text) => this.output.write(text))
     const result = await diffSnapshots({
-      before: { place: args.a, config, at: flags['at-a'], logDir: flags['log-dir-a'] ?? flags['log-dir'] },
-      after: { place: args.b, config, at: flags['at-b'], logDir: flags['log-dir-b'] ?? flags['log-dir'] },
+      before: { location: args.a, config, at: flags['at-a'], logDir: flags['log-dir-a'] ?? flags['log-dir'] },
+      after: { location: args.b, config, at: flags['at-b'], logDir: flags['log-dir-b'] ?? flags['log-dir'] },
       stat,
       ...(this.jsonEnabled() ? {} : { onChange: writer.onChange, onPair: writer.onPair }),
       juteMaxbuffer: flags['jute-maxbuffer'],

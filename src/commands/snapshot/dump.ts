@@ -66,7 +66,7 @@ export default class SnapshotDump extends StreamCommand {
       ownerHexReading: flags.owner?.hexReading,
       kind: (flags.kind as readonly DumpKind[] | undefined) ?? (flags.format === 'parquet' ? ['node'] : undefined),
       ...this.input(flags),
-      place: args.place,
+      location: args.place,
     })
     const options = { style: this.stdoutTerminal.style, ...valueOptions(flags), decoded: flags.decode }
     if (flags.format !== 'parquet') {

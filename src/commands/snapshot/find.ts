@@ -38,9 +38,9 @@ export default class SnapshotFind extends StreamCommand {
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SnapshotFind)
-    const { place, path } = treeArguments(args, flags)
+    const { location, path } = treeArguments(args, flags)
     const criteria = criteriaOf<NodeKind>(flags, path)
-    const source = await openOfflineTree(await openInput({ ...this.input(flags), place }, 'tree'))
+    const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const line = foundLine(flags, source)
     for await (const znode of findZnodes(source, criteria)) this.output.write(line(znode))
     this.reportBehind(source.findings)

@@ -23,7 +23,7 @@ export default class SnapshotLint extends ZkopsCommand {
 
   async run(): Promise<LintSnapshotResult> {
     const { args, flags } = await this.parse(SnapshotLint)
-    const result = await lintSnapshot({ ...this.input(flags), place: args.place })
+    const result = await lintSnapshot({ ...this.input(flags), location: args.place })
     this.print(snapshotLintText(result, this.stdoutTerminal.style))
     const clean = result.findings.every(({ severity }) => severity === 'info')
     process.exitCode = clean ? ExitCode.Ok : ExitCode.Findings

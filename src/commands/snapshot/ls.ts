@@ -30,8 +30,8 @@ export default class SnapshotLs extends ZkopsCommand {
 
   async run(): Promise<ListingJson> {
     const { args, flags } = await this.parse(SnapshotLs)
-    const { place, path } = treeArguments(args, flags)
-    const input = await openInput({ ...this.input(flags), place }, 'tree')
+    const { location, path } = treeArguments(args, flags)
+    const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: true } })
     const listing = await listChildren(source, path)
     this.print(listingText(listing, flags.long, this.stdoutTerminal.style))

@@ -30,18 +30,18 @@ export default class SnapshotShell extends StreamCommand {
   static override archiveInputs = ['place', '--config', '--log-dir']
   static override args = { place: TREE_INPUT_ARG }
   static override flags = { ...SECRETS, ...TREE }
-  protected override readonly instead: string = 'ls, stat, tree or du'
+  protected override readonly jsonAlternative: string = 'ls, stat, tree or du'
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SnapshotShell)
     const { signal } = this
-    const source = await openOfflineTree(await openInput({ ...this.input(flags), place: args.place }, 'tree'))
+    const source = await openOfflineTree(await openInput({ ...this.input(flags), location: args.place }, 'tree'))
     this.report(source.findings)
     const shell = shellIn(source)
     const reader = { prompt: () => `${printable(shell.path())}> `, complete: shell.complete }
     for await (const line of inputLines(reader, signal)) {
       try {
-        const response = await shell.answer(line)
+        const response = await shell.evaluate(line)
         if (response.kind === 'exit') break
         const redacts = response.kind === 'value' && !flags['show-secrets']
         const shown = redacts ? { ...response, value: withoutSecret(response.value) } : response

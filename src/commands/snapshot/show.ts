@@ -31,7 +31,7 @@ export default class SnapshotShow extends ZkopsCommand {
 
   async run(): Promise<ShownJson> {
     const { args, flags } = await this.parse(SnapshotShow)
-    const shown = await showSnapshot({ ...this.input(flags), place: args.place })
+    const shown = await showSnapshot({ ...this.input(flags), location: args.place })
     this.print(snapshotShowText(shown, this.stdoutTerminal.style))
     process.exitCode = treeExitCode(shown.findings)
     return shownJson(shown)

@@ -26,8 +26,8 @@ export default class SnapshotStat extends ZkopsCommand {
 
   async run(): Promise<ZnodeStatJson> {
     const { args, flags } = await this.parse(SnapshotStat)
-    const { place, path } = treeArguments(args, flags)
-    const input = await openInput({ ...this.input(flags), place }, 'tree')
+    const { location, path } = treeArguments(args, flags)
+    const input = await openInput({ ...this.input(flags), location }, 'tree')
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const znode = await znodeAt(source, path)
     this.print(statText(znode, source, this.stdoutTerminal.style))

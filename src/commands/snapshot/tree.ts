@@ -44,8 +44,8 @@ export default class SnapshotTree extends ZkopsCommand {
 
   async run(): Promise<TreeJson> {
     const { args, flags } = await this.parse(SnapshotTree)
-    const { place, path } = treeArguments(args, flags)
-    const source = await openOfflineTree(await openInput({ ...this.input(flags), place }, 'tree'))
+    const { location, path } = treeArguments(args, flags)
+    const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const branch = await treeBelow(source, { ...flags, path })
     this.print(treeText(branch, this.stdoutTerminal.style))
     if (!this.jsonEnabled()) this.reportBehind(source.findings)

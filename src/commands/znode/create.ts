@@ -60,7 +60,7 @@ export default class ZnodeCreate extends ZnodeChangeCommand {
         null,
     }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
-      this.carryOut(await planCreate(connection, options), flags),
+      this.applyPrepared(await planCreate(connection, options), flags),
     )
   }
 }

@@ -67,8 +67,8 @@ export default class ZnodeDiff extends ZkopsCommand {
     const { args, flags } = await this.parse(ZnodeDiff)
     const renderOptions = { format: flags.format, style: this.stdoutTerminal.style, ...valueOptions(flags) }
     const result = await diffZnodes({
-      a: { place: args.a, at: flags['at-a'], logDir: flags['log-dir-a'] },
-      b: { place: args.b, at: flags['at-b'], logDir: flags['log-dir-b'] },
+      a: { location: args.a, at: flags['at-a'], logDir: flags['log-dir-a'] },
+      b: { location: args.b, at: flags['at-b'], logDir: flags['log-dir-b'] },
       shared: { at: flags.at, logDir: flags['log-dir'] },
       path: flags.path,
       pathB: flags['path-b'],

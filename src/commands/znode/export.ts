@@ -67,7 +67,7 @@ export default class ZnodeExport extends ZkopsCommand {
           )
         : await exportOffline(
             await openOfflineTree(
-              await openInput({ ...this.input(flags), config: undefined, place: flags.from }, 'tree'),
+              await openInput({ ...this.input(flags), config: undefined, location: flags.from }, 'tree'),
             ),
             from,
             options,

@@ -48,7 +48,7 @@ export default class ZnodeImport extends ZnodeChangeCommand {
     const file = await openExport(args.file, { edited: flags.accept?.includes('edited') === true, signal: this.signal })
     const options = { ...changeOptions(flags, this.progress), file, to: flags.to, onConflict: flags['on-conflict'] }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
-      this.carryOut(await planImport(connection, options), flags),
+      this.applyPrepared(await planImport(connection, options), flags),
     )
   }
 }

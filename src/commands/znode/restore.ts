@@ -58,11 +58,11 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
     }
     const at = flags.at && { ...flags.at, chroot: (await findTarget(liveOptions(flags))).target.chroot }
     const tree = await openOfflineTree(
-      await openInput({ ...this.input(flags), config: undefined, place: flags.from, at }, 'tree'),
+      await openInput({ ...this.input(flags), config: undefined, location: flags.from, at }, 'tree'),
     ).catch((error: unknown) => rethrowSourceError(error, flags.from))
     const options = { ...changeOptions(flags, progress), path: args.znode, tree, prune: flags.prune }
     return withConnection(liveOptions(flags), liveContext(signal), async (connection) =>
-      this.carryOut(await planRestore(connection, options), flags),
+      this.applyPrepared(await planRestore(connection, options), flags),
     )
   }
 }

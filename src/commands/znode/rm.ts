@@ -64,7 +64,7 @@ export default class ZnodeRm extends ZnodeChangeCommand {
     )
     const options = { ...changeOptions(flags, this.progress), recursive, keepRoot, criteria }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
-      this.carryOut(await planRemove(connection, options), flags, recursive ? args.znode : null),
+      this.applyPrepared(await planRemove(connection, options), flags, recursive ? args.znode : null),
     )
   }
 }

@@ -54,7 +54,7 @@ export default class ZnodeSet extends ZnodeChangeCommand {
       showSecrets: flags['show-secrets'],
     }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
-      this.carryOut(await planSet(connection, options), flags),
+      this.applyPrepared(await planSet(connection, options), flags),
     )
   }
 }

@@ -54,7 +54,7 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     const acl = parseAcl(new TextDecoder().decode(text))
     const options = { ...changeOptions(flags, this.progress), path: args.znode, acl, recursive: flags.recursive }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) =>
-      this.carryOut(await planSetAcl(connection, options), flags),
+      this.applyPrepared(await planSetAcl(connection, options), flags),
     )
   }
 }

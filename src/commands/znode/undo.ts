@@ -38,9 +38,9 @@ export default class ZnodeUndo extends ZnodeChangeCommand {
   async run(): Promise<ZnodeChangeResult | ChangeList> {
     const { args, flags } = await this.parse(ZnodeUndo)
     const printNote = (text: string) => this.note(printable(text))
-    const options = { ...changeOptions(flags, this.progress), id: args.id, parents: flags.parents, tell: printNote }
+    const options = { ...changeOptions(flags, this.progress), id: args.id, parents: flags.parents, notify: printNote }
     return withConnection(liveOptions(flags), liveContext(this.signal), async (connection) => {
-      if (!flags.list) return this.carryOut(await planUndo(connection, options), flags)
+      if (!flags.list) return this.applyPrepared(await planUndo(connection, options), flags)
       const list = await listChanges(connection)
       this.print(changeListText(list, this.stdoutTerminal.style))
       return list

@@ -47,7 +47,7 @@ export default class ZnodeWatch extends StreamCommand {
       path: args.znode,
       children: flags.children,
       count: flags.count,
-      onSighting: (watchReport) => {
+      onChange: (watchReport) => {
         this.output.write(line(watchReport))
         this.output.flush()
       },

@@ -19,7 +19,7 @@ export interface Draft {
   readonly flags: Map<string, string>
   readonly changes: ConfigChange[]
   /** Keys that the user must move to java.env, because they contain shell metacharacters. */
-  readonly byHand: string[]
+  readonly manualKeys: string[]
 }
 
 export function note(

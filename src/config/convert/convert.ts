@@ -31,12 +31,12 @@ export interface ConvertedMember {
   readonly changes: readonly ConfigChange[]
   /** Ids of servers whose client port was assumed to be the same as in this file. */
   readonly assumed: readonly bigint[]
-  readonly byHand: readonly string[]
+  readonly manualKeys: readonly string[]
 }
 
 export function convertMember(input: ConvertInput): ConvertedMember {
   const { member, release, env } = input
-  const draft: Draft = { zooCfg: new Map(), flags: new Map(), changes: [], byHand: [] }
+  const draft: Draft = { zooCfg: new Map(), flags: new Map(), changes: [], manualKeys: [] }
   convertKeys(member, release, draft)
   const { dynamic, assumed } = convertMembers(input, draft)
   const zooCfg = draft.zooCfg.size === 0 ? member.properties.bytes : rewriteProperties(member.properties, draft.zooCfg)
@@ -46,7 +46,7 @@ export function convertMember(input: ConvertInput): ConvertedMember {
     env: withFlags(member, env, draft.flags),
     changes: draft.changes,
     assumed,
-    byHand: draft.byHand,
+    manualKeys: draft.manualKeys,
   }
 }
 

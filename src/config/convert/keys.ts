@@ -101,7 +101,7 @@ function moveToFlags(
   draft: Draft,
 ): void {
   if (!/^[\w.,:/@%+=-]*$/.test(value)) {
-    draft.byHand.push(key)
+    draft.manualKeys.push(key)
     return
   }
   const existing = member.flags.get(property)

@@ -5,15 +5,15 @@ import type { ConfigChange } from './changes.ts'
 export interface OrderInput {
   readonly release: Release
   /** The server entries have no client addresses, as in 3.4. */
-  readonly oldStyle: boolean
+  readonly lacksClientAddresses: boolean
   /** The new layout, or null if the layout does not change. */
   readonly moved: 'dynamic' | 'static' | null
   readonly changes: readonly ConfigChange[]
 }
 
-export function rollingOrder({ release, oldStyle, moved, changes }: OrderInput): readonly string[] {
+export function rollingOrder({ release, lacksClientAddresses, moved, changes }: OrderInput): readonly string[] {
   if (changes.length === 0) return []
-  const fromOld = oldStyle && release.minor > 4
+  const fromOld = lacksClientAddresses && release.minor > 4
   const lines = changes.some(({ key }) => key.startsWith('server.'))
   const effects = [...new Set(changes.filter(({ takesEffect }) => takesEffect).map(({ key }) => key))]
   const before = [

@@ -39,15 +39,15 @@ export function loadMember(
   const dataDir = trimmed('dataDir')
   const dynamicFile = trimmed('dynamicConfigFile')
   const adjacent = known === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
-  const instead = new Map([...adjacent.instead, ...(relocated ?? [])])
+  const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
   const view = diskView({
     flags,
-    instead,
+    pathOverrides,
     known: typeof bytes === 'string' ? new Map() : new Map([[file, bytes]]),
   })
   const settings = settingsOf(file, properties)
-  const dynamic = readDynamic(dynamicFile, view, instead)
+  const dynamic = readDynamic(dynamicFile, view, pathOverrides)
   const member: Member = {
     file,
     properties,
@@ -58,13 +58,13 @@ export function loadMember(
     // Be lenient and accept entries from both files.
     ensemble: readEnsemble([...settings, ...(dynamic?.settings ?? [])]),
     myid: readMyId(dataDir, view),
-    proposed: known === undefined && existsSync(`${file}.dynamic.next`),
+    hasNextDynamicFile: known === undefined && existsSync(`${file}.dynamic.next`),
     writable: known !== undefined || view.writable(file),
   }
   return { member, view, problem: typeof bytes === 'string' ? bytes : null, findings }
 }
 
-const NO_ADJACENT_FILES = { instead: new Map<string, string>(), findings: [] as readonly Finding[] }
+const NO_ADJACENT_FILES = { pathOverrides: new Map<string, string>(), findings: [] as readonly Finding[] }
 
 /** Finds files next to zoo.cfg that replace those of another machine, as in the output of `config generate`. */
 function adjacentFiles(
@@ -72,23 +72,23 @@ function adjacentFiles(
   dataDir: string | undefined,
   dynamicFile: string | undefined,
 ): typeof NO_ADJACENT_FILES {
-  const instead = new Map<string, string>()
+  const pathOverrides = new Map<string, string>()
   const adjacent = (name: string) => join(dirname(file), name)
   const staged = isStaged(dirname(file), dynamicFile)
   if (dataDir !== undefined && (staged || !existsSync(dataDir))) {
     // A server resolves a relative path against its working directory.
     const own = [...(isAbsolute(dataDir) ? [] : [adjacent(join(dataDir, 'myid'))]), adjacent('myid')].find(existsSync)
-    if (own !== undefined) instead.set(`${dataDir}/myid`, own)
+    if (own !== undefined) pathOverrides.set(`${dataDir}/myid`, own)
   }
   if (dynamicFile !== undefined && (staged || !existsSync(dynamicFile))) {
     const own = adjacent(basename(dynamicFile))
-    if (own !== file && existsSync(own)) instead.set(dynamicFile, own)
+    if (own !== file && existsSync(own)) pathOverrides.set(dynamicFile, own)
   }
-  const findings = [...instead].map(([wanted, read]): Finding => {
+  const findings = [...pathOverrides].map(([wanted, read]): Finding => {
     const message = `${relative(dirname(file), read)} next to the configuration was read instead of ${wanted}`
     return { code: 'config.read-beside', severity: 'info', level: 'INFO', message, file, evidence: { wanted, read } }
   })
-  return { instead, findings }
+  return { pathOverrides, findings }
 }
 
 /** Detects a generated member directory that is not installed. Its paths may belong to another server on this machine. */
@@ -110,10 +110,10 @@ export function flagSettings(jvm: JvmEnv | null): ReadonlyMap<string, Setting> {
 function readDynamic(
   path: string | undefined,
   view: DiskView,
-  instead: ReadonlyMap<string, string>,
+  pathOverrides: ReadonlyMap<string, string>,
 ): Member['dynamic'] {
   if (path === undefined) return null
-  const file = instead.get(path) ?? path
+  const file = pathOverrides.get(path) ?? path
   const properties = view.properties(path)
   return { file, settings: typeof properties === 'string' ? [] : settingsOf(file, properties) }
 }

@@ -13,7 +13,7 @@ const MYID_BYTES = 64 * 1024
 export interface DiskViewOptions {
   readonly flags: ReadonlyMap<string, string>
   /** Maps a path to the file that is read instead. */
-  readonly instead?: ReadonlyMap<string, string>
+  readonly pathOverrides?: ReadonlyMap<string, string>
   /** Contents that were read already, e.g. from standard input. */
   readonly known?: ReadonlyMap<string, Uint8Array>
 }
@@ -21,10 +21,10 @@ export interface DiskViewOptions {
 /** A synchronous view. Host names that have not been looked up yet are collected in `unresolved`. */
 export interface DiskView extends ServerView {
   readonly unresolved: ReadonlySet<string>
-  learn(host: string, resolved: Resolved): void
+  addResolved(host: string, resolved: Resolved): void
 }
 
-export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
+export function diskView({ flags, pathOverrides, known }: DiskViewOptions): DiskView {
   const files = new Map<string, PropertiesFile | Problem>()
   const ids = new Map<string, ReturnType<typeof readFirstLine>>()
   const names = new Map<string, Resolved>()
@@ -35,7 +35,7 @@ export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
     properties(path) {
       let file = files.get(path)
       if (file === undefined) {
-        const bytes = known?.get(path) ?? readBytes(instead?.get(path) ?? path)
+        const bytes = known?.get(path) ?? readBytes(pathOverrides?.get(path) ?? path)
         file = typeof bytes === 'string' ? bytes : parseProperties(bytes)
         files.set(path, file)
       }
@@ -43,7 +43,7 @@ export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
     },
     myid(dataDir) {
       const path = `${dataDir}/myid`
-      if (!ids.has(path)) ids.set(path, readFirstLine(instead?.get(path) ?? path))
+      if (!ids.has(path)) ids.set(path, readFirstLine(pathOverrides?.get(path) ?? path))
       return ids.get(path)!
     },
     lookup(host) {
@@ -51,7 +51,7 @@ export function diskView({ flags, instead, known }: DiskViewOptions): DiskView {
       if (found === undefined) unresolved.add(host)
       return found ?? { error: host }
     },
-    learn(host, resolved) {
+    addResolved(host, resolved) {
       names.set(host, resolved)
       unresolved.delete(host)
     },

@@ -35,13 +35,18 @@ export function inventoryProblems(
       finding: { code, severity, message: text, file, key: pathText(path), evidence: { line, ...evidence }, remedy },
     }
   }
-  const of = ({ kind, path, message, near }: SchemaProblem): InventoryProblem => {
+  const of = ({ kind, path, message, suggestedField }: SchemaProblem): InventoryProblem => {
     if (kind === 'unknown' && /^password$/i.test(String(path.at(-1)))) {
       return found('inventory.password', path, 'passwords are not allowed in the inventory')
     }
-    const fullMessage = near === undefined ? message : `${message}; did you mean ${near}?`
+    const fullMessage = suggestedField === undefined ? message : `${message}; did you mean ${suggestedField}?`
     const code = { unknown: 'unknown-field', missing: 'missing-field', wrong: 'wrong-value' } as const
-    return found(`inventory.${code[kind]}`, path, fullMessage, near === undefined ? {} : { didYouMean: near })
+    return found(
+      `inventory.${code[kind]}`,
+      path,
+      fullMessage,
+      suggestedField === undefined ? {} : { didYouMean: suggestedField },
+    )
   }
   return [...problems.map(of), ...[...semanticProblems(value)].map((one) => found(...one))]
 }

@@ -33,7 +33,7 @@ export interface SchemaProblem {
   /** The fault, without the path. */
   readonly message: string
   /** The field that was probably meant. */
-  readonly near?: string | undefined
+  readonly suggestedField?: string | undefined
 }
 
 /** Returns the problems in document order. */
@@ -79,7 +79,7 @@ function describe(keyword: string, schema: FileSchema, value: unknown, field = '
   if (keyword === 'required') return { kind: 'missing', message: `${field} is missing` }
   if (keyword !== 'additionalProperties') return { kind: 'wrong', message: wrongValue(keyword, schema, shown(value)) }
   const suggestion = didYouMean(field, Object.keys(schema.properties ?? {}))
-  return { kind: 'unknown', message: 'unknown field', near: suggestion }
+  return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
 }
 
 function wrongValue(keyword: string, schema: FileSchema, found: string): string {

@@ -43,7 +43,7 @@ export interface JoinerInputs {
   readonly present: readonly Setting[]
   /** All servers that join together. */
   readonly joiners: readonly Joiner[]
-  readonly places: JoinerPaths
+  readonly paths: JoinerPaths
   readonly release: Release
   /** The member's launcher and logging files. */
   readonly companions: readonly JoinerFile[]
@@ -95,7 +95,7 @@ function isMembership(key: string): boolean {
 /** Copies the base's zoo.cfg except for per-member settings, keeping comments and order. `lines` are static entries. */
 function zooCfg(
   { line }: Joiner,
-  { base, places: paths, release }: JoinerInputs,
+  { base, paths, release }: JoinerInputs,
   lines: readonly Pick<Setting, 'key' | 'value'>[],
 ): Uint8Array {
   // The server entry specifies the client address and the role.

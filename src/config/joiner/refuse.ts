@@ -145,7 +145,7 @@ function sharedDirectories(
   inputs: JoinerInputs,
   present: readonly ServerLine[],
 ): Refusal | undefined {
-  const { base, places, joiners } = inputs
+  const { base, paths, joiners } = inputs
   const hosts = new Set(line.addresses.map(({ host }) => host.toLowerCase()))
   const isOnSameHost = (other: ServerLine) =>
     other.id !== id && other.addresses.some(({ host }) => hosts.has(host.toLowerCase()))
@@ -154,7 +154,7 @@ function sharedDirectories(
   const joining = joiners.some((one) => one.id === neighbour.id)
   // Only the directories of the base member are known.
   const baseId = memberId(base)
-  if (!joining && (places.dataDir !== undefined || (baseId !== null && baseId !== neighbour.id))) return undefined
+  if (!joining && (paths.dataDir !== undefined || (baseId !== null && baseId !== neighbour.id))) return undefined
   const reason = `server.${id} and server.${neighbour.id} are on the same host and would share dataDir`
   return refusal('shared-directory', `${reason}: pass --data-dir and --log-dir for the new member`, {
     present: `server.${neighbour.id}=${canonicalServer(neighbour)}`,

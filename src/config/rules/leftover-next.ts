@@ -14,7 +14,7 @@ export const rule = memberRule(
     source: 'QuorumPeerConfig.parse, QuorumPeer.getLastSeenQuorumVerifier',
   },
   function* (member, { release }) {
-    if (member.proposed && member.dynamic !== null && release.minor >= 5) {
+    if (member.hasNextDynamicFile && member.dynamic !== null && release.minor >= 5) {
       yield { message: `${member.file}.dynamic.next is left over from an unfinished reconfiguration` }
     }
   },

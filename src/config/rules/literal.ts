@@ -2,11 +2,11 @@ import { settingOf } from '../member.ts'
 import { isAdminOptIn } from '../topology.ts'
 import { memberRule } from './rule.ts'
 
-const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly does: string }>> = {
-  leaderServes: { words: ['yes', 'no'], does: 'the leader serves clients' },
-  forceSync: { words: ['yes', 'no'], does: 'writes are synced' },
-  skipACL: { words: ['yes', 'no'], does: 'ACLs are checked' },
-  'admin.enableServer': { words: ['true', 'false'], does: 'the AdminServer runs' },
+const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; readonly effect: string }>> = {
+  leaderServes: { words: ['yes', 'no'], effect: 'the leader serves clients' },
+  forceSync: { words: ['yes', 'no'], effect: 'writes are synced' },
+  skipACL: { words: ['yes', 'no'], effect: 'ACLs are checked' },
+  'admin.enableServer': { words: ['true', 'false'], effect: 'the AdminServer runs' },
 }
 
 export const rule = memberRule(
@@ -22,13 +22,13 @@ export const rule = memberRule(
     source: 'Leader, FileTxnLog, ZooKeeperServer, AdminServerFactory',
   },
   function* (member, { release }) {
-    for (const [key, { words, does }] of Object.entries(LITERALS)) {
+    for (const [key, { words, effect }] of Object.entries(LITERALS)) {
       const setting = settingOf(member, key)
       if (setting === undefined || words.includes(setting.value)) continue
       if (key === 'admin.enableServer' && isAdminOptIn(release)) continue
       yield {
         setting,
-        message: `${key}=${setting.value} is neither ${words.join(' nor ')}: ${does}`,
+        message: `${key}=${setting.value} is neither ${words.join(' nor ')}: ${effect}`,
         evidence: { value: setting.value, words },
         remedy: `Use ${words.join(' or ')}.`,
       }

@@ -2,7 +2,7 @@ import { isSince } from '../release.ts'
 import { filesRule } from './rule.ts'
 
 interface Vulnerability {
-  readonly what: string
+  readonly description: string
   /** The first affected release line. */
   readonly since: string
   /** The first fixed release of each release line that has a fix. */
@@ -10,13 +10,13 @@ interface Vulnerability {
 }
 
 const VULNERABILITIES: readonly Vulnerability[] = [
-  { what: 'no authentication between servers (CVE-2018-8012)', since: '3.4', fixed: '3.4.10 3.5.4' },
-  { what: 'getACL discloses digests (CVE-2019-0201)', since: '3.4', fixed: '3.4.14 3.5.5' },
-  { what: 'SASL between servers can be bypassed (CVE-2023-44981)', since: '3.4', fixed: '3.7.2 3.8.3 3.9.1' },
-  { what: 'persistent watches bypass ACL checks (CVE-2024-23944)', since: '3.6', fixed: '3.8.4 3.9.2' },
-  { what: 'AdminServer clients can spoof their address (CVE-2024-51504)', since: '3.9', fixed: '3.9.3' },
-  { what: 'weak ACL check for snapshot and restore (CVE-2025-58457)', since: '3.9', fixed: '3.9.4' },
-  { what: 'reverse DNS lookups and client logs disclose information', since: '3.8', fixed: '3.8.6 3.9.5' },
+  { description: 'no authentication between servers (CVE-2018-8012)', since: '3.4', fixed: '3.4.10 3.5.4' },
+  { description: 'getACL discloses digests (CVE-2019-0201)', since: '3.4', fixed: '3.4.14 3.5.5' },
+  { description: 'SASL between servers can be bypassed (CVE-2023-44981)', since: '3.4', fixed: '3.7.2 3.8.3 3.9.1' },
+  { description: 'persistent watches bypass ACL checks (CVE-2024-23944)', since: '3.6', fixed: '3.8.4 3.9.2' },
+  { description: 'AdminServer clients can spoof their address (CVE-2024-51504)', since: '3.9', fixed: '3.9.3' },
+  { description: 'weak ACL check for snapshot and restore (CVE-2025-58457)', since: '3.9', fixed: '3.9.4' },
+  { description: 'reverse DNS lookups and client logs disclose information', since: '3.8', fixed: '3.8.6 3.9.5' },
 ]
 
 export const rule = filesRule(
@@ -32,8 +32,8 @@ export const rule = filesRule(
   },
   function* ({ members: [member], release, exactRelease }) {
     if (member === undefined || !exactRelease) return
-    const known = VULNERABILITIES.flatMap(({ what, since, fixed }) =>
-      isSince(release, since) && !isSince(release, fixed) ? [what] : [],
+    const known = VULNERABILITIES.flatMap(({ description, since, fixed }) =>
+      isSince(release, since) && !isSince(release, fixed) ? [description] : [],
     )
     if (known.length > 0) yield { member, message: `${release.name}: ${known.join('; ')}`, evidence: { known } }
   },

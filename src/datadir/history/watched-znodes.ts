@@ -64,7 +64,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
   const acls = aclPool()
   let cachedBytes = 0
   let evictedCount = 0
-  let settled = false
+  let isStateKnown = false
   let gapCount = 0
   let versionRegression: VersionRegression | null = null
 
@@ -126,7 +126,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     body: TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null },
     by: bigint,
   ): Change => {
-    settled = true
+    isStateKnown = true
     const unrecordedEnd = nodes.has(name)
     const kind = kindOf(body)
     const state = { ...valueParts(body.data), version: 0, acl: acls(body.acl), aversion: 0 }
@@ -142,7 +142,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
   }
 
   const remove = (name: string, cause: (node: Node) => Cause): Change => {
-    settled = true
+    isStateKnown = true
     const node = drop(name)
     const { kind, owner, ttlMs, ...before } = node
     return { path: name, change: 'deleted', cause: cause(node), ...traitsOf(node), before, after: null }
@@ -222,7 +222,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     },
     owns: (session: bigint): boolean => owned.has(session),
     /** Whether any znode below the path may be an ephemeral that was created before these logs. */
-    mayHoldUnknown: (): boolean => recursive || !settled,
+    mayHoldUnknown: (): boolean => recursive || !isStateKnown,
     forgotten: (): number => evictedCount,
   }
 }

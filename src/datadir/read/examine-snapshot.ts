@@ -64,7 +64,7 @@ export interface VerifiedDigest {
 export interface ExaminedSnapshot {
   readonly result: VerifySnapshotResult
   /** The structure, parents and checksums are valid, so a server with the writer's settings loads it. */
-  readonly whole: boolean
+  readonly isIntact: boolean
   /** Computed from the nodes, with UTF-8 paths, even if the file stores no digest; 0 if not requested. */
   readonly treeDigest: bigint
 }
@@ -133,7 +133,7 @@ export async function examineSnapshot(snapshot: ReadableSnapshot, options: Exami
   }
   return {
     result,
-    whole: broken === null && orphans.length === 0 && isIntactSnapshot(end),
+    isIntact: broken === null && orphans.length === 0 && isIntactSnapshot(end),
     treeDigest: end.summary.digest,
   }
 }
@@ -174,9 +174,9 @@ function digestOf({ end }: SnapshotDone, nameZxid: bigint | null, fuzzy: boolean
   const { digest, asciiDigest } = end.summary
   if (!wanted) return { stored, computed: null, version, zxid, match: null }
   const equal = version === 2 && (stored === digest || stored === asciiDigest)
-  const decisive = version === 2 && nameZxid !== null && nameZxid !== 0n && zxid === nameZxid && !fuzzy
+  const mustMatch = version === 2 && nameZxid !== null && nameZxid !== 0n && zxid === nameZxid && !fuzzy
   const computed = equal ? stored : digest
-  return { stored, computed, version, zxid, match: equal ? true : decisive ? false : null }
+  return { stored, computed, version, zxid, match: equal ? true : mustMatch ? false : null }
 }
 
 function digestFindings(file: string, digest: VerifiedDigest | null, utf8Digest: bigint, stale: boolean): Finding[] {

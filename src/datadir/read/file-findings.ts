@@ -27,10 +27,10 @@ export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigi
 /** Reports names that 3.6 and later read as a log, but 3.4 and 3.5 ignore. Directories of dated backups are exempt. */
 export function strayFindings(logs: readonly LogFile[]): Finding[] {
   const directoryOf = (file: string) => dirname(resolve(file))
-  const served = new Set(logs.filter(({ file }) => isLiveLogName(file)).map(({ file }) => directoryOf(file)))
+  const liveDirectories = new Set(logs.filter(({ file }) => isLiveLogName(file)).map(({ file }) => directoryOf(file)))
   return logs.flatMap(({ file, nameZxid, stray }) => {
     const directory = directoryOf(file)
-    if (stray === false || !(served.has(directory) || basename(directory) === 'version-2')) return []
+    if (stray === false || !(liveDirectories.has(directory) || basename(directory) === 'version-2')) return []
     const only = !logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
     const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
     const serverBehavior =

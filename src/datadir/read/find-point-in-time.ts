@@ -21,7 +21,7 @@ export interface FoundPointInTime {
 
 /** Throws `input.*`, and `usage` for an invalid path or an ambiguous zxid. */
 export async function findPointInTime(given: PointInTime, source: PointInTimeSource): Promise<FoundPointInTime> {
-  const { moment: pointInTime, ...verdict } = await resolvePointInTime(given, source)
+  const { pointInTime, ...verdict } = await resolvePointInTime(given, source)
   return { ...(await restorePoint(pointInTime, source)), ...verdict }
 }
 
@@ -41,7 +41,7 @@ function before(zxid: bigint): RestorePoint {
 }
 
 async function beforeDeletion(paths: readonly string[], logs: ReadLogsOptions): Promise<FoundPointInTime> {
-  if (logs.places.length === 0) {
+  if (logs.logPaths.length === 0) {
     throw new ZkopsError('input.no-logs', 'cannot search for the deletion: no transaction logs found', {
       hint: 'Pass the log directory with --log-dir, or pass the zoo.cfg instead of the data directory.',
     })

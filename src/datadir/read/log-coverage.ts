@@ -35,7 +35,7 @@ export async function logCoverage(
 ): Promise<LogCoverage> {
   const { logs, snapshots, read } = await openLogs(options).catch((error: unknown) => {
     // The command decides whether a directory without logs is an error.
-    if (isCode(error, 'input.no-logs')) return openLogs({ ...options, places: [] })
+    if (isCode(error, 'input.no-logs')) return openLogs({ ...options, logPaths: [] })
     throw error
   })
   const zxids = new Set<bigint>()

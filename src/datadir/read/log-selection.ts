@@ -46,14 +46,14 @@ export async function resolveSelection(flags: SelectionFlags, logs: ReadLogsOpti
 
 async function checkIds(flags: SelectionFlags, logs: ReadLogsOptions): Promise<void> {
   const bounds = [flags['from-zxid'], flags['to-zxid']].filter((id) => id !== undefined)
-  const wanted = { zxids: bounds.flatMap(bothReadings), sessions: bothReadings(flags.session) }
+  const wanted = { zxids: bounds.flatMap(candidateValues), sessions: candidateValues(flags.session) }
   if (wanted.zxids.length + wanted.sessions.length === 0) return
   const { zxids, sessions } = await logCoverage(logs, wanted)
   for (const bound of bounds) checkReading(bound, 'zxid', (id) => zxids.has(id))
   if (flags.session !== undefined) checkReading(flags.session, 'session id', (id) => sessions.has(id))
 }
 
-function bothReadings(id: ParsedId | undefined): readonly bigint[] {
+function candidateValues(id: ParsedId | undefined): readonly bigint[] {
   return id?.hexReading === undefined ? [] : [id.value, id.hexReading]
 }
 

@@ -21,7 +21,7 @@ import type { DataInput } from '../resolve/input.ts'
 import { findSnapshots, snapshotFile } from '../snapshot-files.ts'
 import { findPointInTime } from './find-point-in-time.ts'
 import { loadFile } from './load-file.ts'
-import { restoreProved } from './proved-restore.ts'
+import { restoreVerified } from './proved-restore.ts'
 import type { Rejected, Restored } from './restore.ts'
 import type { RestorePoint } from './restore-point.ts'
 import { TREE_FINDINGS } from './tree-findings.ts'
@@ -54,7 +54,7 @@ export interface OpenTree {
 
 /** Throws `input.*` if no snapshot is usable or a file is unreadable, and `usage` for --at on a lone snapshot. */
 export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
-  const { kind, place: inputPath, logs, logDir, at = {}, signal } = options
+  const { kind, location: inputPath, logs, logDir, at = {}, signal } = options
   if (kind === 'file' && logDir === undefined) {
     if (!isLatest(at)) {
       throw new ZkopsError('usage', `cannot select a point in time: ${inputPath} is a single snapshot without logs`, {
@@ -64,10 +64,10 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
     await keepStdin([inputPath], signal)
     return openFile(inputPath, options)
   }
-  const { until, text, findings, refusal } = await findPointInTime(at, { ...options, places: logs })
+  const { until, text, findings, refusal } = await findPointInTime(at, { ...options, logPaths: logs })
   if (until === undefined)
     throw new ZkopsError('input.not-deleted', `the logs in ${logs[0]} contain no point in time ${text}`)
-  const restored = await restoreProved({ ...options, snapshots: [inputPath], until })
+  const restored = await restoreVerified({ ...options, snapshots: [inputPath], until })
   const { tree, snapshot, proof, sources } = restored
   const used = restored.used.map(({ file }) => file)
   return {
@@ -87,7 +87,7 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
       ...skippedSnapshots(restored),
       ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, used[0]),
       ...restored.findings,
-      ...(restored.stopped ? gapAtPoint(until, restored) : shortOf(until, proof.toZxid)),
+      ...(restored.stopped ? gapAtPoint(until, restored) : beyondEndFindings(until, proof.toZxid)),
       ...digestMismatchFindings(proof, sources),
     ],
   }
@@ -188,7 +188,7 @@ export function noLogs(inputPath: string, configured: string | undefined, reache
 }
 
 /** Reports a point in time after the end of the files. */
-function shortOf({ zxid }: RestorePoint, reached: bigint): Finding[] {
+function beyondEndFindings({ zxid }: RestorePoint, reached: bigint): Finding[] {
   if (zxid === undefined || reached >= zxid) return []
   return [
     {

@@ -12,7 +12,7 @@ import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.
 import { AFTER_DATA_BYTES, pathAt } from '../../formats/snapshot/node.ts'
 import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { Siblings } from '../../formats/snapshot/siblings.ts'
-import { fits } from '../../formats/snapshot/trailer.ts'
+import { isValidChecksum } from '../../formats/snapshot/trailer.ts'
 import { writeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
@@ -60,7 +60,7 @@ export async function loadPartial(
 
 function isIntact({ problem, trailer, after, nullAcl, longAcl }: SnapshotEnd): boolean {
   if (problem !== null || trailer === null || nullAcl !== null || longAcl !== null) return false
-  return !trailer.cut && trailer.seals.every(fits) && trailer.bytes === after!.bytes.length
+  return !trailer.cut && trailer.checksums.every(isValidChecksum) && trailer.bytes === after!.bytes.length
 }
 
 function notNegative(value: bigint | null): bigint {

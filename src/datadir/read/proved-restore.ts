@@ -13,19 +13,23 @@ import { explain } from '../../tree/digest.ts'
 import type { ReplayProof } from '../../tree/replay.ts'
 import { type Restored, type RestoreOptions, restore } from './restore.ts'
 
-export interface ProvedRestore extends Restored {
+export interface VerifiedRestore extends Restored {
   /** The replay from an older snapshot, if it was needed to verify this snapshot's tree. */
-  readonly past: ReplayProof | null
+  readonly olderReplay: ReplayProof | null
 }
 
 /** With `missing`, older files are also used for a missing digest, not only a wrong one. Throws like `restore`. */
-export async function restoreProved(options: RestoreOptions, missing = false): Promise<ProvedRestore> {
+export async function restoreVerified(options: RestoreOptions, missing = false): Promise<VerifiedRestore> {
   const restored = await restore(options)
   const { proof } = restored
   const isWrong = proof.snapshotDigest === 'wrong'
   const needsVerification = isWrong || (missing && proof.snapshotDigest === 'empty')
-  const past = needsVerification && proof.txns === 0 ? await replayFromOlderSnapshot(restored, options) : null
-  return { ...restored, past, proof: past !== null && isWrong ? { ...proof, snapshotDigest: 'stale' } : proof }
+  const olderReplay = needsVerification && proof.txns === 0 ? await replayFromOlderSnapshot(restored, options) : null
+  return {
+    ...restored,
+    olderReplay,
+    proof: olderReplay !== null && isWrong ? { ...proof, snapshotDigest: 'stale' } : proof,
+  }
 }
 
 /** Replays from an older snapshot. Returns null if that does not lead to the same tree. */

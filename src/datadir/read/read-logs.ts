@@ -5,9 +5,9 @@ import { CHUNK_BYTES } from '../../formats/kernel/window.ts'
 import {
   type LogEnd,
   payloadLimit,
-  type ReadSoFar,
   type RecordBatch,
   type ScanOptions,
+  type ScanPosition,
   scanLog,
   zxidAt,
 } from '../../formats/txnlog/scan.ts'
@@ -20,7 +20,7 @@ import {
   tailOf,
 } from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
-import { changedJustNow } from '../../io/live-file.ts'
+import { isRecentlyModified } from '../../io/live-file.ts'
 import { isOpenElsewhere } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Progress } from '../../support/progress.ts'
@@ -30,7 +30,7 @@ import { decompressedBytes, startReading } from './decompressed.ts'
 /** The options of every command that reads logs. */
 export interface ReadLogsOptions {
   /** Files, directories or `-`. */
-  readonly places: readonly string[]
+  readonly logPaths: readonly string[]
   /** The servers' `jute.maxbuffer` in bytes. */
   readonly juteMaxbuffer: number
   readonly signal: AbortSignal
@@ -79,14 +79,14 @@ const MIN_CHUNK_BYTES = 1 << 16
 
 /** Finds the logs, which are read in constant memory. Throws `input.*` if a path is missing or has no logs. */
 export async function openLogs(options: ReadLogsOptions): Promise<OpenLogs> {
-  const places = await findLogs(options.places)
+  const logPaths = await findLogs(options.logPaths)
   const kernel = createKernel()
   const readOne = (i: number, pass: PassOptions = {}) =>
-    readLog(kernel, places.logs[i]!, i === places.logs.length - 1, pass, options)
+    readLog(kernel, logPaths.logs[i]!, i === logPaths.logs.length - 1, pass, options)
   return {
-    ...places,
+    ...logPaths,
     readOne,
-    read: (pass = {}) => readLogFiles(kernel, places.logs, pass, options),
+    read: (pass = {}) => readLogFiles(kernel, logPaths.logs, pass, options),
   }
 }
 
@@ -95,7 +95,7 @@ export async function* readLogFiles(
   kernel: Kernel,
   logs: readonly LogFile[],
   pass: PassOptions,
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): AsyncGenerator<LogBatch | LogDone> {
   for (const [i, log] of logs.entries()) yield* readLog(kernel, log, i === logs.length - 1, pass, options)
   options.progress.finish()
@@ -110,7 +110,7 @@ export async function* readLog(
   log: LogFile,
   isLast: boolean,
   pass: PassOptions,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'places'>,
+  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
 ): AsyncGenerator<LogBatch | LogDone> {
   const opened = await openSource(log.file, signal)
   let source: Pick<ByteSource, 'read' | 'close'> = opened
@@ -128,9 +128,9 @@ export async function* readLog(
       return offset
     }
     let lastZxid: bigint | null = null
-    let from: ReadSoFar | undefined
+    let from: ScanPosition | undefined
     let closed = false
-    for (let reading = 1; ; reading++) {
+    for (let attempt = 1; ; attempt++) {
       let records = 0
       const batches = scanLog(kernel, read, { limit: payloadLimit(juteMaxbuffer), ...pass, from, chunkBytes, skip })
       let next = await batches.next()
@@ -141,7 +141,7 @@ export async function* readLog(
       }
       const end = next.value
       const done = { kind: 'end', log, end, lastZxid } as const
-      if (reading > 1 && records > 0) {
+      if (attempt > 1 && records > 0) {
         yield { ...done, tail: 'padding', findings: [] }
         return
       }
@@ -152,8 +152,8 @@ export async function* readLog(
       }
       const tail = tailOf(end)
       const shouldReread =
-        !isCleanTail(tail) && plain && !pass.passFlawed && reading < MAX_READ_ATTEMPTS && mayBeWriteInProgress(end)
-      if (!shouldReread || closed || !(await changedJustNow(log.file))) {
+        !isCleanTail(tail) && plain && !pass.passFlawed && attempt < MAX_READ_ATTEMPTS && mayBeWriteInProgress(end)
+      if (!shouldReread || closed || !(await isRecentlyModified(log.file))) {
         const findings = endFindings(end, { file: log.file, isLast, lastZxid, juteMaxbuffer })
         yield { ...done, tail, findings }
         return

@@ -13,11 +13,11 @@ import type { ReadLogsOptions } from './read-logs.ts'
 
 export interface PointInTimeSource extends ReadLogsOptions {
   /** The snapshot or snapshot directory. */
-  readonly place?: string | undefined
+  readonly location?: string | undefined
 }
 
 export interface ResolvedPointInTime {
-  readonly moment: PointInTime
+  readonly pointInTime: PointInTime
   /** Why a restore must not use this interpretation. */
   readonly refusal?: Refusal
 }
@@ -35,25 +35,25 @@ export async function resolvePointInTime(
   source: PointInTimeSource,
 ): Promise<ResolvedPointInTime> {
   const { zxid, beforeZxid, localMs, hexReading } = pointInTime
-  if (localMs === undefined && hexReading === undefined) return { moment: pointInTime }
+  if (localMs === undefined && hexReading === undefined) return { pointInTime }
   const wanted = [zxid, beforeZxid, hexReading].filter((one) => one !== undefined)
   const { span, zxids } = await logCoverage(source, { zxids: wanted, sessions: [] })
-  const known = new Set([...zxids, ...(await snapshotZxids(source.place))])
-  return chooseReading(pointInTime, { exists: (one) => known.has(one), spans: span === null ? [] : [span] })
+  const known = new Set([...zxids, ...(await snapshotZxids(source.location))])
+  return disambiguate(pointInTime, { exists: (one) => known.has(one), spans: span === null ? [] : [span] })
 }
 
 /** Returns an unambiguous point in time. Throws `usage.ambiguous-id`. */
-export function chooseReading(given: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
+export function disambiguate(given: PointInTime, { exists, spans }: Coverage): ResolvedPointInTime {
   const { localMs, hexReading, unixMs, ...pointInTime } = given
   const { timeMs } = pointInTime
   const spanOf = (ms: number): LogSpan | undefined => spans.find((span) => coversTime(span, ms))
   if (localMs !== undefined) {
     const span = spanOf(localMs)
     return span === undefined || spanOf(timeMs!)
-      ? { moment: pointInTime }
-      : { moment: pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
+      ? { pointInTime }
+      : { pointInTime, refusal: zoneRefusal(timeMs!, localMs, span) }
   }
-  if (hexReading === undefined) return { moment: pointInTime }
+  if (hexReading === undefined) return { pointInTime }
   const value = pointInTime.zxid ?? pointInTime.beforeZxid
   if (value === undefined) {
     if (exists(hexReading)) checkAge(timeMs!, hexReading, spans)
@@ -61,11 +61,11 @@ export function chooseReading(given: PointInTime, { exists, spans }: Coverage): 
     checkReading({ value, hexReading }, 'zxid', exists)
   } else if (spanOf(unixMs) !== undefined) {
     warn(`${value} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
-    return { moment: { timeMs: unixMs } }
+    return { pointInTime: { timeMs: unixMs } }
   } else {
     warn(`${value} was read as a decimal zxid (${hex64(value)}). Pass @${value} if it is a Unix time.`)
   }
-  return { moment: pointInTime }
+  return { pointInTime }
 }
 
 /** Input such as `4d` is an age, but may have been copied from the name snapshot.4d. */

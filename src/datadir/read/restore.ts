@@ -13,7 +13,7 @@
 
 import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { payloadLimit, zxidAt } from '../../formats/txnlog/scan.ts'
-import { isFirstOfAll } from '../../formats/zxid.ts'
+import { isInitialZxid } from '../../formats/zxid.ts'
 import { keepStdin } from '../../io/stdin-copy.ts'
 import { ascending } from '../../support/bigint.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -136,7 +136,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     } else return { tree, snapshot, rejected, ...replayed }
   }
   const trusted = rejected.length === 0 && options.trustEmpty
-  if (logs.length > 0 && (trusted || isFirstOfAll(logs[0]!.nameZxid ?? -1n))) {
+  if (logs.length > 0 && (trusted || isInitialZxid(logs[0]!.nameZxid ?? -1n))) {
     loadFresh(tree, options.freshConfig)
     const { startsBeyond: _, ...replayed } = await replay(tree, null, logs, options)
     // 3.5 begins by writing snapshot.0, so logs without it and without digests are assumed to be from 3.4.
@@ -202,13 +202,13 @@ async function replay(
   const ends = pointIn(options.until ?? {})
   const order = orderCheck([zxid])
   // Gaps that the snapshot covers are not worth reporting.
-  const disorder = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
+  const orderFindings = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
   const used = new Set<LogFile>()
   let applied = 0
   let nextZxid: bigint | null = null
   for await (const part of options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)) {
     if (part.kind === 'end') {
-      findings.push(...disorder(), ...part.findings)
+      findings.push(...orderFindings(), ...part.findings)
       if (part.tail === 'damaged') break
       continue
     }
@@ -222,7 +222,7 @@ async function replay(
     applied = state.applied
     if (nextZxid !== null) break
   }
-  findings.push(...disorder())
+  findings.push(...orderFindings())
   const sources = [snapshot?.file ?? '', ...logs.map(({ file }) => file)]
   const stopped = nextZxid !== null
   const startsBeyond = nextZxid !== null && nextZxid <= zxid

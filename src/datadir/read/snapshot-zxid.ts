@@ -1,7 +1,7 @@
 import { ZkopsError } from '../../support/errors.ts'
 
 /** The possible sources of a snapshot's zxid. */
-interface Dated {
+interface ZxidSources {
   readonly file: string
   readonly nameZxid: bigint | null
   /** The digest block after the nodes. An empty block has zxid 0. */
@@ -10,7 +10,7 @@ interface Dated {
 }
 
 /** Takes the zxid from the name, or else from the blocks after the nodes. Throws `input.no-zxid` without either. */
-export function snapshotZxid({ file, nameZxid, digest, lastZxid }: Dated): bigint {
+export function snapshotZxid({ file, nameZxid, digest, lastZxid }: ZxidSources): bigint {
   const zxid = nameZxid ?? (digest !== null && digest.zxid > 0n ? digest.zxid : lastZxid)
   if (zxid !== null) return zxid
   throw new ZkopsError('input.no-zxid', `cannot determine the zxid of ${file} from its name or content`, {

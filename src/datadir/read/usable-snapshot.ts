@@ -17,11 +17,11 @@ export interface UsableSnapshot {
 /**
  * Selects the snapshot that a command works on. A file is used as it is. For a directory with logs, or if a point in
  * time or a log directory is given, the tree at that point (default: the latest) is presented as a snapshot. For a
- * directory without logs, the snapshots are read to find the newest that is `whole`, regardless of server settings.
+ * directory without logs, the snapshots are read to find the newest that is `isIntact`, regardless of server settings.
  * Throws `input.*` if there is none.
  */
 export async function usableSnapshot(input: DataInput): Promise<UsableSnapshot> {
-  const { kind, place: inputPath, logs, replayed } = input
+  const { kind, location: inputPath, logs, replayed } = input
   if (!replayed && (kind === 'file' || logs.length === 0)) return newestIntactSnapshot(inputPath, input)
   return (await import('./point-in-time-snapshot.ts')).pointInTimeSnapshot(input)
 }
@@ -33,8 +33,8 @@ async function newestIntactSnapshot(inputPath: string, options: ReadSnapshotOpti
   for (const snapshot of found) {
     let reason = whyNotAFile(snapshot.file)
     if (reason === undefined) {
-      const { result, whole } = await examineSnapshot(snapshot, { ...options, digest: false })
-      if (whole) return { snapshot, logs: [], findings }
+      const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
+      if (isIntact) return { snapshot, logs: [], findings }
       reason = result.findings[0]!.message
     }
     findings.push(skippedSnapshotFinding({ file: snapshot.file, reason, offset: null, damaged: true }))

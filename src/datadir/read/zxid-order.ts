@@ -69,7 +69,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
       if (previous !== undefined && (first !== previous.zxid + 1n || counterOf(first) === 0n)) {
         step(previous, first, batch, 0)
       }
-      for (let i = kernel.oddStep(1, count); i < count; i = kernel.oddStep(i + 1, count)) {
+      for (let i = kernel.firstIrregularStep(1, count); i < count; i = kernel.firstIrregularStep(i + 1, count)) {
         step({ zxid: zxidAt(batch, i - 1), file: log.file }, zxidAt(batch, i), batch, i)
       }
       previous = { zxid: zxidAt(batch, count - 1), file: log.file }

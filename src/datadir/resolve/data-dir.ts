@@ -5,7 +5,7 @@ import { foreignError, foreignProduct } from '../file-kind.ts'
 import { isConfigName, isMemberFile } from '../names.ts'
 import { type ConfiguredPaths, configNaming, findConfig, relocate } from './configs.ts'
 import { type Fact, given, inferred, unknown } from './fact.ts'
-import { hasLogName, isLogHalf, type Pair, pairOf, pairStores } from './pairs.ts'
+import { hasLogName, isSeparateLogDir, type Pair, pairOf, pairStores } from './pairs.ts'
 import { hasData, isSamePath, type Store, storeAt, storesBelow, VERSION_DIR } from './stores.ts'
 
 export interface Located extends Pair {
@@ -27,7 +27,7 @@ export function locateDataDir(
   const own = storeAt(directory)
   const asGiven: Located = { data: own, log: undefined, candidates: [], dataDir: given(own.root, ARGUMENT) }
   if (logDir !== undefined && isSamePath(storeAt(logDir).root, own.root)) return asGiven
-  const configured = isLogHalf(own) || !hasData(own) ? (config ?? findConfig(own.root, 'dataDir')) : config
+  const configured = isSeparateLogDir(own) || !hasData(own) ? (config ?? findConfig(own.root, 'dataDir')) : config
   if (configured !== undefined && isSamePath(configured.dataDir, own.root)) {
     const pair = pairOf(own)
     return pair.data === own ? { ...asGiven, ...pair } : asGiven
@@ -53,7 +53,7 @@ export function locateDataDir(
   }
   const isSeparate = configured?.dataLogDir !== undefined && configured.dataLogDir !== configured.dataDir
   const isLikelyLogDir = configured === undefined ? hasLogName(own) || pair.candidates.length > 0 : isSeparate
-  if (isLogHalf(own) && own.isVersioned && isLikelyLogDir) {
+  if (isSeparateLogDir(own) && own.isVersioned && isLikelyLogDir) {
     const why = `${own.root} contains only transaction logs and appears to be a dataLogDir`
     return { ...pair, dataDir: unknown(own.root, why) }
   }
@@ -69,7 +69,7 @@ function isDataDirectory(store: Store): boolean {
 
 /** Returns the pair for a directory that a configuration names as dataLogDir. */
 function configuredPair(log: Store, named: ConfiguredPaths | undefined): Pair | undefined {
-  const config = isLogHalf(log) ? (named ?? findConfig(log.root, 'dataLogDir')) : undefined
+  const config = isSeparateLogDir(log) ? (named ?? findConfig(log.root, 'dataLogDir')) : undefined
   if (config?.dataLogDir === undefined || config.dataLogDir === config.dataDir) return undefined
   const { dataDir, dataLogDir } = config
   const data = storeAt(isSamePath(dataLogDir, log.root) ? dataDir : relocate(dataDir, dataLogDir, log.root))
@@ -92,7 +92,9 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
   const unreadable = [volume, ...stores].find(({ error }) => error !== undefined)
   if (pair !== undefined) {
     const fromLogDir =
-      pair.log === undefined && isLogHalf(pair.data) ? locateDataDir(pair.data.root, undefined, logDir) : undefined
+      pair.log === undefined && isSeparateLogDir(pair.data)
+        ? locateDataDir(pair.data.root, undefined, logDir)
+        : undefined
     if (fromLogDir !== undefined && fromLogDir.dataDir.status !== 'given') return fromLogDir
     const only = unreadable === undefined ? 'only' : 'only readable'
     return { ...pair, dataDir: inferred(pair.data.root, `the ${only} data directory in ${volume.root}`) }

@@ -6,10 +6,10 @@ import type { ReadLogsOptions } from '../read/read-logs.ts'
 import type { Layout } from './layout.ts'
 
 /** The files of a tree. */
-export interface DataInput extends Omit<ReadLogsOptions, 'places'> {
+export interface DataInput extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly kind: 'file' | 'directory' | 'repository'
   /** A snapshot, `-`, or the directory of the snapshots. */
-  readonly place: string
+  readonly location: string
   /** The directory of the logs; empty if there are none. */
   readonly logs: readonly string[]
   /** The log directory, if it is separate. */
@@ -29,7 +29,7 @@ export interface DataInput extends Omit<ReadLogsOptions, 'places'> {
 }
 
 /** The directories of one server. */
-export interface DataPlace {
+export interface DataLocation {
   /** The path as the user passed it. */
   readonly directory: string
   /** The directory of the snapshots and epoch files. */

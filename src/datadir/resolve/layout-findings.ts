@@ -4,7 +4,7 @@ import { quoted } from '../../support/shell-words.ts'
 import type { Unknown } from './fact.ts'
 import { unknownFinding } from './findings.ts'
 import type { Layout } from './layout.ts'
-import { isLogHalf } from './pairs.ts'
+import { isSeparateLogDir } from './pairs.ts'
 import { looksRestored, storeAt } from './stores.ts'
 
 /** Warnings for a read-only command whose result covers only the directories that were found. */
@@ -26,7 +26,7 @@ export function unknownRefusal([first]: readonly Unknown[] = []): Refusal | unde
 /** Warns if nothing but its name suggests that a directory with only logs is the dataDir. */
 export function logOnlyFindings(layout: Layout | undefined): readonly Finding[] {
   if (layout === undefined || layout.dataLogDir.status === 'given' || layout.config.value !== null) return []
-  if (!isLogHalf(storeAt(layout.snapshots))) return []
+  if (!isSeparateLogDir(storeAt(layout.snapshots))) return []
   const directory = layout.dataDir.value
   const message = `${directory} was taken as the dataDir, but contains only transaction logs`
   const remedy = `If this is a separate dataLogDir, do not write a snapshot into it: pass the dataDir with --log-dir ${quoted(directory)}.`

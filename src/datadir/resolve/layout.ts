@@ -23,7 +23,7 @@ import {
 } from './configs.ts'
 import { type Located, locateDataDir } from './data-dir.ts'
 import { type Fact, given, inferred, type Unknown, unknown } from './fact.ts'
-import { isLogHalf } from './pairs.ts'
+import { isSeparateLogDir } from './pairs.ts'
 import { isSamePath, type Store, statOrThrow, storeAt, VERSION_DIR } from './stores.ts'
 import { isUnusedRestore } from './unused-restore.ts'
 
@@ -153,7 +153,7 @@ function locateLogDir(
   if (config !== undefined && separate === undefined) {
     const source = `${config.file} sets no separate dataLogDir`
     // A configuration found nearby may be an unused sample. Only actual logs contradict it; a directory name does not.
-    const isContradicted = !isNamed && data.snapshots.length > 0 && log !== undefined && isLogHalf(log)
+    const isContradicted = !isNamed && data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
     return isContradicted ? unknown(data.root, `${source}, but only ${log.root} has logs`) : stated(data.root, source)
   }
   if (config !== undefined && separate !== undefined) {
@@ -203,10 +203,10 @@ function unknownsOf(
   const own = quoted(data.root)
   const listed = candidates.length === 0 ? '' : ` (found: ${candidates.slice(0, 10).map(quoted).join(', ')})`
   if (dataDir.status === 'unknown') {
-    const hint = isLogHalf(data)
+    const hint = isSeparateLogDir(data)
       ? `Pass the server's dataDir as the argument${listed}, with --log-dir ${own}. If this directory is also the dataDir, add only that flag.`
       : `Pass the dataDir of one server as the argument${listed}, or its zoo.cfg with --config.`
-    return [{ fact: 'dataDir', why: dataDir.source, flag: isLogHalf(data) ? '--log-dir' : '--config', hint }]
+    return [{ fact: 'dataDir', why: dataDir.source, flag: isSeparateLogDir(data) ? '--log-dir' : '--config', hint }]
   }
   if (dataLogDir.status !== 'unknown') return []
   const hint = `Pass the server's dataLogDir with --log-dir${listed}. If the server has no separate dataLogDir, pass --log-dir ${own}.`

@@ -54,7 +54,7 @@ export function pairOf(own: Store): Pair {
   const found = [...pairByName(near), ...named].find(({ data, log }) => data === own || log === own)
   if (found !== undefined) return found
   const rest = unpaired(stores, named).filter(isInUse)
-  const halves = rest.filter((store) => isDataHalf(store) || isLogHalf(store))
+  const halves = rest.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
   const pair = halves.includes(own) ? pairByContent(halves) : undefined
   // The user passed only one of the two directories, so their names must also match.
   const isSupported = pair !== undefined && (hasDataName(pair.data) || hasLogName(pair.log!))
@@ -62,7 +62,7 @@ export function pairOf(own: Store): Pair {
 }
 
 /** Whether a directory contains logs and nothing that only a dataDir has. */
-export function isLogHalf(store: Store): boolean {
+export function isSeparateLogDir(store: Store): boolean {
   return store.logs.length > 0 && !hasDataDirFiles(store)
 }
 
@@ -83,12 +83,12 @@ function hasDataName({ root }: Store): boolean {
 }
 
 /** A dataDir that has lost its snapshots is still recognised by its myid or its name. */
-function isDataHalf(store: Store): boolean {
+function isSeparateDataDir(store: Store): boolean {
   return (hasData(store) || (store.isVersioned && (store.hasMyid || hasDataName(store)))) && store.logs.length === 0
 }
 
 function isInUse(store: Store): boolean {
-  return hasData(store) || isDataHalf(store)
+  return hasData(store) || isSeparateDataDir(store)
 }
 
 function isRelevant(store: Store): boolean {
@@ -112,7 +112,9 @@ function pairByName(stores: readonly Store[]): readonly Pair[] {
 /** Lists directories whose names make them a likelier dataLogDir than `own`. 3.4.11 swaps dataDir and dataLogDir. */
 function likelierLogDirs(own: Store, others: readonly Store[]): readonly Store[] {
   return others
-    .filter((other) => isLogHalf(other) || (own.snapshots.length === 0 && isDataHalf(other) && hasData(other)))
+    .filter(
+      (other) => isSeparateLogDir(other) || (own.snapshots.length === 0 && isSeparateDataDir(other) && hasData(other)),
+    )
     .filter((other) => own.logs.length > 0 && other.isVersioned)
     .filter((other) => stemOf(other) === stemOf(own) && logRank(other) > logRank(own))
 }
@@ -124,7 +126,7 @@ function onlyOne(stores: readonly Store[]): Store | undefined {
 }
 
 function pairByContent(stores: readonly Store[]): Pair | undefined {
-  const [data, log] = [stores.find(isDataHalf), stores.find(isLogHalf)]
+  const [data, log] = [stores.find(isSeparateDataDir), stores.find(isSeparateLogDir)]
   if (stores.length !== 2 || data === undefined || log === undefined || isUnusedRestore(data, log)) return undefined
   // Different numbers, as in data1 and log2, suggest different members.
   const [a, b] = [data, log].map(({ root }) => resolve(root).replace(/\D/g, ''))
@@ -133,9 +135,9 @@ function pairByContent(stores: readonly Store[]): Pair | undefined {
 
 function single(own: Store, others: readonly Store[]): Pair {
   const candidates = others.filter((other) =>
-    isDataHalf(own)
-      ? isLogHalf(other) && !isUnusedRestore(own, other)
-      : isLogHalf(own) && isDataHalf(other) && !looksRestored(other),
+    isSeparateDataDir(own)
+      ? isSeparateLogDir(other) && !isUnusedRestore(own, other)
+      : isSeparateLogDir(own) && isSeparateDataDir(other) && !looksRestored(other),
   )
   return { data: own, log: undefined, candidates: [...new Set([...likelierLogDirs(own, others), ...candidates])] }
 }
@@ -149,16 +151,18 @@ function neighbours(own: Store): readonly Store[] {
   const parent = join(own.root, '..')
   const ownStem = stemOf(own)
   const hasSameStem = (path: string): boolean => stem(resolve(path)) === ownStem
-  const isComplete = own.logs.length > 0 && !isLogHalf(own)
+  const isComplete = own.logs.length > 0 && !isSeparateLogDir(own)
   // Entries of a shared directory such as /tmp are paired only if their names match.
   const isShared = ((statOf(parent)?.mode ?? 0) & STICKY_BIT) !== 0
-  const mayBeHalf = (path: string): boolean => !isComplete && existsSync(join(path, VERSION_DIR))
+  const mayBeCounterpart = (path: string): boolean => !isComplete && existsSync(join(path, VERSION_DIR))
   const parentSiblingPaths = subdirectories(join(parent, '..'), true).map((path) =>
     join(path, basename(resolve(own.root))),
   )
   const paths = [
-    ...subdirectories(own.root, true).filter((path) => hasSameStem(path) || mayBeHalf(path)),
-    ...[parent, ...subdirectories(parent, true)].filter((path) => hasSameStem(path) || (!isShared && mayBeHalf(path))),
+    ...subdirectories(own.root, true).filter((path) => hasSameStem(path) || mayBeCounterpart(path)),
+    ...[parent, ...subdirectories(parent, true)].filter(
+      (path) => hasSameStem(path) || (!isShared && mayBeCounterpart(path)),
+    ),
     ...parentSiblingPaths.filter(hasSameStem),
   ].filter((path) => statOf(path)?.isDirectory())
   const distinct = new Map(paths.toReversed().map((path) => [canonical(path), path]))

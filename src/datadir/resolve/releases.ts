@@ -11,7 +11,7 @@ import { isTrue } from '../../config/java/values.ts'
 import { DEFAULT_RELEASE_LINE, RELEASE_LINES, type ReleaseLine } from '../../config/release.ts'
 import { adler32 } from '../../formats/checksum/adler32.ts'
 import { FormatError } from '../../formats/errors.ts'
-import { SEAL_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
+import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../../formats/snapshot/trailer.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
@@ -33,8 +33,8 @@ const CHUNK_BYTES = 1 << 20
 /** The serialised path "/", which ends the znodes and every checksum. */
 const END_MARK = Buffer.from('000000012f', 'hex')
 const CONFIG_ZNODE = Buffer.from('\0\0\0\x11/zookeeper/config')
-const LAST_ZXID_BLOCK_BYTES = 8 + SEAL_BYTES
-const DIGEST_BLOCK_BYTES = 20 + SEAL_BYTES
+const LAST_ZXID_BLOCK_BYTES = 8 + SNAPSHOT_CHECKSUM_BYTES
+const DIGEST_BLOCK_BYTES = 20 + SNAPSHOT_CHECKSUM_BYTES
 
 /** Returns the release lines, newest first. `properties` are the system properties, which can disable formats. */
 export async function inferReleases(
@@ -99,7 +99,7 @@ async function releasesFromSnapshot(source: ByteSource): Promise<ReleaseLines | 
   if (!hasMark(0)) return undefined
   if (hasMark(LAST_ZXID_BLOCK_BYTES)) return WITH_LAST_ZXID
   if (hasMark(DIGEST_BLOCK_BYTES)) return DIGESTS_ONLY
-  if (!hasMark(SEAL_BYTES)) return undefined
+  if (!hasMark(SNAPSHOT_CHECKSUM_BYTES)) return undefined
   if (source.compression !== 'none') return DIGESTS_ONLY
   return (await scan(source)).hasConfig ? ['3.5'] : ['3.4']
 }

@@ -14,8 +14,8 @@ const FILES = 'org.apache.zookeeper.server.persistence.FileTxnSnapLog$'
 
 /** FileTxnSnapLog's constructor. */
 export function directoryRefusal(
-  places: ServerPaths,
-  { snapshots, logs }: Start['folders'],
+  serverPaths: ServerPaths,
+  { snapshots, logs }: Start['listings'],
   settings: LoaderSettings,
 ): Refusal | null {
   for (const [listing, what] of [
@@ -25,7 +25,7 @@ export function directoryRefusal(
     const refused = unusable(listing, what, settings)
     if (refused !== null) return refused
   }
-  if (places.snapshots === places.logs || !settings.checksMixed) return null
+  if (serverPaths.snapshots === serverPaths.logs || !settings.checksMixed) return null
   const hint = 'Check if dataLogDir and dataDir configuration is correct.'
   if ((logs.names ?? []).some((name) => name.startsWith('snapshot.'))) {
     return {
@@ -78,13 +78,13 @@ function canCreate(path: string): boolean {
   }
 }
 
-export function unwritable({ snapshots, logs }: Start['folders']): readonly string[] {
+export function unwritable({ snapshots, logs }: Start['listings']): readonly string[] {
   const found = [snapshots, logs].filter(({ state, writable }) => state !== 'missing' && !writable)
   return [...new Set(found.map(({ path }) => path))]
 }
 
 /** The directories that hold files of the other kind. */
-export function mixedDirectories({ snapshots, logs }: Start['folders']): readonly { path: string; kind: string }[] {
+export function mixedDirectories({ snapshots, logs }: Start['listings']): readonly { path: string; kind: string }[] {
   if (snapshots.path === logs.path) return []
   return [
     ...(snapshotsIn(logs, true).length > 0 ? [{ path: logs.path, kind: 'snapshots' }] : []),
@@ -92,7 +92,7 @@ export function mixedDirectories({ snapshots, logs }: Start['folders']): readonl
   ]
 }
 
-export function uncheckedFindings({ folders: listings, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
+export function uncheckedFindings({ listings, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
   if (refusal !== null) return []
   const findings = [
     ...unwritable(listings).map(

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { readEntries } from '../log-files.ts'
 import { isStrayName, zxidFromName } from '../names.ts'
-import type { DataPlace } from '../resolve/input.ts'
+import type { DataLocation } from '../resolve/input.ts'
 
 export type EntryKind = 'log' | 'snapshot' | 'epoch' | 'leftover' | 'folder' | 'foreign'
 
@@ -22,9 +22,9 @@ const EPOCHS: ReadonlySet<string> = new Set(['currentEpoch', 'acceptedEpoch'])
 const LEFTOVERS: ReadonlySet<string> = new Set(['currentEpoch.tmp', 'acceptedEpoch.tmp', 'updatingEpoch'])
 
 /** Sorted by kind and zxid: snapshots, logs, the rest. Throws `input.*`. */
-export async function dataEntries(place: DataPlace): Promise<readonly DataEntry[]> {
-  const hasSeparateLogDir = place.logs !== place.snapshots
-  const directories = hasSeparateLogDir ? [place.snapshots, place.logs] : [place.snapshots]
+export async function dataEntries(location: DataLocation): Promise<readonly DataEntry[]> {
+  const hasSeparateLogDir = location.logs !== location.snapshots
+  const directories = hasSeparateLogDir ? [location.snapshots, location.logs] : [location.snapshots]
   const found: DataEntry[] = []
   for (const directory of directories) {
     for (const entry of await readEntries(directory)) {
@@ -34,7 +34,7 @@ export async function dataEntries(place: DataPlace): Promise<readonly DataEntry[
         snapshot: zxidFromName(entry.name, 'snapshot') === -1n ? undefined : zxidFromName(entry.name, 'snapshot'),
       }
       const kind = entry.isDirectory() ? 'folder' : kindOf(entry.name, zxids)
-      const own = kind === 'log' ? place.logs : place.snapshots
+      const own = kind === 'log' ? location.logs : location.snapshots
       found.push({
         file: join(directory, entry.name),
         kind,

@@ -36,7 +36,7 @@ export interface JudgedSnapshot extends ServerVerdict {
   readonly needs?: number | undefined
 }
 
-interface Owned {
+interface OwnedZnode {
   readonly offset: number
   readonly owner: bigint
   readonly path: string
@@ -53,14 +53,14 @@ export interface JudgeOptions {
 /** Throws `input.*` when it cannot be opened or read. */
 export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOptions): Promise<JudgedSnapshot> {
   const { settings, signal, progress } = options
-  const reading = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
+  const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   const checks = new NodeChecks()
   const leak: Leak = { sessions: new Map(), paths: new Map(), touched: false }
-  const owned: Owned[] = []
-  let invalid: Owned | undefined
+  const owned: OwnedZnode[] = []
+  let invalid: OwnedZnode | undefined
   let oversizedNodes: OversizedNodes | undefined
   let done: SnapshotDone | undefined
-  for await (const part of readSnapshot(snapshot, reading)) {
+  for await (const part of readSnapshot(snapshot, readOptions)) {
     if (part.kind === 'sessions') {
       checks.setSessions(part.sessions)
       for (let i = 0; i < part.sessions.count; i++) leak.sessions.set(part.sessions.id(i), part.sessions.timeoutMs(i))
@@ -79,7 +79,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     const none: Leak = { sessions: new Map(), paths: new Map(), touched: false }
     return { ...READ_AS_PLAIN, leak: none, nodes: 0 }
   }
-  const orphans = await trueOrphans(checks.strays, snapshot, reading)
+  const orphans = await trueOrphans(checks.strays, snapshot, readOptions)
   const facts = {
     end,
     inputEnd,
@@ -89,7 +89,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     overLimit: oversizedNodes === undefined ? 0 : 1,
     orphans: orphans.length,
     rootQuota: checks.rootQuota && !settings.ignoresRootQuota,
-    reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, sealText: settings.longNames },
+    reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, checksumTerminator: settings.longNames },
   }
   const verdict = serverVerdict(facts)
   const needs =
@@ -114,7 +114,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
   return { ...verdict, leak, nodes: end.nodes, needs }
 }
 
-function* ownedNodes(batch: NodeBatch): Generator<Owned> {
+function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {
   const { view, table, count, base } = batch
   for (let row = 0; row < count; row++) {
     const at = table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner

@@ -40,7 +40,7 @@ export async function findOversized(
   { picked, replayed, logs }: Pick<Start, 'picked' | 'replayed' | 'logs'>,
   options: JudgeOptions,
 ): Promise<Oversized | null> {
-  const inSnapshots = (picked?.passed ?? []).map(({ needs }) => needs ?? 0)
+  const inSnapshots = (picked?.unloaded ?? []).map(({ requiredLength }) => requiredLength ?? 0)
   let longest = Math.max(oversizedLength(replayed?.logs.at(-1)?.end), ...inSnapshots)
   if (longest === 0) return null
   const records: OversizedRecord[] = []

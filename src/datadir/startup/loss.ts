@@ -38,7 +38,7 @@ export interface Loss {
 
 /** Empty if the server does not start, because nothing is dropped yet. */
 export async function lossesOf(start: Start, options: JudgeOptions): Promise<readonly Loss[]> {
-  const { refusal, folders: listings } = start
+  const { refusal, listings } = start
   if (refusal !== null || start.lastZxid === null) return []
   const reached = BigInt.asIntN(64, start.lastZxid) < 0n ? 0n : start.lastZxid
   const reachedIn = start.replayed?.reachedIn ?? (() => reached)
@@ -104,16 +104,16 @@ function missingIn({ replayed, picked }: Start, reachedIn: ReachedIn): IsMissing
   const from = picked?.snapshot?.nameZxid ?? 0n
   return (first, last) =>
     last > from &&
-    (last > reachedIn(last) || (replayed?.holes ?? []).some((gap) => gap.first <= last && first <= gap.last))
+    (last > reachedIn(last) || (replayed?.gaps ?? []).some((gap) => gap.first <= last && first <= gap.last))
 }
 
 /** Reports the gaps, excluding the ranges that `hidden` already covers. */
 function gapLosses({ replayed }: Start, hidden: readonly Loss[]): readonly Loss[] {
-  return (replayed?.holes ?? []).flatMap(({ first, last, file, offset, atStart }) => {
+  return (replayed?.gaps ?? []).flatMap(({ first, last, file, offset, atStart }) => {
     const why = atStart
       ? 'transactions between the snapshot and the first record of the logs are missing'
       : 'transactions are missing before this record'
-    return without({ first, last }, hidden).map((one): Loss => {
+    return subtractRanges({ first, last }, hidden).map((one): Loss => {
       return { file, offset, bytes: 0, ...span(one.first, one.last), silent: true, why }
     })
   })
@@ -124,7 +124,7 @@ interface Range {
   readonly last: bigint
 }
 
-function without(range: Range, taken: readonly Loss[]): readonly Range[] {
+function subtractRanges(range: Range, taken: readonly Loss[]): readonly Range[] {
   return taken.reduce<readonly Range[]>(
     (left, { firstZxid, lastZxid }) =>
       left.flatMap(({ first, last }) => {
@@ -155,7 +155,7 @@ function claimed({ picked }: Start): readonly Loss[] {
 }
 
 function above(start: Start, reached: bigint): readonly Loss[] {
-  const { snapshots, logs } = start.folders
+  const { snapshots, logs } = start.listings
   const files = [...snapshotFilesIn(snapshots), ...(logs.path === snapshots.path ? [] : snapshotFilesIn(logs))]
   return files.flatMap(({ file, nameZxid }) => {
     if (nameZxid <= reached || nameZxid < 0n) return []

@@ -6,7 +6,7 @@ import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { ReadLogsOptions } from '../read/read-logs.ts'
-import type { DataPlace } from '../resolve/input.ts'
+import type { DataLocation } from '../resolve/input.ts'
 import { resolveLayout } from '../resolve/layout.ts'
 import { assumedReleaseLine } from '../resolve/releases.ts'
 import { resolveServer } from '../resolve/server.ts'
@@ -22,18 +22,18 @@ interface MemberStart {
 
 /** Like the doctor's prediction, but ignores faults that a copy or another release would explain. Throws `input.*`. */
 export async function predictMember(
-  place: DataPlace,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'places'>,
+  location: DataLocation,
+  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<MemberStart> {
-  const { directory: dir, snapshots, logs, layout = resolveLayout({ directory: snapshots, logDir: logs }) } = place
+  const { directory: dir, snapshots, logs, layout = resolveLayout({ directory: snapshots, logDir: logs }) } = location
   const jvmFlags = juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : [`jute.maxbuffer=${juteMaxbuffer}`]
   const { releases } = await resolveServer(layout, { jvmFlags, signal })
   const release = releaseOf(assumedReleaseLine(releases.value))!
-  const places = { ...findServerPaths({ dir, layout, jvmFlags, role: 'quorum' }, release), snapshots, logs }
-  const exact = loaderSettings(release, 'quorum', places.properties)
+  const serverPaths = { ...findServerPaths({ dir, layout, jvmFlags, role: 'quorum' }, release), snapshots, logs }
+  const exact = loaderSettings(release, 'quorum', serverPaths.properties)
   const trustEmpty = exact.trustEmpty || releases.value.includes('3.4')
   const settings = { ...exact, trustEmpty, checksWritable: false, newTypes: true }
-  return { start: await predictStart(places, { settings, signal, progress }), settings }
+  return { start: await predictStart(serverPaths, { settings, signal, progress }), settings }
 }
 
 export interface MemberFaults {
@@ -43,9 +43,12 @@ export interface MemberFaults {
 }
 
 /** Throws `input.*`. */
-export async function memberFaults(place: DataPlace, options: Omit<ReadLogsOptions, 'places'>): Promise<MemberFaults> {
-  const { directory, snapshots, logs } = place
-  const { start, settings } = await predictMember(place, options)
+export async function memberFaults(
+  location: DataLocation,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
+): Promise<MemberFaults> {
+  const { directory, snapshots, logs } = location
+  const { start, settings } = await predictMember(location, options)
   const remedy = `Run: zkops data doctor ${quoted(directory)}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`
   const broken = riskFindings(start, settings).filter(({ code }) => code === 'data.acl-undefined')
   const faults = broken.slice(0, 1).map((finding): Finding => ({ ...finding, remedy }))
@@ -74,7 +77,7 @@ export function epochObjection(start: Start): Pick<Finding, 'code' | 'message' |
       file,
     }
   }
-  const [firstGap] = replayed.holes
+  const [firstGap] = replayed.gaps
   if (firstGap !== undefined) {
     const message = `${hex64(firstGap.first)} to ${hex64(firstGap.last)} are missing: repair the data first`
     return { code: 'data.hole', message, file: firstGap.file }
@@ -85,7 +88,7 @@ export function epochObjection(start: Start): Pick<Finding, 'code' | 'message' |
     return { code: 'data.digest-mismatch', message }
   }
   // A crash leaves an incomplete snapshot, which is harmless if the logs cover its zxid.
-  const file = picked?.passed.find(({ how, nameZxid }) => how !== 'skips' || nameZxid > replayed.lastZxid)?.file
+  const file = picked?.unloaded.find(({ how, nameZxid }) => how !== 'skips' || nameZxid > replayed.lastZxid)?.file
   return file === undefined
     ? undefined
     : { code: 'data.snapshot-failed', message: `${file} is damaged: quarantine it first`, file }

@@ -18,24 +18,24 @@ export interface MissingLogs {
 
 /** `wereQuarantined` returns true if a repair has quarantined logs and no server has run since. */
 export async function missingLogs(
-  { picked, logs, folders, refusal, epochs }: Start,
-  places: ServerPaths,
+  { picked, logs, listings, refusal, epochs }: Start,
+  serverPaths: ServerPaths,
   wereQuarantined: () => Promise<boolean>,
 ): Promise<MissingLogs> {
-  const { path: file, state } = folders.logs
+  const { path: file, state } = listings.logs
   const zxid = picked?.snapshot?.nameZxid ?? -1n
   // A new server has no log until its first transaction, which normally comes before a second election.
   const elections = epochs?.outcome === 'serves' ? epochs.current : 0n
   const isNew = zxid === 0n && state === 'there' && elections <= 1n
   if (refusal !== null || zxid < 0n || isNew || logs.length > 0) return { findings: [], losses: [] }
-  if (isUnusedRestore(storeAt(places.dataDir))) {
+  if (isUnusedRestore(storeAt(serverPaths.dataDir))) {
     const message = `the directory was restored at ${hex64(zxid)} and shows no sign of a server start: it needs no transaction logs`
     const remedy = 'If the server has a separate dataLogDir, start it with an empty one.'
     return { findings: [{ ...dataFinding('data.no-logs', 'info', message, { file, zxid }), remedy }], losses: [] }
   }
   // Without a snapshot sync, the snapshot zxid advances only through logged transactions.
-  const hasAdvanced = snapshotFilesIn(folders.snapshots).some(({ nameZxid }) => nameZxid < zxid)
-  const isLost = hasAdvanced && !mayHaveSynced(places) && !(await wereQuarantined())
+  const hasAdvanced = snapshotFilesIn(listings.snapshots).some(({ nameZxid }) => nameZxid < zxid)
+  const isLost = hasAdvanced && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
   // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
   const severity = isLost || state !== 'there' ? 'error' : 'warning'
   const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}`
@@ -43,7 +43,7 @@ export async function missingLogs(
   const unknown = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
   return {
     findings: [dataFinding('data.no-logs', severity, message, { file, zxid })],
-    losses: isLost && places.layout.unknowns.length === 0 ? [{ file, ...unknown, silent: true, why }] : [],
+    losses: isLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknown, silent: true, why }] : [],
   }
 }
 

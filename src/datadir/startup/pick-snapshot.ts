@@ -34,14 +34,14 @@ export interface UnloadedSnapshot {
   /** The message that the server logs about it. */
   readonly message: string | null
   /** Set if the snapshot is intact but too large: the length that jute.maxbuffer must allow. */
-  readonly needs?: number | undefined
+  readonly requiredLength?: number | undefined
 }
 
 export interface Picked {
   /** Null if no snapshot is loaded. */
   readonly snapshot: PickedSnapshot | null
-  readonly passed: readonly UnloadedSnapshot[]
-  /** `snapshot`: the last of `passed` makes the start fail. `all-failed`: every candidate failed to load. */
+  readonly unloaded: readonly UnloadedSnapshot[]
+  /** `snapshot`: the last of `unloaded` makes the start fail. `all-failed`: every candidate failed to load. */
   readonly refused: 'snapshot' | 'all-failed' | null
   readonly leak: Leak
 }
@@ -53,41 +53,52 @@ export async function pickSnapshot(
   snapshots: readonly (SnapshotFile & { readonly nameZxid: bigint })[],
   options: JudgeOptions,
 ): Promise<Picked> {
-  const passed: UnloadedSnapshot[] = []
+  const unloaded: UnloadedSnapshot[] = []
   const leak: Leak = { sessions: new Map(), paths: new Map(), touched: false }
   let candidates = 0
   for (const snapshot of snapshots) {
     if (candidates === MAX_CANDIDATES) break
     const { file, nameZxid } = snapshot
-    const pass = (how: UnloadedSnapshot['how'], why: string, message: string | null, nodes = 0, needs?: number) =>
-      passed.push({ file, nameZxid, how, why, nodes, message, needs })
+    const addUnloaded = (
+      how: UnloadedSnapshot['how'],
+      why: string,
+      message: string | null,
+      nodes = 0,
+      requiredLength?: number,
+    ) => unloaded.push({ file, nameZxid, how, why, nodes, message, requiredLength })
     const skipped = notACandidate(snapshot)
     if (skipped !== undefined) {
-      const called = options.settings.longNames ? basename(file) : file
-      pass(skipped.how, skipped.why, skipped.isLogged ? `Invalid snapshot ${called}` : null)
+      const loggedName = options.settings.longNames ? basename(file) : file
+      addUnloaded(skipped.how, skipped.why, skipped.isLogged ? `Invalid snapshot ${loggedName}` : null)
       continue
     }
     candidates++
     const loaded = await tryLoad(tree, snapshot, leak, options)
     if (loaded !== undefined && isOrdinary(tree, loaded, options.settings)) {
-      return { snapshot: { ...snapshot, ...loaded }, passed, refused: null, leak }
+      return { snapshot: { ...snapshot, ...loaded }, unloaded, refused: null, leak }
     }
     const verdict = await judgeSnapshot(snapshot, options)
     if (verdict.accepts) {
       const judged = { digest: options.settings.digests }
       const reloaded = await tryLoad(tree, snapshot, leak, options, judged)
-      if (reloaded !== undefined) return { snapshot: { ...snapshot, ...reloaded }, passed, refused: null, leak }
+      if (reloaded !== undefined) return { snapshot: { ...snapshot, ...reloaded }, unloaded, refused: null, leak }
     }
-    const { how, why, exception, nodes, needs } = verdict
-    pass(how ?? 'fails', why ?? 'unreadable', exception ?? `problem reading snap file ${file}`, nodes, needs)
-    if (how === 'refuses') return { snapshot: null, passed, refused: 'snapshot', leak }
+    const { how, why, exception, nodes, needs: requiredLength } = verdict
+    addUnloaded(
+      how ?? 'fails',
+      why ?? 'unreadable',
+      exception ?? `problem reading snap file ${file}`,
+      nodes,
+      requiredLength,
+    )
+    if (how === 'refuses') return { snapshot: null, unloaded, refused: 'snapshot', leak }
     for (const [session, timeoutMs] of verdict.leak.sessions) leak.sessions.set(session, timeoutMs)
     for (const [session, paths] of verdict.leak.paths) {
       leak.paths.set(session, new Set([...(leak.paths.get(session) ?? []), ...paths]))
     }
   }
   tree.kernel.reset()
-  return { snapshot: null, passed, refused: candidates === 0 ? null : 'all-failed', leak }
+  return { snapshot: null, unloaded, refused: candidates === 0 ? null : 'all-failed', leak }
 }
 
 /** Returns undefined if the snapshot is not intact. */

@@ -35,7 +35,7 @@ import { NO_RISKS, type TreeRisks, treeRisks } from './tree-risks.ts'
 /** The outcome of a simulated start, with all intermediate results. */
 export interface Start {
   readonly tree: Tree
-  readonly folders: { readonly snapshots: DirectoryListing; readonly logs: DirectoryListing }
+  readonly listings: { readonly snapshots: DirectoryListing; readonly logs: DirectoryListing }
   readonly picked: Picked | null
   /** The logs that the server recognizes, whether or not it reads them. */
   readonly logs: readonly NamedLog[]
@@ -58,8 +58,8 @@ type Loaded = Omit<Start, 'oversized' | 'risks'>
 const NOTHING_DELETED = { ephemerals: 0, leaked: 0, ttls: 0 } as const
 
 /** `skipped` is a snapshot file to treat as absent. */
-export async function predictStart(places: ServerPaths, options: JudgeOptions, skipped?: string): Promise<Start> {
-  const loaded = await load(places, options, skipped)
+export async function predictStart(serverPaths: ServerPaths, options: JudgeOptions, skipped?: string): Promise<Start> {
+  const loaded = await load(serverPaths, options, skipped)
   return { ...loaded, oversized: await findOversized(loaded, options), risks: await risksOf(loaded, options) }
 }
 
@@ -72,52 +72,52 @@ async function risksOf({ refusal, tree, picked }: Loaded, options: JudgeOptions)
   return { ...treeRisks(original, options.settings), largeSessions: [] }
 }
 
-async function load(places: ServerPaths, options: JudgeOptions, skipped: string | undefined): Promise<Loaded> {
+async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: string | undefined): Promise<Loaded> {
   const { settings } = options
   const tree = createTree({ rules: settings.rules, extendedTypes: settings.extendedTypes, limit: settings.limit })
-  const listings = { snapshots: listDirectory(places.snapshots), logs: listDirectory(places.logs) }
-  const base = { tree, folders: listings, logs: [], picked: null, replayed: null, epochs: null }
+  const listings = { snapshots: listDirectory(serverPaths.snapshots), logs: listDirectory(serverPaths.logs) }
+  const base = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
   const refused = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
-  const wrong = directoryRefusal(places, listings, settings)
+  const wrong = directoryRefusal(serverPaths, listings, settings)
   if (wrong !== null) return { ...base, ...refused, refusal: wrong }
 
   const logs = logsIn(listings.logs, settings.longNames)
   const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skipped)
   if (settings.limitOverflows) {
     const readsSnapshot = snapshots.some((snapshot) => notACandidate(snapshot) === undefined)
-    const cause = readsSnapshot ? `Not able to find valid snapshots in ${places.snapshots}` : 'Unreasonable length'
+    const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
     const refusal = { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
     if (readsSnapshot || (settings.trustEmpty && logs.length > 0)) return { ...base, logs, ...refused, refusal }
   }
   const picked = await pickSnapshot(tree, snapshots, options)
   const found = { ...base, logs, picked }
-  const snapshotFailure = snapshotRefusal(picked, places, settings)
+  const snapshotFailure = snapshotRefusal(picked, serverPaths, settings)
   if (snapshotFailure !== null) return { ...found, ...refused, refusal: snapshotFailure }
 
   const { snapshot, leak } = picked
   if (snapshot === null) {
     loadFresh(tree)
-    if (!settings.trustEmpty || logs.length === 0) return withoutSnapshot(places, found, settings)
+    if (!settings.trustEmpty || logs.length === 0) return withoutSnapshot(serverPaths, found, settings)
   }
   const from = { zxid: snapshot?.nameZxid ?? 0n, digest: snapshot?.digest ?? null, leak }
   const replayed = await replayLogs(tree, logs, from, options)
   if (replayed.refusal !== null) return { ...found, replayed, ...refused, refusal: replayed.refusal }
-  return finish({ ...found, replayed }, replayed.lastZxid, places, settings, leak)
+  return finish({ ...found, replayed }, replayed.lastZxid, serverPaths, settings, leak)
 }
 
 type Found = Omit<Loaded, 'refusal' | 'lastZxid' | 'digest' | 'empty' | 'deleted'>
 
 /** Handles a start without a snapshot, where the server does not replay onto an empty tree or has no logs. */
-async function withoutSnapshot(places: ServerPaths, found: Found, settings: LoaderSettings): Promise<Loaded> {
+async function withoutSnapshot(serverPaths: ServerPaths, found: Found, settings: LoaderSettings): Promise<Loaded> {
   const refused = { ...found, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
   if (needsSnapshot(found.logs, settings)) {
     const message = 'java.io.IOException: No snapshot found, but there are log entries. Something is broken!'
-    return { ...refused, refusal: { code: 'data.no-snapshot', message, file: places.snapshots } }
+    return { ...refused, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
   }
   const trusted =
     settings.createsDatabase ||
-    (isSince(settings.release, '3.6.0') && existsSync(join(dirname(places.logs), 'initialize')))
-  const start = await finish(found, trusted ? 0n : -1n, places, settings, found.picked!.leak)
+    (isSince(settings.release, '3.6.0') && existsSync(join(dirname(serverPaths.logs), 'initialize')))
+  const start = await finish(found, trusted ? 0n : -1n, serverPaths, settings, found.picked!.leak)
   return { ...start, empty: true }
 }
 
@@ -131,16 +131,16 @@ const EPOCH_CODES: Readonly<Record<RefusedEpoch, string>> = {
 async function finish(
   found: Found,
   lastZxid: bigint,
-  places: ServerPaths,
+  serverPaths: ServerPaths,
   settings: LoaderSettings,
   leak: Leak,
 ): Promise<Loaded> {
   if (settings.role === 'quorum') {
     const epochs = startWith(
-      await readEpochFiles(places.snapshots),
+      await readEpochFiles(serverPaths.snapshots),
       lastZxid,
       epochRulesOf(settings.release),
-      places.snapshots,
+      serverPaths.snapshots,
     )
     const common = { ...found, epochs, empty: false, deleted: NOTHING_DELETED }
     if (epochs.outcome === 'serves') {
@@ -156,7 +156,7 @@ async function finish(
     return { ...common, refusal, lastZxid: null, digest: null }
   }
   const deleted = endDeadSessions(found.tree, leak, lastZxid)
-  const written = join(places.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
+  const written = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
   if (isDirectorySync(written)) {
     const refusal = { code: 'data.snapshot-blocked', message: 'Severe unrecoverable error, exiting', file: written }
     return { ...found, refusal, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED }
@@ -194,7 +194,7 @@ function endDeadSessions(tree: Tree, leak: Leak, lastZxid: bigint): Start['delet
 }
 
 function snapshotRefusal(
-  { refused, passed }: Picked,
+  { refused, unloaded }: Picked,
   { snapshots }: ServerPaths,
   { release }: LoaderSettings,
 ): Refusal | null {
@@ -203,7 +203,7 @@ function snapshotRefusal(
     const message = `java.io.IOException: Not able to find valid snapshots in ${snapshots}`
     return { code: 'data.no-valid-snapshot', message, file: snapshots }
   }
-  const { file, why, message } = passed.at(-1)!
+  const { file, why, message } = unloaded.at(-1)!
   const isBare = message?.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')
   const releaseMessage = hasBehavior(release, 'missingAclsSpelling')
     ? message?.replace('Incorrent', 'Incorrect')

@@ -17,7 +17,7 @@ import { notACandidate } from '../candidate-snapshot.ts'
 import { logEnds } from '../log-ends.ts'
 import { type LogFile, listLogs } from '../log-files.ts'
 import { type ReadLogsOptions, readLog } from '../read/read-logs.ts'
-import type { DataPlace } from '../resolve/input.ts'
+import type { DataLocation } from '../resolve/input.ts'
 import { logsFrom, type SnapshotFile } from '../snapshot-files.ts'
 import { listDirectory, snapshotsIn } from './listing.ts'
 
@@ -35,7 +35,7 @@ export interface Reach {
   readonly empty: boolean
 }
 
-export interface ReachOptions extends Omit<ReadLogsOptions, 'places'> {
+export interface ReachOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly depth: 'quick' | 'whole'
 }
 
@@ -43,9 +43,9 @@ export interface ReachOptions extends Omit<ReadLogsOptions, 'places'> {
 const QUICK_BYTES = 16 << 20
 
 /** Throws `input.*` when a directory or a log cannot be opened. */
-export async function reachOf(place: DataPlace, options: ReachOptions): Promise<Reach> {
-  const { logs: all } = await listLogs(place.logs)
-  const snapshots = snapshotsIn(listDirectory(place.snapshots), true)
+export async function reachOf(location: DataLocation, options: ReachOptions): Promise<Reach> {
+  const { logs: all } = await listLogs(location.logs)
+  const snapshots = snapshotsIn(listDirectory(location.snapshots), true)
   const findings: Finding[] = []
   const snapshot = await snapshotOf(snapshots, options, findings)
   const from = snapshot?.nameZxid ?? 0n

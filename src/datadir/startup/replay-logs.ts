@@ -45,8 +45,8 @@ export interface ReadLog {
 export interface Replayed {
   readonly logs: readonly ReadLog[]
   readonly refusal: Refusal | null
-  readonly holes: readonly ZxidGap[]
-  readonly holesOmitted: number
+  readonly gaps: readonly ZxidGap[]
+  readonly gapsOmitted: number
   /** Returns the highest zxid reached in the epoch of `zxid`. Its counter is 0 if that epoch has no records. */
   readonly reachedIn: (zxid: bigint) => bigint
   /** The highest zxid reached. */

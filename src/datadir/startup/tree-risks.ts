@@ -45,7 +45,7 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
   }
 }
 
-export function riskFindings({ risks, picked, folders }: Start, { limit }: LoaderSettings): readonly Finding[] {
+export function riskFindings({ risks, picked, listings }: Start, { limit }: LoaderSettings): readonly Finding[] {
   const { danglingAcls, danglingCount, largeSessions } = risks
   const total = danglingCount > danglingAcls.length ? ` (${danglingCount} znodes are affected)` : ''
   const acls = danglingAcls.map(
@@ -53,7 +53,7 @@ export function riskFindings({ risks, picked, folders }: Start, { limit }: Loade
       code: 'data.acl-undefined',
       severity: 'error',
       message: `znode ${path} refers to the undefined ACL id ${aclId}: requests that need its ACL fail${total}`,
-      file: picked?.snapshot?.file ?? folders.snapshots.path,
+      file: picked?.snapshot?.file ?? listings.snapshots.path,
       path,
       evidence: { aclId, znodes: danglingCount },
       remedy: DATA_FINDINGS['data.acl-undefined'].remedy,

@@ -22,7 +22,7 @@ import type { Start } from './predict.ts'
 
 /** Reports the unopened logs that have records above the zxid reached in their epoch. */
 export async function unread(start: Start, reachedIn: ReachedIn, options: JudgeOptions): Promise<readonly Loss[]> {
-  const { folders: listings, replayed, picked } = start
+  const { listings, replayed, picked } = start
   const from = picked?.snapshot?.nameZxid ?? 0n
   const opened = new Set((replayed?.logs ?? []).map(({ log }) => log.file))
   const losses: Loss[] = []
@@ -67,17 +67,17 @@ function isLog({ file }: LogFile): boolean {
 }
 
 /** The zxid of the last intact record in an unopened log, even after damage; null if it has none. */
-export async function lastIntactZxid(log: LogFile, options: Reading): Promise<bigint | null> {
+export async function lastIntactZxid(log: LogFile, options: UnreadLogOptions): Promise<bigint | null> {
   const ends = await logEnds(log.file, options.settings.limit).catch(() => undefined)
   return ends === undefined ? ((await recordsAbove(log, () => 0n, options))?.lastZxid ?? null) : ends.lastZxid
 }
 
-type Reading = Pick<JudgeOptions, 'settings' | 'signal'>
+type UnreadLogOptions = Pick<JudgeOptions, 'settings' | 'signal'>
 
 async function recordsAbove(
   log: LogFile,
   reachedIn: ReachedIn,
-  options: Reading,
+  options: UnreadLogOptions,
 ): Promise<Pick<Loss, 'offset' | 'bytes' | 'records' | 'firstZxid' | 'lastZxid'> | null> {
   let first: { readonly zxid: bigint; readonly offset: number } | undefined
   let last = 0n
@@ -113,7 +113,7 @@ async function recordsAbove(
 /** Yields the records of a log, as far as it decompresses, and returns its end. Null if it cannot be opened. */
 export async function* batchesOf(
   { file }: Pick<LogFile, 'file'>,
-  { settings, signal }: Reading,
+  { settings, signal }: UnreadLogOptions,
 ): AsyncGenerator<RecordBatch, LogEnd | null> {
   const { createKernel } = await import('../../formats/kernel/create.ts')
   const source = await openSource(file, signal).catch(() => undefined)

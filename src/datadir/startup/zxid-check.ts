@@ -19,7 +19,7 @@ export interface ZxidGap {
   readonly atStart: boolean
 }
 
-const MAX_HOLES = 1000
+const MAX_GAPS = 1000
 
 /** Compares consecutive zxids in replay order. */
 export function zxidCheck(start: bigint, settings: LoaderSettings) {
@@ -33,7 +33,7 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
   // The highest counter of each epoch except the last.
   const ends = new Map<number, number>()
   const addGap = (first: bigint, last: bigint, file: string, offset: number) => {
-    if (gaps.length < MAX_HOLES) gaps.push({ first, last, file, offset, atStart: !any })
+    if (gaps.length < MAX_GAPS) gaps.push({ first, last, file, offset, atStart: !any })
     else gapsOmitted++
   }
   const fill = (zxid: bigint) => {
@@ -85,8 +85,8 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
       return { end: known, refusal: known === count ? null : unknownAt(batch, known, log, settings) }
     },
     result: () => ({
-      holes: gaps,
-      holesOmitted: gapsOmitted,
+      gaps,
+      gapsOmitted,
       repeated,
       reachedIn: (zxid: bigint) => {
         const epoch = Number(BigInt.asUintN(64, zxid) >> 32n)

@@ -16,7 +16,7 @@ export interface ZxidTime {
 /** Returns the samples in zxid order. Throws `input.*` if the directory or a log cannot be opened. */
 export async function zxidTimes(
   directory: string,
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<readonly ZxidTime[]> {
   const { logs } = await listLogs(directory)
   const kernel = createKernel()
@@ -53,7 +53,7 @@ function zxidTimeOf(batch: LogBatch, row: number): ZxidTime {
 export async function zxidAtTime(
   logs: readonly LogFile[],
   timeMs: number,
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<bigint | null> {
   const kernel = createKernel()
   let zxid: bigint | null = null

@@ -97,7 +97,7 @@ function layOut(
     }
     view.setInt32(at, pathBytes)
     view.setInt32(valueAt - 4, valueLocation.length)
-    batch.want(valueLocation, valueAt)
+    batch.request(valueLocation, valueAt)
     view.setBigInt64(restAt, aclOf(row))
     kernel.copyStat(row, view, restAt + 8)
     at = restAt + AFTER_DATA_BYTES

@@ -15,7 +15,7 @@ import { verifyWritten } from './verify-written.ts'
 
 export interface DataDirectory {
   /** Relative to the output; empty for the output itself. */
-  readonly folder: string
+  readonly subdirectory: string
   /** The files other than the snapshot. */
   readonly files: readonly (MemberText | OtherFile)[]
 }
@@ -40,7 +40,7 @@ export async function writeRestored(
   const { signal } = options
   const output = await newDirectory(options.output, accessOf(content.sources))
   try {
-    const [first, ...others] = directories.map(({ folder: subdirectory }) => join(subdirectory, 'version-2', name))
+    const [first, ...others] = directories.map(({ subdirectory }) => join(subdirectory, 'version-2', name))
     const checks = await writeSnapshot(output, first!, content, options)
     const original = join(output.temporary, first!)
     for (const copy of others) {
@@ -52,7 +52,7 @@ export async function writeRestored(
         hint: 'Check the storage device, then run the command again.',
       })
     }
-    for (const { folder: subdirectory, files } of directories) {
+    for (const { subdirectory, files } of directories) {
       for (const file of files) {
         const { bytes, mode } = 'text' in file ? { bytes: Buffer.from(file.text), mode: undefined } : file
         await output.write(join(subdirectory, file.name), (write) => write(bytes), mode)

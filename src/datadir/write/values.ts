@@ -42,7 +42,7 @@ export class ValueBatch {
     return this.#count === MAX_VALUES
   }
 
-  want({ length, source, offset }: ValueLocation, at: number): void {
+  request({ length, source, offset }: ValueLocation, at: number): void {
     if (length <= 0) return
     const { sources, offsets, lengths, starts } = this.#arrays
     const i = this.#count++

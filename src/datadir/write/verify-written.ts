@@ -13,13 +13,13 @@ export async function verifyWritten(
 ): Promise<readonly Check[]> {
   const [snapshot] = await findSnapshots(file)
   let needs = NO_NEEDS
-  const { result, whole, treeDigest } = await examineSnapshot(snapshot!, {
+  const { result, isIntact, treeDigest } = await examineSnapshot(snapshot!, {
     ...options,
     digest: true,
     onNodes: (batch) => (needs = withRows(needs, batch, batch.count)),
   })
   const { digest, serverAccepts, findings, nodes } = result
-  if (!whole || !isAsPlanned(result, treeDigest)) {
+  if (!isIntact || !isAsPlanned(result, treeDigest)) {
     const what =
       findings.find(({ severity }) => severity === 'error')?.message ?? `its ${nodes} znodes do not match the plan`
     throw new ZkopsError('stopped.verify', `the output failed verification and was removed: ${what}`, {

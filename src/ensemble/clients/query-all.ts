@@ -18,7 +18,7 @@ const CONCURRENCY = 4
 export interface QueryableEnsemble extends ObservedTarget {
   readonly members: readonly ObservedMember[]
   /** Whether all members of the ensemble are known. */
-  readonly isWhole: boolean
+  readonly isComplete: boolean
   /** Runs a query for every member, with limited concurrency. */
   all<T>(query: (member: ObservedMember, options: QueryOptions) => Promise<T>): Promise<readonly T[]>
   one<T>(member: ObservedMember, query: (member: ObservedMember, options: QueryOptions) => Promise<T>): Promise<T>
@@ -35,7 +35,7 @@ export async function queryEnsemble(options: LiveOptions, signal: AbortSignal): 
     ...observed,
     findings: isComplete ? observed.findings : [...observed.findings, membersUnknown(members.length)],
     members,
-    isWhole: isComplete,
+    isComplete,
     all: (question) => pooled(members, CONCURRENCY, (member) => question(member, query)),
     one: (member, question) => question(member, query),
   }
@@ -102,7 +102,7 @@ export interface ClientMember {
 }
 
 export function clientMember(member: ObservedMember, via: ClientMember['via']): ClientMember {
-  const { host, clientPort, securePort } = member.place
+  const { host, clientPort, securePort } = member.address
   return {
     id: idOf(member),
     host,
@@ -116,10 +116,10 @@ export function clientMember(member: ObservedMember, via: ClientMember['via']): 
 /** One finding for each reason why a member did not report `what`. */
 export function unreportedFindings(
   what: string,
-  reports: readonly { readonly member: ObservedMember; readonly untold: readonly Unreported[] }[],
+  reports: readonly { readonly member: ObservedMember; readonly unreported: readonly Unreported[] }[],
 ): readonly Finding[] {
-  return reports.flatMap(({ member, untold }) =>
-    untold.map(({ why, setting }): Finding => {
+  return reports.flatMap(({ member, unreported }) =>
+    unreported.map(({ why, setting }): Finding => {
       const code = 'clients.not-told'
       const remedy =
         setting === null

@@ -32,9 +32,9 @@ export interface Inventory {
 }
 
 /** Searches the directory, its ancestors and then the user's configuration. Throws `refused.foreign-inventory`. */
-export function findInventory({ folder, home, environment }: SearchContext): string | undefined {
+export function findInventory({ directory: startDirectory, home, environment }: SearchContext): string | undefined {
   const candidates: string[] = []
-  for (let candidate = resolve(folder); ; candidate = dirname(candidate)) {
+  for (let candidate = resolve(startDirectory); ; candidate = dirname(candidate)) {
     candidates.push(join(candidate, INVENTORY_NAME))
     if (candidate === dirname(candidate)) break
   }

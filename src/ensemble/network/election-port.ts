@@ -14,7 +14,7 @@ import { isPlainHost } from './script.ts'
 
 export interface ElectionPort {
   /** `both` is TLS and plaintext. `unseen` means that the port could not be reached. */
-  readonly speaks: 'plain' | 'both' | 'tls' | 'unseen'
+  readonly protocol: 'plain' | 'both' | 'tls' | 'unseen'
   /** Null if no handshake was sent. */
   readonly served: ServedChain | null
 }
@@ -35,13 +35,13 @@ export async function probeElectionPort(endpoint: HostPort, options: ElectionPor
   const probePlain = async (): Promise<boolean | null> =>
     silenceMs !== null && acceptsPlaintext(endpoint, { timeoutMs: silenceMs, signal, routes })
   const plain = await probePlain()
-  if (plain === null) return { speaks: 'unseen', served: null }
-  if (plain && !expectsTls) return { speaks: 'plain', served: null }
-  const served = await servedChain(endpoint, { timeoutMs, signal, routes, hangUp: true })
-  if (served.state !== 'tls') return { speaks: served.state === 'plain' ? 'plain' : 'unseen', served }
+  if (plain === null) return { protocol: 'unseen', served: null }
+  if (plain && !expectsTls) return { protocol: 'plain', served: null }
+  const served = await servedChain(endpoint, { timeoutMs, signal, routes, closeAfterChain: true })
+  if (served.state !== 'tls') return { protocol: served.state === 'plain' ? 'plain' : 'unseen', served }
   // A stalled server does not reply either, so the probe is repeated now that the handshake has succeeded.
   const both = plain && (await probePlain()) !== false
-  return { speaks: both ? 'both' : 'tls', served }
+  return { protocol: both ? 'both' : 'tls', served }
 }
 
 const RELAY = 'exec 3<>"/dev/tcp/$0/$1" && printf "$2" >&3 && dd bs=16384 count=1 <&3 && timeout 1 cat <&3'
@@ -76,5 +76,5 @@ export function relayedChain(
       )
     },
   })
-  return servedChain(endpoint, { timeoutMs: timeoutMs + EXEC_MS, signal, routes: null, hangUp: true, wire })
+  return servedChain(endpoint, { timeoutMs: timeoutMs + EXEC_MS, signal, routes: null, closeAfterChain: true, wire })
 }

@@ -117,17 +117,18 @@ function running(member: QuorumTls): Endpoint {
   const known = { ...NOTHING_KNOWN, member, restarted: false }
   if (port === null) return { ...known, unknown: 'it does not answer, or its election port is unknown' }
   const trusted = disk?.trustStore.state === 'read' ? disk.trustStore.certificates : null
-  if (port.speaks === 'unseen') return { ...known, trusted, unknown: 'its election port did not answer a handshake' }
-  if (port.speaks === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
+  if (port.protocol === 'unseen') return { ...known, trusted, unknown: 'its election port did not answer a handshake' }
+  if (port.protocol === 'plain') return { ...known, dials: 'plaintext', accepts: ['plaintext'], unknown: undefined }
   return {
     ...known,
     trusted,
     chain: presented(member),
     source: 'presents a certificate',
     // If a port accepts both TLS and plaintext, the protocol of the server's outgoing connections is unknown.
-    dials: port.speaks === 'tls' ? 'TLS' : null,
-    accepts: port.speaks === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
-    unknown: trusted === null ? 'its trust store cannot be read' : port.speaks === 'both' ? EITHER_PROTOCOL : undefined,
+    dials: port.protocol === 'tls' ? 'TLS' : null,
+    accepts: port.protocol === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
+    unknown:
+      trusted === null ? 'its trust store cannot be read' : port.protocol === 'both' ? EITHER_PROTOCOL : undefined,
   }
 }
 

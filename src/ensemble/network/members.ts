@@ -12,7 +12,7 @@ export function networkMembers({ members, membership }: Overview, { servers }: T
     const id = idOf(member)
     const line = id === null ? undefined : membership?.servers.get(BigInt(id))
     const server = servers.find((one) => one.id === id)
-    const { host, clientPort, securePort, role } = member.place
+    const { host, clientPort, securePort, role } = member.address
     const port = clientPort ?? securePort ?? (line === undefined ? null : entryClientAddress(line).port)
     return {
       name: memberKey(member),

@@ -74,9 +74,9 @@ async function portOf(member: TlsMember, host: MemberHost | null, options: TlsOp
   // Another member has sslQuorum=true, so one whose file is unknown is expected to accept TLS.
   const expectsTls = config === null || unified || isEnabled(config, 'sslQuorum')
   const direct = await probeElectionPort(election, { ...options, expectsTls, silenceMs: SILENCE_MS })
-  if (direct.speaks !== 'unseen' || host === null || !expectsTls) return direct
+  if (direct.protocol !== 'unseen' || host === null || !expectsTls) return direct
   const served = await relayedChain(election, host, options)
-  return served.state === 'tls' ? { speaks: unified ? 'both' : 'tls', served } : direct
+  return served.state === 'tls' ? { protocol: unified ? 'both' : 'tls', served } : direct
 }
 
 async function diskOf(config: Member, host: MemberHost | null): Promise<TlsOnDisk> {

@@ -51,7 +51,7 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
     dynamic: dynamicFile === undefined ? null : { file: dynamicFile, settings: stored ?? [] },
     ensemble: readEnsemble(entries ?? []),
     myid: { state: 'id', id: BigInt(id) },
-    proposed: survey.files.next?.status === 'read',
+    hasNextDynamicFile: survey.files.next?.status === 'read',
     writable: survey.configDir?.writable.answer !== 'no',
   }
   const lines = entries?.map(({ key, value }) => `${key}=${value}`)

@@ -21,7 +21,7 @@ export interface Growth {
   readonly by: number
 }
 
-export interface MemberMemory {
+export interface StoredSample {
   /** The time of this sample. Older versions of zkops omit it, and the time of the previous run applies. */
   readonly at?: string
   readonly state: string
@@ -53,7 +53,7 @@ export interface HealthState {
   readonly leaderChanges: readonly string[]
   /** The highest number of voters that was ever reported. */
   readonly voters: number
-  readonly members: Readonly<Record<string, MemberMemory>>
+  readonly members: Readonly<Record<string, StoredSample>>
   /** The member last seen at each `host:port`. Without a leader, members do not report their ids. */
   readonly places: Readonly<Record<string, StoredIdentity>>
   /** Hourly samples of the last week, for forecasts. Older versions of zkops omit them. */

@@ -72,7 +72,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     pending = pending.subarray(count)
     offset += count
   }
-  function* work(): Generator<SalvagedPiece> {
+  function* decodePending(): Generator<SalvagedPiece> {
     while (pending.length > 0 && (ended || pending.length >= AHEAD)) {
       const intact = isCompleteHeader() ? null : blockAt(0)
       if (intact === undefined) {
@@ -82,8 +82,8 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
       }
       if (lostFrom !== undefined) {
         // If only the stream header is damaged, no content is lost.
-        const isBegin = !started && intact !== null && expectedPrefix.every((byte, i) => intact[i] === byte)
-        if (!isBegin) yield { kind: 'lost', from: lostFrom, to: offset }
+        const isStreamStart = !started && intact !== null && expectedPrefix.every((byte, i) => intact[i] === byte)
+        if (!isStreamStart) yield { kind: 'lost', from: lostFrom, to: offset }
         lostFrom = undefined
       }
       if (intact === null) drop(HEADER_BYTES)
@@ -98,11 +98,11 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
   return {
     *push(piece) {
       pending = Buffer.concat([pending, piece])
-      yield* work()
+      yield* decodePending()
     },
     *end() {
       ended = true
-      yield* work()
+      yield* decodePending()
       if (lostFrom !== undefined) yield { kind: 'lost', from: lostFrom, to: offset }
     },
   }

@@ -55,7 +55,7 @@ export function createWasmKernel(): Kernel | undefined {
     adler32: (at, length, start) => kernel.adler32(at, length, start) >>> 0,
     search: (from, to, limit) => kernel.search(from, to, limit) >>> 0,
     endOfNonZero: (from, to) => kernel.endOfNonZero(from, to) >>> 0,
-    oddStep: (row, count) => kernel.oddStep(TABLE_AT, row, count),
+    firstIrregularStep: (row, count) => kernel.oddStep(TABLE_AT, row, count),
     find(from, to, needle) {
       if (needle.length > NEEDLE_BYTES) return findBytes(memory.bytes(), from, to, needle)
       memory.bytes().set(needle, kernel.needleAt())

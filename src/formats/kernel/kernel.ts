@@ -28,7 +28,7 @@ export interface Kernel {
   /** The position after the last nonzero byte in [from, to), or `from` if all are zero. */
   endOfNonZero(from: number, to: number): number
   /** The first row in [row, count) whose zxid is not the previous one plus 1, or `count`. `row` must be above 0. */
-  oddStep(row: number, count: number): number
+  firstIrregularStep(row: number, count: number): number
   /** The first occurrence of `needle` (at least 2 bytes) in [from, to), or `to`. */
   find(from: number, to: number, needle: Uint8Array): number
   /** Undefined in the plain kernel. */

@@ -74,14 +74,14 @@ export function plainKernel(): Kernel {
       }
       return to
     },
-    oddStep: (row, count) => firstIrregularStep(memory.view, table, row, count),
+    firstIrregularStep: (row, count) => firstIrregularStep(memory.view, table, row, count),
     find: (from, to, needle) => findBytes(memory.bytes, from, to, needle),
     lines: undefined,
     memory: undefined,
   }
 }
 
-/** See Kernel.oddStep. */
+/** See Kernel.firstIrregularStep. */
 function firstIrregularStep(view: DataView, table: Uint32Array, row: number, count: number): number {
   const counter = (of: number) => view.getUint32(table[2 * of]! + 28)
   const epoch = (of: number) => view.getUint32(table[2 * of]! + 24)

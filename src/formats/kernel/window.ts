@@ -47,7 +47,7 @@ export class Window<K extends Memory = Kernel> {
   /** Reads more input. A full buffer drops its consumed bytes, or doubles if there are none. False at the end. */
   async more(): Promise<boolean> {
     if (this.ended) return false
-    if (this.fill === this.capacity) this.makeRoom()
+    if (this.fill === this.capacity) this.compactOrGrow()
     const count = await this.read(this.kernel.bytes().subarray(this.fill, this.capacity))
     this.fill += count
     this.ended = count === 0
@@ -61,7 +61,7 @@ export class Window<K extends Memory = Kernel> {
     this.ended = false
   }
 
-  private makeRoom(): void {
+  private compactOrGrow(): void {
     if (this.head === this.first) {
       this.capacity = this.first + (this.capacity - this.first) * 2
       if (!this.kernel.reserve(this.capacity)) throw outOfMemory()

@@ -18,15 +18,15 @@ import { readZookeeperConfig } from './zookeeper-config.ts'
 
 type ReadBytes = (bytes: Uint8Array, inner: ReadInner) => Decoded | null
 
-const READERS: readonly { readonly read: ReadBytes; readonly unpacks?: true }[] = [
-  { read: readGzip, unpacks: true },
-  { read: readSnappyStream, unpacks: true },
+const READERS: readonly { readonly read: ReadBytes; readonly decompresses?: true }[] = [
+  { read: readGzip, decompresses: true },
+  { read: readSnappyStream, decompresses: true },
   { read: readJavaSerialized },
   { read: (bytes) => readHbaseMessage('', bytes) },
-  { read: readQueueItems, unpacks: true },
-  { read: readZlib, unpacks: true },
+  { read: readQueueItems, decompresses: true },
+  { read: readZlib, decompresses: true },
   { read: readText },
-  { read: readSnappyBlock, unpacks: true },
+  { read: readSnappyBlock, decompresses: true },
   { read: readInteger },
 ]
 
@@ -59,8 +59,8 @@ function readQueueItems(bytes: Uint8Array, inner: ReadInner): Decoded | null {
 
 function decodeBytes(bytes: Uint8Array, remainingDepth: number): Decoded {
   const inner = (decompressed: Uint8Array) => decodeBytes(decompressed, remainingDepth - 1)
-  for (const { read, unpacks } of READERS) {
-    const decoded = unpacks && remainingDepth === 0 ? null : read(bytes, inner)
+  for (const { read, decompresses } of READERS) {
+    const decoded = decompresses && remainingDepth === 0 ? null : read(bytes, inner)
     if (decoded !== null) return decoded
   }
   return { kind: 'binary' }

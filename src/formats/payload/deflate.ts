@@ -6,7 +6,7 @@
  */
 import { constants, gunzipSync, inflateSync } from 'node:zlib'
 import { trimPartialCharacter } from './text.ts'
-import type { Decoded, Packed } from './types.ts'
+import type { CompressedPayload, Decoded } from './types.ts'
 
 export const MAX_DECOMPRESSED_BYTES = 16 << 20
 /** Deflate expands at most 1032 times, so input of this size needs no output limit. */
@@ -14,7 +14,7 @@ const SAFE_BYTES = Math.floor(MAX_DECOMPRESSED_BYTES / 1032)
 
 export type ReadInner = (bytes: Uint8Array) => Decoded
 
-export function readGzip(bytes: Uint8Array, inner: ReadInner): Packed | null {
+export function readGzip(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b || bytes[2] !== 8) return null
   try {
     const value = gunzipSync(bytes, { maxOutputLength: MAX_DECOMPRESSED_BYTES })
@@ -22,11 +22,11 @@ export function readGzip(bytes: Uint8Array, inner: ReadInner): Packed | null {
   } catch (error) {
     if (!isTooLarge(error)) return { kind: 'gzip', error: (error as Error).message }
     const value = gunzipSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH })
-    return front('gzip', value, inner)
+    return decodeTruncated('gzip', value, inner)
   }
 }
 
-export function readZlib(bytes: Uint8Array, inner: ReadInner): Packed | null {
+export function readZlib(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
   if (bytes.length < 8 || (bytes[0]! & 0x0f) !== 8 || ((bytes[0]! << 8) | bytes[1]!) % 31 !== 0) return null
   try {
     // With `info`, the result includes the engine, which the type declarations omit.
@@ -40,12 +40,20 @@ export function readZlib(bytes: Uint8Array, inner: ReadInner): Packed | null {
     return engine.bytesWritten === bytes.length ? { kind: 'zlib', bytes: value.length, value: inner(value) } : null
   } catch (error) {
     if (!isTooLarge(error)) return null
-    return front('zlib', inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH }), inner)
+    return decodeTruncated(
+      'zlib',
+      inflateSync(bytes.subarray(0, SAFE_BYTES), { finishFlush: constants.Z_SYNC_FLUSH }),
+      inner,
+    )
   }
 }
 
 /** Decodes the start of a value that exceeds the decompression limit. */
-export function front(kind: Packed['kind'], bytes: Uint8Array, inner: ReadInner): Packed {
+export function decodeTruncated(
+  kind: CompressedPayload['kind'],
+  bytes: Uint8Array,
+  inner: ReadInner,
+): CompressedPayload {
   const value = trimPartialCharacter(bytes)
   return { kind, bytes: value.length, truncated: true, value: inner(value) }
 }

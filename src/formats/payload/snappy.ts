@@ -8,8 +8,8 @@
  */
 import { decodeSnappyBlock, SNAPPY_MAGIC, snappyDecoder } from '../compression/snappy.ts'
 import { FormatError } from '../errors.ts'
-import { front, MAX_DECOMPRESSED_BYTES, type ReadInner } from './deflate.ts'
-import type { Packed } from './types.ts'
+import { decodeTruncated, MAX_DECOMPRESSED_BYTES, type ReadInner } from './deflate.ts'
+import type { CompressedPayload } from './types.ts'
 
 const FRAMED_MAGIC = Buffer.from('\xff\x06\0\0sNaPpY', 'latin1')
 const CHECKSUM_BYTES = 4
@@ -17,7 +17,7 @@ const PIECE = 1 << 20
 /** Shorter results are too likely to be false matches. */
 const MIN_BLOCK_BYTES = 4
 
-export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): Packed | null {
+export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
   const hasMagic = (magic: Uint8Array) => magic.every((byte, i) => bytes[i] === byte)
   const read = hasMagic(SNAPPY_MAGIC) ? streamBlocks : hasMagic(FRAMED_MAGIC) ? framedBlocks : null
   if (read === null) return null
@@ -28,7 +28,7 @@ export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): Packed | 
       blocks.push(block)
       decompressedBytes += block.length
       if (decompressedBytes > MAX_DECOMPRESSED_BYTES) {
-        return front('snappy', Buffer.concat(blocks).subarray(0, MAX_DECOMPRESSED_BYTES), inner)
+        return decodeTruncated('snappy', Buffer.concat(blocks).subarray(0, MAX_DECOMPRESSED_BYTES), inner)
       }
     }
   } catch (error) {
@@ -59,12 +59,12 @@ function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
   }
 }
 
-export function readSnappyBlock(bytes: Uint8Array, inner: ReadInner): Packed | null {
+export function readSnappyBlock(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
   const value = decompressBlock(bytes)
   if (value === null || value.length < MIN_BLOCK_BYTES) return null
-  const payload: Packed =
+  const payload: CompressedPayload =
     value.length > MAX_DECOMPRESSED_BYTES
-      ? front('snappy', value.subarray(0, MAX_DECOMPRESSED_BYTES), inner)
+      ? decodeTruncated('snappy', value.subarray(0, MAX_DECOMPRESSED_BYTES), inner)
       : { kind: 'snappy', bytes: value.length, value: inner(value) }
   return 'value' in payload && ['binary', 'int32', 'int64'].includes(payload.value.kind) ? null : payload
 }

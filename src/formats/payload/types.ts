@@ -9,7 +9,7 @@ import type { Count, Hex64, Int, IsoTime } from '../../support/json-types.ts'
 export type Decoded =
   | { readonly kind: 'json'; readonly value: unknown }
   | { readonly kind: 'text'; readonly value: string }
-  | Packed
+  | CompressedPayload
   | { readonly kind: 'java-serialized'; readonly class: string | null }
   | {
       readonly kind: 'protobuf'
@@ -52,19 +52,19 @@ export type MessageFields = Readonly<Record<string, unknown>>
 /** @description Only the length of the data suggests this format. */
 type Guess = true
 
-export type Packing = 'gzip' | 'zlib' | 'snappy'
+export type PayloadCompression = 'gzip' | 'zlib' | 'snappy'
 
 /** The decompressed value, or the error for data that starts with the format's magic number. */
-export type Packed =
+export type CompressedPayload =
   | {
-      readonly kind: Packing
+      readonly kind: PayloadCompression
       /** @description Size of the decompressed data from which value was decoded. */
       readonly bytes: Count
       /** @description The data exceeds the decompression limit of 16 MiB. */
       readonly truncated?: true
       readonly value: Decoded
     }
-  | { readonly kind: Packing; readonly error: string }
+  | { readonly kind: PayloadCompression; readonly error: string }
 
 /** @pattern ^-?[0-9]+$ */
 type DecimalDigits = string

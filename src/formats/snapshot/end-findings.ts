@@ -4,7 +4,7 @@ import { hex64 } from '../../support/hex.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
 import { counterOf } from '../zxid.ts'
 import type { ReadProblem, SnapshotEnd } from './scan.ts'
-import { fits } from './trailer.ts'
+import { isValidChecksum } from './trailer.ts'
 
 export interface EndContext {
   readonly file: string
@@ -44,7 +44,7 @@ export function snapshotEndFindings(end: SnapshotEnd, context: EndContext): Find
 /** Whether the snapshot is complete, has valid checksums and ACLs, and has no trailing bytes. */
 export function isIntactSnapshot({ problem, trailer, nullAcl, nullAclText, bytes }: SnapshotEnd): boolean {
   if (problem !== null || nullAcl !== null || nullAclText !== null || trailer === null) return false
-  return !trailer.cut && trailer.seals.every(fits) && bytes === trailer.offset + trailer.bytes
+  return !trailer.cut && trailer.checksums.every(isValidChecksum) && bytes === trailer.offset + trailer.bytes
 }
 
 const SECTIONS = {
@@ -117,15 +117,15 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
   const { trailer } = end
   if (trailer === null) return []
   const findings: Finding[] = []
-  for (const [i, seal] of trailer.seals.entries()) {
-    if (fits(seal)) continue
+  for (const [i, checksum] of trailer.checksums.entries()) {
+    if (isValidChecksum(checksum)) continue
     findings.push({
       code: 'snapshot.seal',
       severity: 'error',
-      message: `snapshot checksum ${i + 1} of ${trailer.seals.length} does not match: the checksum or the data before it is damaged`,
+      message: `snapshot checksum ${i + 1} of ${trailer.checksums.length} does not match: the checksum or the data before it is damaged`,
       file,
-      offset: trailer.offset + seal.at,
-      evidence: { stored: hex64(seal.stored), computed: hex64(BigInt(seal.computed)), ended: seal.ended },
+      offset: trailer.offset + checksum.at,
+      evidence: { stored: hex64(checksum.stored), computed: hex64(BigInt(checksum.computed)), ended: checksum.ended },
       remedy: FALLBACK_REMEDY,
     })
     // Later checksums cover this one, so they add no information.
@@ -135,7 +135,7 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
     findings.push({
       code: 'snapshot.truncated',
       severity: 'error',
-      message: `the snapshot ends inside ${trailer.seals.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`,
+      message: `the snapshot ends inside ${trailer.checksums.length === 0 ? 'its checksum' : 'the blocks after its znodes'}`,
       file,
       offset: end.bytes,
       evidence: { readNodes: end.nodes, bytes: end.bytes },

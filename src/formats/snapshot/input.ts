@@ -38,7 +38,7 @@ export class SnapshotInput {
   private last = new Uint8Array()
   acl: { ref: bigint; list: AclList; longest: number } = { ref: 0n, list: null, longest: 0 }
 
-  /** With `readAt`, `look` can read far ahead without buffering the bytes in between. */
+  /** With `readAt`, `peek` can read far ahead without buffering the bytes in between. */
   constructor(kernel: SnapshotKernel, read: ReadBytes, chunkBytes: number, readAt?: ReadAt) {
     this.readAt = readAt
     const trackingRead: ReadBytes = async (into) => {
@@ -79,13 +79,13 @@ export class SnapshotInput {
   }
 
   /** Peeks at `count` bytes, `skip` bytes ahead. Returns undefined if the input ends first. */
-  async look(skip: number, count: number): Promise<PeekedBytes | undefined> {
-    const found = await this.lookUpTo(skip, count)
+  async peek(skip: number, count: number): Promise<PeekedBytes | undefined> {
+    const found = await this.peekUpTo(skip, count)
     return found.count < count ? undefined : found
   }
 
-  /** Like `look`, but returns fewer bytes at the end of the input. */
-  async lookUpTo(skip: number, count: number): Promise<PeekedBytes> {
+  /** Like `peek`, but returns fewer bytes at the end of the input. */
+  async peekUpTo(skip: number, count: number): Promise<PeekedBytes> {
     const { readAt } = this
     if (readAt !== undefined && skip + count > Math.max(NEAR_BYTES, this.fill - this.at)) {
       const bytes = await readAt(this.offset + skip, count)
@@ -116,7 +116,7 @@ export class SnapshotInput {
   }
 
   /** Consumes and copies `count` bytes, or as many as remain. */
-  async many(count: number): Promise<{ bytes: Uint8Array; short: boolean }> {
+  async readBytes(count: number): Promise<{ bytes: Uint8Array; short: boolean }> {
     const pieces: Uint8Array[] = []
     let left = Math.max(0, count)
     while (left > 0 && (await this.need(1))) {
@@ -196,7 +196,7 @@ export class SnapshotInput {
   }
 
   /** Reads to the end of the input and returns its size. */
-  async toEnd(): Promise<number> {
+  async readToEnd(): Promise<number> {
     this.before = 0
     do this.at = this.fill
     while (await this.more())

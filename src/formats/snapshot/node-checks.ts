@@ -44,7 +44,7 @@ export class NodeChecks {
   private readonly siblings = new Siblings()
   private readonly noAcl = found()
   private readonly noSession = found()
-  private readonly twice = found()
+  private readonly duplicates = found()
   private readonly noSlash = found()
   private readonly tooLong = found()
   private readonly strayNodes: MisplacedNode[] = []
@@ -64,7 +64,7 @@ export class NodeChecks {
       if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
       if (row < count) this.check(batch, row)
     }
-    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) note(this.twice, batch, row)
+    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) note(this.duplicates, batch, row)
     this.lastPath = pathText(batch, count - 1)
   }
 
@@ -147,10 +147,10 @@ export class NodeChecks {
         'Use an older snapshot and the logs that follow it, or resync the member.',
       ),
       ...of(
-        this.twice,
+        this.duplicates,
         'snapshot.duplicate',
         'error',
-        `${nodes(this.twice.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
+        `${nodes(this.duplicates.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
         'Use another snapshot, and find out what created this one: servers do not write duplicates.',
       ),
       ...of(

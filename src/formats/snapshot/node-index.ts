@@ -74,7 +74,7 @@ export class NodeIndex {
   }
 
   /** Detects a duplicate path: an earlier entry with the same hash that satisfies `predicate`. */
-  twin(entry: number, predicate: (offset: number) => boolean): boolean {
+  hasDuplicate(entry: number, predicate: (offset: number) => boolean): boolean {
     if (this.distinct) return false
     const chunk = this.chunkOf(entry)
     const word = this.word(entry)
@@ -90,7 +90,7 @@ export class NodeIndex {
   }
 
   /** Marks an entry; false when it was marked before. */
-  see(entry: number): boolean {
+  markSeen(entry: number): boolean {
     const chunk = this.chunkOf(entry)
     const word = this.word(entry) + 2
     if (chunk[word]! & SEEN) return false

@@ -11,9 +11,9 @@ import { AFTER_DATA_BYTES, STAT } from './node.ts'
 
 export interface NodeBounds {
   /** The longest string length that is considered valid. */
-  readonly most: number
+  readonly maxLength: number
   /** The highest epoch that a zxid may have. */
-  readonly mostEpoch: number
+  readonly maxEpoch: number
   /** The highest reference of the table. */
   readonly lastAcl: number
 }
@@ -57,14 +57,14 @@ function isDots(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 /** `at` is the position of the ACL reference, which the stat follows. */
-export function plausibleStat(view: DataView, at: number, { lastAcl, mostEpoch }: NodeBounds): boolean {
+export function plausibleStat(view: DataView, at: number, { lastAcl, maxEpoch }: NodeBounds): boolean {
   const high = view.getUint32(at)
   const low = view.getUint32(at + 4)
   if (high === 0xffffffff) {
     if (low !== 0xffffffff) return false
   } else if (high !== 0 || low === 0 || low > Math.max(MAX_ACLS, lastAcl + MAX_NEW_ACLS)) return false
   if (view.getUint32(at + STAT.ctime) >= LAST_TIME || view.getUint32(at + STAT.mtime) >= LAST_TIME) return false
-  if (view.getUint32(at + STAT.mzxid) > mostEpoch || view.getUint32(at + STAT.pzxid) > mostEpoch) return false
+  if (view.getUint32(at + STAT.mzxid) > maxEpoch || view.getUint32(at + STAT.pzxid) > maxEpoch) return false
   return notBelow(view, at + STAT.mzxid, at + STAT.czxid) && notBelow(view, at + STAT.pzxid, at + STAT.czxid)
 }
 

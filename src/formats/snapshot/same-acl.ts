@@ -16,7 +16,7 @@ export function sameAcls(
   // Adjacent znodes usually have the same ACL.
   let last = { key: Number.NaN, same: false }
   return (b1, b2, a1, a2) => {
-    const key = small(b1, b2) * SMALL + small(a1, a2)
+    const key = compactIndex(b1, b2) * SMALL + compactIndex(a1, a2)
     if (key === last.key) return last.same
     let same = known.get(key)
     if (same === undefined) {
@@ -29,7 +29,7 @@ export function sameAcls(
 }
 
 /** Maps a reference in the range that servers generate to a small number, and any other to NaN. */
-function small(high: number, low: number): number {
+function compactIndex(high: number, low: number): number {
   if (high === 0xffffffff && low === 0xffffffff) return 0
   return high === 0 && low < SMALL - 1 ? low + 1 : Number.NaN
 }

@@ -116,7 +116,7 @@ export async function* scanSnapshot(
   let nodes = 0
   const end = async (problem: ReadProblem | null): Promise<SnapshotEnd> => {
     const after = problem === null ? await input.after() : null
-    const bytes = await input.toEnd()
+    const bytes = await input.readToEnd()
     return {
       bytes,
       header,
@@ -144,7 +144,7 @@ export async function* scanSnapshot(
   if (!(await input.need(4))) return end(truncated('sessions'))
   const count = input.int()
   if (count > MAX_ENTRIES) return end({ kind: 'length', section: 'sessions', offset: input.offset - 4, value: count })
-  const sessionBytes = await input.many(count * SESSION_BYTES)
+  const sessionBytes = await input.readBytes(count * SESSION_BYTES)
   const table = sessionTable(sessionBytes.bytes.subarray(0, floorTo(sessionBytes.bytes.length, SESSION_BYTES)))
   sessions = table.count
   yield { kind: 'sessions', sessions: table }
@@ -174,7 +174,7 @@ export async function* scanSnapshot(
   let large = false
   for (;;) {
     const maxLength = large ? maxStringBytes : Math.max(options.limit, UNCHECKED_BYTES)
-    const count = kernel.frame(input.at, input.fill, input.before, { ...options, most: maxLength })
+    const count = kernel.frame(input.at, input.fill, input.before, { ...options, maxLength })
     const stop = kernel.stopKind()
     nodes += count
     if (count > 0) {
@@ -193,7 +193,7 @@ export async function* scanSnapshot(
     }
     if (!large && stop !== NODE_STOP.nullPath) {
       const lastAcl = entries.reduce((last, [ref]) => Math.max(last, Number(ref)), 0)
-      large = await isPlausibleNode(input, { most: maxStringBytes, mostEpoch: MAX_EPOCH, lastAcl })
+      large = await isPlausibleNode(input, { maxLength: maxStringBytes, maxEpoch: MAX_EPOCH, lastAcl })
       if (large) continue
     }
     if (stop === NODE_STOP.nullPath) return end(await input.nullPath(options.limit))

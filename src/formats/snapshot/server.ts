@@ -27,10 +27,10 @@ export interface ReadBlocks {
   /** Since 3.9. */
   readonly lastZxid: boolean
   /** The string after a checksum. Since 3.6. */
-  readonly sealText: boolean
+  readonly checksumTerminator: boolean
 }
 
-const ALL_BLOCKS: ReadBlocks = { digest: true, lastZxid: true, sealText: true }
+const ALL_BLOCKS: ReadBlocks = { digest: true, lastZxid: true, checksumTerminator: true }
 
 export interface ServerFacts {
   readonly end: SnapshotEnd
@@ -141,11 +141,11 @@ function trailerFailure(
     const from = take(length)
     return typeof from === 'string' ? from : ` ${Buffer.from(bytes.subarray(from, from + length)).toString('latin1')}`
   }
-  const seal = (): string | undefined => {
+  const readChecksum = (): string | undefined => {
     const checksum = BigInt(adler32(bytes, adler, 0, at))
     const valueAt = take(8)
     if (typeof valueAt === 'string') return truncationReason
-    const path = reads.sealText ? text() : null
+    const path = reads.checksumTerminator ? text() : null
     if (path === 'length') return LENGTH
     if (isEnd(path)) return truncationReason
     return view.getBigUint64(valueAt) === checksum ? undefined : CORRUPTION
@@ -162,19 +162,19 @@ function trailerFailure(
     if (isEnd(value)) return absent
     return value === null || isJavaHexLong(value.slice(1)) ? true : NUMBER
   }
-  const first = seal()
+  const first = readChecksum()
   if (first !== undefined) return first
   if (reads.digest) {
     const hasDigest = digest()
     if (typeof hasDigest === 'string') return hasDigest
     // A missing or truncated digest means that the input has ended.
     if (!hasDigest) return undefined
-    const second = seal()
+    const second = readChecksum()
     if (second !== undefined) return second
   }
   if (!reads.lastZxid) return undefined
   if (typeof take(8) === 'string') return end === 'eof' ? undefined : end === 'fatal' ? FATAL : BROKEN
-  return seal()
+  return readChecksum()
 }
 
 function isEnd(read: unknown): read is InputEnd {

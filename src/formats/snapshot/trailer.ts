@@ -10,11 +10,11 @@
  */
 import { adler32 } from '../checksum/adler32.ts'
 
-export const SEAL_BYTES = 13
+export const SNAPSHOT_CHECKSUM_BYTES = 13
 const DIGEST_BYTES = 20
 const LAST_ZXID_BYTES = 8
 /** The maximum size of a trailer. */
-export const TRAILER_BYTES = 3 * SEAL_BYTES + DIGEST_BYTES + LAST_ZXID_BYTES
+export const TRAILER_BYTES = 3 * SNAPSHOT_CHECKSUM_BYTES + DIGEST_BYTES + LAST_ZXID_BYTES
 
 export interface DigestBlock {
   readonly zxid: bigint
@@ -22,7 +22,7 @@ export interface DigestBlock {
   readonly value: bigint
 }
 
-export interface Seal {
+export interface SnapshotChecksum {
   /** The offset from the start of the trailer. */
   readonly at: number
   /** All 64 bits. */
@@ -33,7 +33,7 @@ export interface Seal {
 }
 
 export interface Trailer {
-  readonly seals: readonly Seal[]
+  readonly checksums: readonly SnapshotChecksum[]
   /** Null when there is no such block, or it is cut off. */
   readonly digest: DigestBlock | null
   readonly lastZxid: bigint | null
@@ -46,44 +46,44 @@ export interface Trailer {
 /** `bytes` is the data after the znodes, and `adler` is the checksum of everything before it. */
 export function readTrailer(bytes: Uint8Array, adler: number): Trailer {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  const sealAt = (at: number): Seal | undefined => {
-    if (bytes.length < at + SEAL_BYTES) return undefined
+  const checksumAt = (at: number): SnapshotChecksum | undefined => {
+    if (bytes.length < at + SNAPSHOT_CHECKSUM_BYTES) return undefined
     const computed = adler32(bytes, adler, 0, at)
     const ended = view.getInt32(at + 8) === 1 && bytes[at + 12] === 0x2f
     return { at, stored: view.getBigUint64(at), computed, ended }
   }
-  const first = sealAt(0)
-  if (first === undefined) return { seals: [], digest: null, lastZxid: null, bytes: bytes.length, cut: true }
-  const seals = [first]
-  let at = SEAL_BYTES
+  const first = checksumAt(0)
+  if (first === undefined) return { checksums: [], digest: null, lastZxid: null, bytes: bytes.length, cut: true }
+  const checksums = [first]
+  let at = SNAPSHOT_CHECKSUM_BYTES
   let digest: DigestBlock | null = null
   let lastZxid: bigint | null = null
   let cut = false
 
-  const afterDigest = sealAt(at + DIGEST_BYTES)
-  const onlyLast = sealAt(at + LAST_ZXID_BYTES)
+  const afterDigest = checksumAt(at + DIGEST_BYTES)
+  const onlyLast = checksumAt(at + LAST_ZXID_BYTES)
   const left = bytes.length - at
-  if (afterDigest !== undefined && (fits(afterDigest) || !fits(onlyLast))) {
+  if (afterDigest !== undefined && (isValidChecksum(afterDigest) || !isValidChecksum(onlyLast))) {
     digest = { zxid: view.getBigInt64(at), version: view.getInt32(at + 8), value: view.getBigUint64(at + 12) }
-    seals.push(afterDigest)
-    at += DIGEST_BYTES + SEAL_BYTES
-  } else if (fits(onlyLast) || left === LAST_ZXID_BYTES + SEAL_BYTES) {
+    checksums.push(afterDigest)
+    at += DIGEST_BYTES + SNAPSHOT_CHECKSUM_BYTES
+  } else if (isValidChecksum(onlyLast) || left === LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES) {
     lastZxid = view.getBigInt64(at)
-    seals.push(onlyLast!)
-    at += LAST_ZXID_BYTES + SEAL_BYTES
+    checksums.push(onlyLast!)
+    at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
   } else if (left > 0) cut = true
   if (digest !== null) {
-    const last = sealAt(at + LAST_ZXID_BYTES)
+    const last = checksumAt(at + LAST_ZXID_BYTES)
     if (last !== undefined) {
       lastZxid = view.getBigInt64(at)
-      seals.push(last)
-      at += LAST_ZXID_BYTES + SEAL_BYTES
+      checksums.push(last)
+      at += LAST_ZXID_BYTES + SNAPSHOT_CHECKSUM_BYTES
     } else if (bytes.length > at) cut = true
   }
-  return { seals, digest, lastZxid, bytes: cut ? bytes.length : at, cut }
+  return { checksums, digest, lastZxid, bytes: cut ? bytes.length : at, cut }
 }
 
 /** Whether the checksum matches and its terminator follows. */
-export function fits(seal: Seal | undefined): boolean {
-  return seal?.ended === true && seal.stored === BigInt(seal.computed)
+export function isValidChecksum(checksum: SnapshotChecksum | undefined): boolean {
+  return checksum?.ended === true && checksum.stored === BigInt(checksum.computed)
 }

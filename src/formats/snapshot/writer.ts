@@ -49,7 +49,7 @@ const PIECE = 1 << 20
 const UNBUFFERED_BYTES = 64 << 10
 const END_PATH = Buffer.from('/')
 /** Strings of any length are written. */
-const FRAME = { limit: 2 ** 31 - 1, most: 2 ** 31 - 1, digest: true } as const
+const FRAME = { limit: 2 ** 31 - 1, maxLength: 2 ** 31 - 1, digest: true } as const
 
 /**
  * `write` receives the chunks, each either newly allocated or the buffer passed to `rawNodes`. Computing the digest is
@@ -62,7 +62,7 @@ export function snapshotWriter(
 ): SnapshotWriter {
   let output = juteWriter()
   let adler = 1
-  let nodesBegun = false
+  let isWritingNodes = false
   kernel.begin()
 
   /** Emits the buffered bytes, adding them to the checksum and, if they are znodes, to the digest. */
@@ -76,10 +76,10 @@ export function snapshotWriter(
     kernel.reserve(FIRST_FREE + bytes.length)
     kernel.bytes().set(bytes, FIRST_FREE)
     adler = kernel.adler32(FIRST_FREE, bytes.length, adler)
-    if (nodesBegun && sumsDigest) countNodes(kernel, bytes.length)
+    if (isWritingNodes && sumsDigest) countNodes(kernel, bytes.length)
     write(bytes)
   }
-  const seal = (): void => {
+  const writeChecksum = (): void => {
     flush()
     output.long(BigInt(adler))
     output.buffer(END_PATH)
@@ -99,7 +99,7 @@ export function snapshotWriter(
         writeAcls(output, list)
       }
       flush()
-      nodesBegun = true
+      isWritingNodes = true
     },
     node(node) {
       writeNode(output, node)
@@ -119,18 +119,18 @@ export function snapshotWriter(
     },
     end({ digest, lastZxid }) {
       flush()
-      nodesBegun = false
+      isWritingNodes = false
       output.buffer(END_PATH)
-      seal()
+      writeChecksum()
       if (digest !== null) {
         output.long(digest.zxid)
         output.int(digest.version)
         output.long(BigInt.asIntN(64, digest.value))
-        seal()
+        writeChecksum()
       }
       if (lastZxid !== null) {
         output.long(lastZxid)
-        seal()
+        writeChecksum()
       }
     },
   }

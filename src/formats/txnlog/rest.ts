@@ -37,7 +37,7 @@ export interface Rest {
   /** The length exceeds the limit, but the record is complete and its checksum matches. */
   readonly oversized: boolean
   /** A length in the body exceeds the limit of releases before 3.5.7 (jute.maxbuffer + 1024). */
-  readonly olderRefuse: boolean
+  readonly rejectedByOlderReleases: boolean
   /** Valid records whose zxid is above all readable ones. */
   readonly hidden: FoundRecords | null
   /** Valid records with earlier zxids, left over from an older, longer file. */
@@ -57,7 +57,7 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   const start = window.base + window.head
   while (window.fill - window.head < FIELD.body && (await window.more()));
   const head = headAt(window)
-  const olderRefuse = head !== null && hasOldBadLength(window, head.length, limit)
+  const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
   const isValue = valueTest(window, limit, after)
   const probe = head === null ? undefined : endMarkProbe(start, head.length)
   const oversize = head === null ? undefined : oversizeProbe(start, head.length, head.checksum, limit)
@@ -66,8 +66,8 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   const observe = () => {
     const end = kernel.endOfNonZero(seen, window.fill)
     if (end > seen) endOfNonZero = window.base + end
-    probe?.look(window, seen)
-    oversize?.look(window, seen)
+    probe?.observe(window, seen)
+    oversize?.observe(window, seen)
     seen = window.fill
   }
   const readMore = async (): Promise<boolean> => {
@@ -104,7 +104,7 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
     proof,
     endMark: probe?.result() ?? null,
     oversized: oversize?.result() ?? false,
-    olderRefuse,
+    rejectedByOlderReleases,
     hidden: hidden.result(),
     stale: stale.result(),
   }
@@ -144,7 +144,7 @@ function hasOldBadLength({ kernel, head, fill }: Window, length: number, limit: 
 
 /** Observes each byte of the rest once, as it is read. */
 interface Probe<T> {
-  look(window: Window, from: number): void
+  observe(window: Window, from: number): void
   result(): T
 }
 
@@ -152,7 +152,7 @@ function endMarkProbe(start: number, length: number): Probe<number | null> {
   const offset = start + 12 + length
   let found: number | null = null
   return {
-    look(window, from) {
+    observe(window, from) {
       const index = offset - window.base
       if (length > 0 && index >= from && index < window.fill) found = window.kernel.bytes()[index]!
     },
@@ -169,7 +169,7 @@ function oversizeProbe(start: number, length: number, checksum: bigint, limit: n
   let summed = first
   let marked = false
   return {
-    look(window, from) {
+    observe(window, from) {
       const begin = Math.max(from, first - window.base)
       const stop = Math.min(window.fill, end - window.base)
       if (begin < stop) {

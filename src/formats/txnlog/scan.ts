@@ -74,14 +74,14 @@ export interface ScanOptions {
    */
   readonly passFlawed?: boolean
   /** Resumes an earlier scan. The input must start at that offset. */
-  readonly from?: ReadSoFar | undefined
+  readonly from?: ScanPosition | undefined
   readonly chunkBytes?: number | undefined
   /** Called after each batch. It may seek the input to a later record, and then returns that record's offset. */
   readonly skip?: ((batch: RecordBatch) => number | undefined) | undefined
 }
 
 /** The state of a partial scan. `lastZxid` is -1 if there was no record. */
-export interface ReadSoFar {
+export interface ScanPosition {
   readonly header: LogHeader
   readonly offset: number
   readonly lastZxid: bigint

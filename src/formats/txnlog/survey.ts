@@ -26,7 +26,7 @@ export interface RepairedRecord extends RecordBatch {
   readonly kind: 'mended'
   /** The file offset and size in bytes of the damaged record. */
   readonly offset: number
-  readonly bytesThere: number
+  readonly storedBytes: number
   /** The corrected first 12 bytes. */
   readonly head: Uint8Array
   readonly payloadBytes: number
@@ -105,7 +105,7 @@ export async function* surveyLog(
     const nonZero = new NonZeroTracker(window)
     const found = await findRecords(window, limit, () => nonZero.more())
     const to = window.base + window.head
-    nonZero.look()
+    nonZero.observe()
     const end = nonZero.endOfNonZero
     if (found === 0) {
       if (end > from) yield { kind: 'damage', offset: from, end, zero: false }
@@ -164,7 +164,7 @@ class NonZeroTracker {
 
   /** Reads more input. */
   async more(): Promise<boolean> {
-    this.look()
+    this.observe()
     const { window } = this
     const base = window.base
     const hasMore = await window.more()
@@ -172,7 +172,7 @@ class NonZeroTracker {
     return hasMore
   }
 
-  look(): void {
+  observe(): void {
     const { kernel, base, head } = this.window
     const end = kernel.endOfNonZero(this.seen, head)
     if (end > this.seen) this.endOfNonZero = base + end
@@ -205,7 +205,7 @@ async function repairFraming(
     ...batchOf(window, header, 1),
     kind: 'mended',
     offset: window.base + head,
-    bytesThere: storedBytes,
+    storedBytes,
     head: newHead,
     payloadBytes: length,
     wrong,

@@ -193,7 +193,7 @@ const NO_REST: Rest = {
   proof: null,
   endMark: null,
   oversized: false,
-  olderRefuse: false,
+  rejectedByOlderReleases: false,
   hidden: null,
   stale: null,
 }

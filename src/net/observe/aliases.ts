@@ -20,10 +20,10 @@ export async function findAliases(
   { timeoutMs }: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const isAlias = async (seed: ObservedMember): Promise<boolean> => {
-    const { place, answer } = seed
+    const { address, answer } = seed
     const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
     if (isWildcard(own)) return false
-    if (place.expanded) return true
+    if (address.expanded) return true
     if (answer === null || own === undefined) return false
     // A server outside the ensemble can have a member's id, and must stay visible.
     if (answer.state === 'standalone' || (answer.state === 'looking' && answer.via === 'admin')) return false
@@ -35,18 +35,18 @@ export async function findAliases(
   const flags = await Promise.all(seeds.map(isAlias))
   const aliases = seeds.filter((_, i) => flags[i])
   // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
-  const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.place.expanded
+  const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded
   return isComplete ? [] : aliases
 }
 
-async function isAddressOf(line: ServerLine, { place, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {
+async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {
   const { host, port } = entryClientAddress(line)
-  const listening = port ?? (Number(answer?.settings.get('clientPort')) || place.clientPort)
-  if (place.clientPort !== null && listening !== place.clientPort) return false
-  const isLocal = hostKind(place.host) === 'loopback'
+  const listening = port ?? (Number(answer?.settings.get('clientPort')) || address.clientPort)
+  if (address.clientPort !== null && listening !== address.clientPort) return false
+  const isLocal = hostKind(address.host) === 'loopback'
   // The loopback address of another host is not reachable from here.
-  if (host === place.host || (hostKind(host) === 'loopback' && !isLocal)) return true
-  const [own, given] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(place.host, timeoutMs)])
+  if (host === address.host || (hostKind(host) === 'loopback' && !isLocal)) return true
+  const [own, given] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(address.host, timeoutMs)])
   if (given.length > 0 && given.every((address) => own.includes(address))) return true
   return isLocal && own.some((address) => hostKind(address) === 'other' && ownNames().has(address))
 }
@@ -54,23 +54,24 @@ async function isAddressOf(line: ServerLine, { place, answer }: ObservedMember, 
 /** Returns every member that is not among `known`: from its own address, or else from the alias that reached it. */
 export async function queryAtOwnAddresses(
   aliases: readonly ObservedMember[],
-  { known, membership, among }: Identified & { readonly membership: Membership },
+  { known, membership, unassignedIds }: Identified & { readonly membership: Membership },
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const queryWithPortsOf = (templates: readonly MemberAddress[]): Promise<readonly ObservedMember[]> =>
-    queryFound(unqueriedMembers(known, membership, among, templates), known, membership, options)
+    queryFound(unqueriedMembers(known, membership, unassignedIds, templates), known, membership, options)
   const direct = known.filter(({ answer }) => answer !== null)
   const guessed = await queryWithPortsOf((direct.length > 0 ? direct : aliases).map(listeningAddress))
   const retried = mayUseDefaultPort(guessed, membership)
-    ? await queryWithPortsOf([{ ...aliases[0]!.place, clientPort: DEFAULT_CLIENT_PORT }])
+    ? await queryWithPortsOf([{ ...aliases[0]!.address, clientPort: DEFAULT_CLIENT_PORT }])
     : []
   const found = retried.some(hasAnswer) ? retried : guessed
-  const hidden = ![...direct, ...found].some(hasAnswer) && aliases.some(isInQuorum)
+  const unroutable = ![...direct, ...found].some(hasAnswer) && aliases.some(isInQuorum)
   return found.map((member) => {
     if (hasAnswer(member)) return member
     const reached = aliases.filter((alias) => idOf(alias) === idOf(member))
     return (
-      reached.find(hasAnswer) ?? (hidden ? (reached[0] ?? { ...member, place: { ...member.place, hidden } }) : member)
+      reached.find(hasAnswer) ??
+      (unroutable ? (reached[0] ?? { ...member, address: { ...member.address, unroutable } }) : member)
     )
   })
 }
@@ -82,7 +83,7 @@ export async function withoutWildcardAlias(
   membership: Membership,
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const named = members.filter(({ place }) => addressKey(place) === addressKey(seed))
+  const named = members.filter(({ address }) => addressKey(address) === addressKey(seed))
   const line = (list: Membership): ServerLine | undefined => list.servers.get(BigInt(named.map(idOf)[0] ?? -1))
   if (!isWildcard(line(membership)) || hostKind(seed.host) === 'loopback') return members
   const list = members
@@ -91,7 +92,10 @@ export async function withoutWildcardAlias(
   const aliases = list === undefined ? [] : await findAliases(named, list, options)
   if (aliases.length === 0) return members
   const known = members.filter((member) => !aliases.includes(member))
-  return [...known, ...(await queryAtOwnAddresses(aliases, { known, membership: list!, among: new Set() }, options))]
+  return [
+    ...known,
+    ...(await queryAtOwnAddresses(aliases, { known, membership: list!, unassignedIds: new Set() }, options)),
+  ]
 }
 
 const isWildcard = (line: ServerLine | undefined): boolean =>
@@ -100,17 +104,19 @@ const isWildcard = (line: ServerLine | undefined): boolean =>
 const hasAnswer = ({ answer }: ObservedMember): boolean => answer !== null
 
 /** The port of a load balancer may differ from those of the members, so the reported port is preferred. */
-function listeningAddress({ place, answer }: ObservedMember): MemberAddress {
+function listeningAddress({ address, answer }: ObservedMember): MemberAddress {
   const reported = Number(answer?.settings.get('clientPort'))
-  return place.clientPort !== null && reported > 0 && reported <= 65_535 ? { ...place, clientPort: reported } : place
+  return address.clientPort !== null && reported > 0 && reported <= 65_535
+    ? { ...address, clientPort: reported }
+    : address
 }
 
 /** Whether every member has a host of its own, and that host refused a guessed port. */
 function mayUseDefaultPort(members: readonly ObservedMember[], { servers }: Membership): boolean {
   const hosts = new Set([...servers.values()].map((line) => entryClientAddress(line).host))
-  const isWrongGuess = ({ place, answer, failures }: ObservedMember): boolean =>
-    place.guessed === true &&
-    ![null, DEFAULT_CLIENT_PORT].includes(place.clientPort) &&
+  const isWrongGuess = ({ address, answer, failures }: ObservedMember): boolean =>
+    address.guessed === true &&
+    ![null, DEFAULT_CLIENT_PORT].includes(address.clientPort) &&
     answer === null &&
     failures.at(-1)?.unreached !== true
   return hosts.size === servers.size && members.every(isWrongGuess)

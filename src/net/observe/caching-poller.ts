@@ -12,10 +12,10 @@ import {
 } from './model.ts'
 
 export interface CachingPoller {
-  readonly ask: (address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>
+  readonly query: (address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>
   /** When a response arrived, by `performance.now()`. */
   answeredAt(answer: MemberResponse): number | undefined
-  /** Whether the latest `ask` of its member received this response instead of repeating it. */
+  /** Whether the latest `query` of its member received this response instead of repeating it. */
   isFresh(answer: MemberResponse): boolean
 }
 
@@ -39,7 +39,7 @@ export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): 
   return {
     answeredAt: (answer) => times.get(answer),
     isFresh: (answer) => !repeated.has(answer),
-    async ask(address, options) {
+    async query(address, options) {
       const key = `${address.id ?? ''}@${addressKey(address)}`
       const waitMs = open.has(key) || last.has(key) ? maxWaitMs : firstMaxWaitMs
       const pending = open.get(key) ?? begin(key, address, options)
@@ -52,7 +52,7 @@ export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): 
       if (answered !== undefined) return answered
       const earlier = last.get(key) ?? NO_RESPONSE_YET
       if (earlier.answer !== null) repeated.add(earlier.answer)
-      return { ...earlier, place: address }
+      return { ...earlier, address }
     },
   }
 }

@@ -39,25 +39,25 @@ export interface ConnectionsReport {
   readonly via: 'admin' | '4lw' | null
   /** Excludes the connection of the query itself. */
   readonly connections: readonly Connection[]
-  readonly untold: readonly Unreported[]
+  readonly unreported: readonly Unreported[]
 }
 
 /** A server can handle at most some tens of thousands of connections. */
 const MAX_CONNECTIONS = 200_000
 
 export async function readConnections(member: ObservedMember, options: QueryOptions): Promise<ConnectionsReport> {
-  const question = { command: 'connections', word: 'cons', everyPort: true }
-  const { answer, untold } = await queryMember(question, member, options)
-  if (answer === null) return { via: null, connections: [], untold }
+  const question = { command: 'connections', fourLetterWord: 'cons', everyPort: true }
+  const { answer, unreported } = await queryMember(question, member, options)
+  if (answer === null) return { via: null, connections: [], unreported }
   const { via } = answer
   const connections: Connection[] = []
   let others = 0
   for (const one of via === 'admin' ? parseBody(answer.body) : parsePorts(answer.ports)) {
     if (one === null) others++
     else if (connections.length < MAX_CONNECTIONS) connections.push(one)
-    else return { via, connections, untold: [...untold, TOO_MANY] }
+    else return { via, connections, unreported: [...unreported, TOO_MANY] }
   }
-  return { via, connections, untold: others === 0 ? untold : [...untold, PARTLY_PARSED] }
+  return { via, connections, unreported: others === 0 ? unreported : [...unreported, PARTLY_PARSED] }
 }
 
 const TOO_MANY = { why: `only the first ${MAX_CONNECTIONS} connections were read`, setting: null } as const

@@ -10,7 +10,7 @@ import { queryMember } from './query.ts'
 export type Digests = ReadonlyMap<bigint, bigint>
 
 export async function readDigests(member: ObservedMember, options: ObserveOptions): Promise<Digests | null> {
-  const { answer } = await queryMember({ command: 'hash', word: 'hash' }, member, options)
+  const { answer } = await queryMember({ command: 'hash', fourLetterWord: 'hash' }, member, options)
   if (answer === null) return null
   return answer.via === 'admin' ? parseAdminDigests(answer.body.digests) : parseHashResponse(answer.ports[0]!.text)
 }

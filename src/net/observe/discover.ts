@@ -25,10 +25,10 @@ export function unqueriedMembers(
   members: readonly ObservedMember[],
   membership: Membership,
   unassignedIds: ReadonlySet<number>,
-  templates: readonly MemberAddress[] = members.map(({ place: address }) => address),
+  templates: readonly MemberAddress[] = members.map(({ address }) => address),
 ): readonly MemberAddress[] {
   const ids = new Set([...members.map(idOf), ...unassignedIds])
-  const queried = new Set(members.map(({ place: address }) => `${address.host}:${address.clientPort}`))
+  const queried = new Set(members.map(({ address }) => `${address.host}:${address.clientPort}`))
   const ports = new Set(templates.flatMap(({ clientPort }) => clientPort ?? []))
   const usualPort = ports.size === 1 ? [...ports][0]! : null
   const secure = templates[0]?.clientPort === null
@@ -68,20 +68,20 @@ export async function queryFound(
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   if (memberAddresses.length === 0) return []
-  const { ask = observeMember, timeoutMs } = options
+  const { query = observeMember, timeoutMs } = options
   const serving = known.find(isInQuorum)
   const line = servers.get(BigInt(serving === undefined ? -1 : (idOf(serving) ?? -1)))
   const own =
-    serving === undefined || line === undefined ? null : await configuredAddress(serving.place, line, timeoutMs)
+    serving === undefined || line === undefined ? null : await configuredAddress(serving.address, line, timeoutMs)
   const [requeried, ...found] = await Promise.all([
-    own === null ? null : ask(own, options),
+    own === null ? null : query(own, options),
     ...memberAddresses.map((address) => queryDiscovered(address, servers, options)),
   ])
-  const hidden =
+  const unroutable =
     requeried !== null && requeried.answer === null && found.every((member) => withVerifiedId(member).answer === null)
   return found.map((member) => {
     const seen = withVerifiedId(member)
-    return hidden && seen.answer === null ? { ...seen, place: { ...seen.place, hidden } } : seen
+    return unroutable && seen.answer === null ? { ...seen, address: { ...seen.address, unroutable } } : seen
   })
 }
 
@@ -94,15 +94,15 @@ async function queryDiscovered(
   servers: Membership['servers'],
   options: ObserveOptions,
 ): Promise<ObservedMember> {
-  const { ask = observeMember, tls } = options
-  if (tls === null || address.clientPort === null || address.securePort === null) return ask(address, options)
+  const { query = observeMember, tls } = options
+  if (tls === null || address.clientPort === null || address.securePort === null) return query(address, options)
   const host = secureHostOf(servers.get(BigInt(address.id!))!)
   const shared = [...servers.values()].filter((line) => secureHostOf(line) === host).length > 1
-  const secure = shared ? null : await ask({ ...address, host, clientPort: null }, options)
+  const secure = shared ? null : await query({ ...address, host, clientPort: null }, options)
   const isPlainPort = host === address.host && address.securePort === address.clientPort
   const isAbsent = secure?.answer == null && (isPlainPort || secure?.failures.at(-1)?.code === 'server.refused')
   if (secure !== null && !isAbsent) return secure
-  const plain = await ask(address, options)
+  const plain = await query(address, options)
   if (plain.answer?.via === '4lw') {
     warn(`server ${address.id} was queried in plaintext, because its TLS port is unknown. List that port in --connect.`)
   }
@@ -133,10 +133,10 @@ async function configuredAddress(
 /** Discards the response of a discovered or guessed address if it comes from a server with another id. */
 export function withVerifiedId(member: ObservedMember): ObservedMember {
   const reportedId = member.answer?.id ?? null
-  const { id, host, clientPort, loopbackOnly = false } = member.place
+  const { id, host, clientPort, loopbackOnly = false } = member.address
   // An anonymous response on this machine may come from the server that owns the shared loopback address.
   const ambiguous = loopbackOnly && clientPort !== null && member.answer !== null && hostKind(host) !== 'other'
   if (reportedId === null ? !ambiguous : id === null || reportedId === id) return member
-  const message = `${addressKey(member.place)} answers as ${reportedId === null ? 'an unidentified server' : `server ${reportedId}`}`
+  const message = `${addressKey(member.address)} answers as ${reportedId === null ? 'an unidentified server' : `server ${reportedId}`}`
   return { ...member, answer: null, failures: [...member.failures, { source: '4lw', code: 'server.other', message }] }
 }

@@ -40,7 +40,7 @@ export async function observeEnsemble(
 ): Promise<ObservedEnsemble> {
   const started = performance.now()
   const at = new Date()
-  const { discover = true, ask: query = observeMember } = options
+  const { discover = true, query = observeMember } = options
   allowLookupTime(options.timeoutMs)
   const areSeeds = discover && addresses.every(({ id }) => id === null)
   const queried = areSeeds
@@ -53,10 +53,10 @@ export async function observeEnsemble(
       )
   if (!options.keeper) refuseKeeper(queried)
   const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
-  const { membership, among } = identified
+  const { membership, unassignedIds } = identified
   const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []
   const known = identified.known.filter((member) => !aliases.includes(member))
-  const missing = membership === null || !discover ? [] : unqueriedMembers(known, membership, among)
+  const missing = membership === null || !discover ? [] : unqueriedMembers(known, membership, unassignedIds)
   // Opening and closing a session advances the zxid, so earlier samples would appear to lag.
   const stale = options.thorough === true && membership?.from === 'config-znode' && missing.length > 0
   const [current, found] = await Promise.all([
@@ -64,21 +64,21 @@ export async function observeEnsemble(
     membership === null
       ? []
       : aliases.length > 0
-        ? queryAtOwnAddresses(aliases, { known, membership, among }, options)
+        ? queryAtOwnAddresses(aliases, { known, membership, unassignedIds }, options)
         : queryFound(missing, known, membership, options),
   ])
   const isStatic = membership !== null && !membership.version
   const all =
     isStatic && options.ownLists ? await withOwnLists([...current, ...found], options) : [...current, ...found]
   const agreed = isStatic
-    ? await byCommonList(all, current.length, { membership, among }, options)
+    ? await byCommonList(all, current.length, { membership, unassignedIds }, options)
     : { all, membership }
   const isOneSeed = areSeeds && isStatic && addresses.length === 1
   const resolved = isOneSeed ? await withoutWildcardAlias(agreed.all, addresses[0]!, membership, options) : agreed.all
   options.signal?.throwIfAborted()
   const last = Number.MAX_SAFE_INTEGER
   const sorted = resolved
-    .map((member) => remembered(member, options.met))
+    .map((member) => withStoredIdentity(member, options.knownMembers))
     .sort((a, b) => (idOf(a) ?? last) - (idOf(b) ?? last))
   const members = await withNonServingLeader(sorted, agreed.membership, options)
   return { at, tookMs: performance.now() - started, members, membership: agreed.membership }
@@ -101,7 +101,7 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
 async function byCommonList(
   all: readonly ObservedMember[],
   named: number,
-  { membership, among }: { readonly membership: Membership; readonly among: ReadonlySet<number> },
+  { membership, unassignedIds }: { readonly membership: Membership; readonly unassignedIds: ReadonlySet<number> },
   options: ObserveOptions,
 ): Promise<{ readonly all: readonly ObservedMember[]; readonly membership: Membership }> {
   const common = listGroups(all)[0]?.list
@@ -109,26 +109,28 @@ async function byCommonList(
   const kept = all.filter(
     (member, i) => i < named || member.answer !== null || common.servers.has(BigInt(idOf(member)!)),
   )
-  const missing = options.discover === false ? [] : unqueriedMembers(kept, common, among)
+  const missing = options.discover === false ? [] : unqueriedMembers(kept, common, unassignedIds)
   return { all: [...kept, ...(await queryFound(missing, kept, common, options))], membership: common }
 }
 
 /** Queries the members that responded once more. Earlier session failures are kept. */
 export function resample(members: readonly ObservedMember[], options: ObserveOptions): Promise<ObservedMember[]> {
-  const { ask: query = observeMember } = options
+  const { query = observeMember } = options
   return Promise.all(
     members.map(async (member) => {
-      const { place: address, answer, failures } = member
+      const { address, answer, failures } = member
       // The state of a leader that answers no command can only be inferred from its followers.
       if (answer === null || answer.via === 'client' || (answer.via === '4lw' && answer.refusesClients)) return member
       const requeried = await query(answer.via === 'admin' ? address : { ...address, admin: null }, options)
-      return { place: address, answer: requeried.answer, failures: [...failures, ...requeried.failures] }
+      return { address, answer: requeried.answer, failures: [...failures, ...requeried.failures] }
     }),
   )
 }
 
 /** Without a leader, members do not report their ids, so the id last seen at the same address is used. */
-function remembered(member: ObservedMember, knownMembers: ObserveOptions['met'] = {}): ObservedMember {
-  const before = knownMembers[addressKey(member.place)]
-  return idOf(member) !== null || before === undefined ? member : { ...member, place: { ...member.place, ...before } }
+function withStoredIdentity(member: ObservedMember, knownMembers: ObserveOptions['knownMembers'] = {}): ObservedMember {
+  const before = knownMembers[addressKey(member.address)]
+  return idOf(member) !== null || before === undefined
+    ? member
+    : { ...member, address: { ...member.address, ...before } }
 }

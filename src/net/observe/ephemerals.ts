@@ -35,15 +35,19 @@ export interface Dump {
 export interface DumpReport {
   readonly via: 'admin' | '4lw' | null
   readonly dump: Dump | null
-  readonly untold: readonly Unreported[]
+  readonly unreported: readonly Unreported[]
 }
 
 export async function readDump(member: ObservedMember, options: QueryOptions): Promise<DumpReport> {
-  const { answer, untold } = await queryMember({ command: 'dump', word: 'dump', wordFirst: true }, member, options)
-  if (answer === null) return { via: null, dump: null, untold }
+  const { answer, unreported } = await queryMember(
+    { command: 'dump', fourLetterWord: 'dump', preferFourLetter: true },
+    member,
+    options,
+  )
+  if (answer === null) return { via: null, dump: null, unreported }
   const dump = answer.via === 'admin' ? dumpOfBody(answer.body) : dumpOfText(answer.ports[0]!.text)
-  if (dump !== null) return { via: answer.via, dump, untold }
-  return { via: null, dump: null, untold: [{ why: 'the response to dump is incomplete', setting: null }] }
+  if (dump !== null) return { via: answer.via, dump, unreported }
+  return { via: null, dump: null, unreported: [{ why: 'the response to dump is incomplete', setting: null }] }
 }
 
 /** Far more lines than the dump of any working server has. */

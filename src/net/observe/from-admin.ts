@@ -22,12 +22,12 @@ type Fields = Readonly<Record<string, unknown>>
 
 export async function fromAdmin(context: SourceContext): Promise<MemberResponse> {
   const started = performance.now()
-  const { admin } = context.place
+  const { admin } = context.address
   if (admin === null) throw new ZkopsError('server.no-port', 'no AdminServer is configured')
   const all = (tls: Endpoint['tls']) => queryAll({ ...admin, tls }, context)
   const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, all)
   const identity = identityOf(configuration, zab)
-  if (!isMember(context.place, identity)) throw otherServer(hostPort(admin), identity)
+  if (!isMember(context.address, identity)) throw otherServer(hostPort(admin), identity)
   const counters = bodyOf(monitor)
   const bean = bodyOf(stats)
   const inner = fields(bean.server_stats)
@@ -57,7 +57,7 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
     ]),
     settings: new Map([...configurationSettings(bodyOf(configuration)), ...settingsOfConf(conf ?? '')]),
     membership: membershipOfConf(conf ?? '') ?? membershipOfVotingView(bodyOf(view).current_config),
-    blind: notAllowed(conf, 'conf'),
+    missingData: notAllowed(conf, 'conf'),
     answerMs,
   }
 }
@@ -175,7 +175,7 @@ function queryFourLetter(fourLetterWord: string, context: SourceContext): Promis
   const at = clientEndpoint(context)
   if (at === null) return Promise.resolve(undefined)
   return orUndefined(
-    fourLetterCommand(context.place.host, at.port, fourLetterWord, { ...exchangeOptions(context), tls: at.tls }),
+    fourLetterCommand(context.address.host, at.port, fourLetterWord, { ...exchangeOptions(context), tls: at.tls }),
   )
 }
 

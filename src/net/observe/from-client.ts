@@ -26,7 +26,7 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
     metrics: new Map(),
     settings: new Map(),
     membership,
-    blind: [
+    missingData: [
       {
         what: 'its role, zxid, version and metrics',
         why: 'neither the AdminServer nor four-letter commands are available',
@@ -44,7 +44,7 @@ export async function silentKeeper(context: SourceContext): Promise<MemberRespon
   // One attempt comes first, because a session would retry a server that closes every connection.
   if (
     at === null ||
-    typeof (await probeSession({ host: context.place.host, ...at }, exchangeOptions(context))) !== 'number'
+    typeof (await probeSession({ host: context.address.host, ...at }, exchangeOptions(context))) !== 'number'
   )
     return undefined
   const answer: MemberResponse = {
@@ -60,7 +60,7 @@ export async function silentKeeper(context: SourceContext): Promise<MemberRespon
     settings: new Map(),
     membership: null,
     answerMs: 0,
-    blind: [notInAllowList('its role, zxid, version and metrics', 'srvr and mntr')],
+    missingData: [notInAllowList('its role, zxid, version and metrics', 'srvr and mntr')],
   }
   const { membership } = await configZnode({ ...context, answer })
   return membership === null ? undefined : { ...answer, membership, answerMs: performance.now() - started }
@@ -83,7 +83,7 @@ export async function configZnode(
   const at = sessionEndpoint(context, context.tls)
   if (at === null) throw noClientPort(context)
   const { withSession } = await import('../client/session.ts')
-  const connect = hostPort({ host: context.place.host, port: at.port })
+  const connect = hostPort({ host: context.address.host, port: at.port })
   return withSession(
     { connect, tls: at.tls, auth, sasl: context.sasl ?? null, ...exchangeOptions(context) },
     async (session) => {

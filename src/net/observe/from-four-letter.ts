@@ -15,7 +15,7 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
   const started = performance.now()
   const at = clientEndpoint(context)
   if (at === null) throw noClientPort(context)
-  const { host } = context.place
+  const { host } = context.address
   const send = (command: string) =>
     fourLetterCommand(host, at.port, command, { ...exchangeOptions(context), tls: at.tls })
   // Sending srvr alone keeps the other two queries out of its connection count.
@@ -42,7 +42,7 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
     metrics: mergeMetrics(srvrMetrics(fields ?? new Map()), metricsFrom(entries)),
     settings,
     membership: membershipOfConf(conf ?? ''),
-    blind: [...notAllowed(srvr, 'srvr'), ...notAllowed(mntr, 'mntr'), ...notAllowed(conf, 'conf')],
+    missingData: [...notAllowed(srvr, 'srvr'), ...notAllowed(mntr, 'mntr'), ...notAllowed(conf, 'conf')],
     answerMs: performance.now() - started,
   }
 }
@@ -67,7 +67,7 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
     version: keeperVersion(fields.get(`${KEEPER} version`) ?? entries.get('version')),
     zxid: keeperZxid(fields.get('Zxid')),
     metrics: mergeMetrics(srvrMetrics(fields), metricsFrom(entries)),
-    blind: [
+    missingData: [
       ...(srvr === '' ? [notInAllowList('its zxid', 'srvr')] : []),
       ...(mntr === '' ? [notInAllowList(COMMAND_DATA.mntr!, 'mntr')] : []),
       ...(conf === '' ? [notInAllowList('its id', 'conf')] : []),

@@ -31,7 +31,7 @@ export interface Identified {
   /** The queried members, with their ids and roles from the membership. */
   readonly known: readonly ObservedMember[]
   /** The ids that must belong to the unidentified members, although the exact assignment is unknown. */
-  readonly among: ReadonlySet<number>
+  readonly unassignedIds: ReadonlySet<number>
 }
 
 export async function identify(
@@ -65,12 +65,12 @@ async function identifyWith(
   const reported = newest(queried)
   const mayReportMore = (member: ObservedMember) =>
     keepsConfig(member) &&
-    (reported === null || observers === true || (member.place.id === null && hasOpenClientPort(member)))
+    (reported === null || observers === true || (member.address.id === null && hasOpenClientPort(member)))
   const needsWeights = thorough && discover && reported?.from === 'voting-view'
   const preferred = reported === null || reported.from === 'voting-view' ? queried.find(mayReportMore) : undefined
   const one = preferred ?? (needsWeights ? await acceptingClients(queried.filter(keepsConfig), options) : undefined)
   const membership = (one === undefined ? null : await fetchConfig(one))?.membership ?? reported
-  const unknown = { membership: null, known: queried, among: new Set<number>() }
+  const unknown = { membership: null, known: queried, unassignedIds: new Set<number>() }
   if (membership === null) return unknown
   const matched = await matchIds(membership, queried, timeoutMs)
   const found = await Promise.all(
@@ -82,7 +82,7 @@ async function identifyWith(
   const isLast = unassignedIds.size === 1 && silent.length === 1 && silent[0]!.answer?.state === 'looking'
   const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
   if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
-  return { membership, known: named(queried, ids, membership), among: unassignedIds }
+  return { membership, known: named(queried, ids, membership), unassignedIds }
 }
 
 /** The most common configuration among those with the highest version. One without a version ranks lowest. */
@@ -103,28 +103,28 @@ export function keepsConfig({ answer }: ObservedMember): boolean {
 }
 
 /** The client port has rejected a command, which shows that no firewall would block a session. */
-const hasOpenClientPort = ({ answer }: ObservedMember): boolean => answer !== null && answer.blind.length > 0
+const hasOpenClientPort = ({ answer }: ObservedMember): boolean => answer !== null && answer.missingData.length > 0
 
 /** Finds a member whose client port responds from this host. */
 async function acceptingClients(
   members: readonly ObservedMember[],
   { timeoutMs, tls, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
-  const responds = async ({ place }: ObservedMember): Promise<boolean> => {
-    const at = clientEndpoint({ place, tls })
+  const responds = async ({ address }: ObservedMember): Promise<boolean> => {
+    const at = clientEndpoint({ address, tls })
     if (at === null) return false
     const options = { timeoutMs: timeoutMs / 3, tls: at.tls, routes, signal }
-    return (await fourLetterCommand(place.host, at.port, 'srvr', options).catch(() => '')) !== ''
+    return (await fourLetterCommand(address.host, at.port, 'srvr', options).catch(() => '')) !== ''
   }
   return members.find(hasOpenClientPort) ?? (await filterAsync(members, responds))[0]
 }
 
 export async function readConfig(
-  { place, answer }: ObservedMember,
+  { address, answer }: ObservedMember,
   { timeoutMs, tls, sasl, routes, login, signal = new AbortController().signal }: ObserveOptions,
 ): Promise<ConfigZnode | SourceFailure> {
   const { configZnode } = await import('./from-client.ts')
-  const context = { place, answer, tls, sasl, routes, deadline: performance.now() + timeoutMs, signal }
+  const context = { address, answer, tls, sasl, routes, deadline: performance.now() + timeoutMs, signal }
   return configZnode(context)
     .catch(async (error) => {
       const auth = isCode(error, 'server.no-auth', 'server.session-closed-require-sasl') ? await login?.() : null
@@ -146,7 +146,7 @@ function named(
   return members.map((member, i) => {
     const id = ids[i]!
     const line = id === null ? undefined : membership.servers.get(BigInt(id))
-    return { ...member, place: { ...member.place, id, role: line?.role ?? member.place.role } }
+    return { ...member, address: { ...member.address, id, role: line?.role ?? member.address.role } }
   })
 }
 
@@ -168,7 +168,7 @@ async function matchIds(
   const taken = new Set(members.flatMap((member) => idOf(member) ?? []))
   const lines = linesOf(membership).filter(({ id }) => !taken.has(id))
   const ids = await Promise.all(
-    members.map(async (member) => idOf(member) ?? (await idByAddress(member.place, lines, timeoutMs))),
+    members.map(async (member) => idOf(member) ?? (await idByAddress(member.address, lines, timeoutMs))),
   )
   // An address does not distinguish two members that share it.
   return ids.map((id, i) => (ids.indexOf(id) === i || taken.has(id ?? -1) ? id : null))
@@ -184,7 +184,7 @@ async function idsOfUnresponsive(
   if (silent.length === 0) return new Set()
   const left = linesOf(membership).filter(({ id, port }) => port === null && !ids.includes(id))
   const onSameHost = await filterAsync(left, async ({ host }) => {
-    const same = await filterAsync(silent, ({ place }) => sameHost(host, place.host, timeoutMs))
+    const same = await filterAsync(silent, ({ address }) => sameHost(host, address.host, timeoutMs))
     return same.length >= left.filter((line) => line.host === host).length
   })
   return new Set(onSameHost.map(({ id }) => id))

@@ -56,7 +56,7 @@ export function refuseKeeper(members: readonly ObservedMember[]): void {
   const server = [KEEPER, keeper.answer!.version ?? []].flat().join(' ')
   throw new ZkopsError(
     'refused.keeper',
-    `this command supports only Apache ZooKeeper, and ${addressKey(keeper.place)} is ${server}`,
+    `this command supports only Apache ZooKeeper, and ${addressKey(keeper.address)} is ${server}`,
     {
       hint: 'No changes were made. Use clickhouse-keeper-client, or see "zkops help live" for the commands that apply.',
     },

@@ -36,11 +36,12 @@ async function resolveGroup(
   group: readonly MemberAddress[],
   options: ObserveOptions,
 ): Promise<readonly MemberAddress[]> {
-  const { ask = observeMember, met } = options
+  const { query = observeMember, knownMembers } = options
   const local: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
-  const member = await ask(local, options)
+  const member = await query(local, options)
   const session = member.answer?.id === null && keepsConfig(member) ? await readConfig(member, options) : null
-  const id = member.answer?.id ?? (session !== null && 'id' in session ? session.id : met?.[addressKey(local)]?.id)
+  const id =
+    member.answer?.id ?? (session !== null && 'id' in session ? session.id : knownMembers?.[addressKey(local)]?.id)
   const owner = group.find((address) => address.id === id)
   const others = group.filter((address) => address !== owner).map((address) => atPeerHost(address, address.peerHost!))
   return [{ ...(owner ?? local), peerHost: undefined }, ...others]

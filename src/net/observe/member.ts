@@ -36,7 +36,7 @@ async function queryThroughRelay(
   try {
     await route.ready(options.signal)
   } catch (error) {
-    return { place: address, answer: null, failures: [failureOf('4lw', error)] }
+    return { address, answer: null, failures: [failureOf('4lw', error)] }
   }
   const { isFallback, delayMs } = route
   const times = [0]
@@ -56,7 +56,7 @@ async function querySources(
   const deadline = performance.now() + options.timeoutMs
   const hedge: Hedge = { afterMs: options.timeoutMs / 3 }
   const context = {
-    place: address,
+    address,
     tls,
     sasl,
     routes,
@@ -80,7 +80,7 @@ async function querySources(
     )
     const isAdminLate = answer?.via !== 'admin' && address.admin !== null && admin!.length === 0
     const explained = isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, admin![0])
-    return { place: address, answer: explained, failures: [...admin!, ...others!] }
+    return { address, answer: explained, failures: [...admin!, ...others!] }
   } finally {
     over.abort()
   }
@@ -89,12 +89,12 @@ async function querySources(
 /** Attributes data that the whitelist blocks to the AdminServer, which had not responded in time to supply it. */
 function withLateAdmin(answer: MemberResponse | null): MemberResponse | null {
   if (answer === null) return null
-  const missingData = answer.blind.map((one) => {
+  const missingData = answer.missingData.map((one) => {
     if (!one.setting.startsWith('4lw.')) return one
     const why = `the AdminServer did not answer within a third of the timeout, and ${one.why}`
     return { ...one, why, remedy: `Raise --timeout if the AdminServer is slow, or set ${one.setting}.` }
   })
-  return { ...answer, blind: missingData }
+  return { ...answer, missingData }
 }
 
 /** Reports an AdminServer that is up but rejects the TLS settings or the login. */
@@ -107,7 +107,7 @@ function withAdminProblem(answer: MemberResponse | null, failure: SourceFailure 
     setting: 'admin in zkops.yaml',
     remedy,
   }
-  return { ...answer, blind: [...answer.blind, missingData] }
+  return { ...answer, missingData: [...answer.missingData, missingData] }
 }
 
 const ADMIN_REMEDIES: Readonly<Record<string, string>> = {
@@ -181,7 +181,7 @@ function silent({ message }: ZkopsError): MemberResponse {
     metrics: new Map(),
     settings: new Map(),
     membership: null,
-    blind: [{ what: 'anything', why: message, setting: '4lw.commands.whitelist=srvr,mntr,conf' }],
+    missingData: [{ what: 'anything', why: message, setting: '4lw.commands.whitelist=srvr,mntr,conf' }],
     answerMs: 0,
   }
 }

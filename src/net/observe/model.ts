@@ -20,7 +20,7 @@ export interface MemberAddress {
   /** The client port was copied from another member, so the responding server must not report a different id. */
   readonly guessed?: boolean
   /** The configured addresses are not routed from this host. */
-  readonly hidden?: boolean
+  readonly unroutable?: boolean
   /** `host` is one of several addresses of the name that the user gave. */
   readonly expanded?: boolean
   /** The host of the `server.N` entry. It is set only while `host` is a loopback address that several members share. */
@@ -61,10 +61,10 @@ export interface ObserveOptions {
   /** Supplies credentials if the server denies anonymous access to /zookeeper/config. */
   readonly login?: (() => Promise<SessionOptions['auth']>) | undefined
   /** The members that an earlier run found, by `addressKey`. */
-  readonly met?: Readonly<Record<string, Pick<MemberAddress, 'id' | 'role'>>> | undefined
+  readonly knownMembers?: Readonly<Record<string, Pick<MemberAddress, 'id' | 'role'>>> | undefined
   readonly signal?: AbortSignal | undefined
   /** Replaces the function that queries one member. */
-  readonly ask?: ((address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>) | undefined
+  readonly query?: ((address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>) | undefined
 }
 
 /**
@@ -116,7 +116,7 @@ export interface MemberResponse {
   /** The running limits and timeouts, by their names in zoo.cfg. */
   readonly settings: ReadonlyMap<string, string>
   readonly membership: Membership | null
-  readonly blind: readonly MissingData[]
+  readonly missingData: readonly MissingData[]
   /** The time from the first query to the last response. */
   readonly answerMs: number
   /** Set if the member was queried through its `exec`. A fallback means that its name does not resolve. */
@@ -138,7 +138,7 @@ export interface SourceFailure {
 }
 
 export interface ObservedMember {
-  readonly place: MemberAddress
+  readonly address: MemberAddress
   readonly answer: MemberResponse | null
   readonly failures: readonly SourceFailure[]
   /** Why an unresponsive member is not considered down. Only reports infer this; safety checks never use it. */
@@ -154,9 +154,9 @@ export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean 
   ['leading', 'following', 'observing'].includes(answer?.state ?? '')
 
 /** Whether the member was queried at its real address. If its client port is unknown, a failure is inconclusive. */
-function hasKnownAddress({ place: address, failures }: ObservedMember): boolean {
-  const { clientPort, securePort, guessed = false, hidden = false } = address
-  if (hidden || (clientPort === null && securePort === null)) return false
+function hasKnownAddress({ address, failures }: ObservedMember): boolean {
+  const { clientPort, securePort, guessed = false, unroutable = false } = address
+  if (unroutable || (clientPort === null && securePort === null)) return false
   return !(guessed && isOther(failures))
 }
 
@@ -164,12 +164,12 @@ const isOther = (failures: readonly SourceFailure[]): boolean =>
   failures.some(({ source, code }) => source !== 'admin' && code === 'server.other')
 
 /** Whether another server responds at the member's address. */
-export function isReplaced({ place: address, answer, failures }: ObservedMember): boolean {
+export function isReplaced({ address, answer, failures }: ObservedMember): boolean {
   const reportedId = answer?.id ?? null
   return answer === null ? isOther(failures) : reportedId !== null && address.id !== null && reportedId !== address.id
 }
 
 /** The configured id, or else the one that the server reports. */
-export function idOf({ place: address, answer }: ObservedMember): number | null {
+export function idOf({ address, answer }: ObservedMember): number | null {
   return address.id ?? answer?.id ?? null
 }

@@ -33,24 +33,29 @@ export async function withNonServingLeader(
   const leader = byElimination(members, membership) ?? (await byQuorumPort(candidates, follower, membership, options))
   if (leader === undefined || !(await hasQuorum(follower, options))) return members
   // An election that ended between two responses looks the same, so the members are queried again.
-  const { ask: query = observeMember } = options
+  const { query = observeMember } = options
   const [first, second] = await Promise.all(
-    [leader, follower].map(({ place }) => query({ ...place, admin: null }, options)),
+    [leader, follower].map(({ address }) => query({ ...address, admin: null }, options)),
   )
   if (stateOf(first!) !== 'looking' || stateOf(second!) !== 'following') return members
-  const answer = { ...leader.answer!, state: 'leading', refusesClients: true, blind: [MISSING_LEADER_DATA] } as const
+  const answer = {
+    ...leader.answer!,
+    state: 'leading',
+    refusesClients: true,
+    missingData: [MISSING_LEADER_DATA],
+  } as const
   return members.map((member) => (member === leader ? { ...member, answer } : member))
 }
 
 /** An AdminServer reports the real state, so only a four-letter reply is ambiguous. */
-const isCandidate = ({ place, answer }: ObservedMember): boolean =>
-  answer?.state === 'looking' && answer.via === '4lw' && place.role !== 'observer'
+const isCandidate = ({ address, answer }: ObservedMember): boolean =>
+  answer?.state === 'looking' && answer.via === '4lw' && address.role !== 'observer'
 
 /** Requires every voter to be known, and all but one to follow or to be stopped. */
 function byElimination(members: readonly ObservedMember[], membership: Membership | null): ObservedMember | undefined {
   const voters =
     membership === null
-      ? members.filter(({ place }) => place.role !== 'observer').map((member) => member.place.role && member)
+      ? members.filter(({ address }) => address.role !== 'observer').map((member) => member.address.role && member)
       : votersOf(membership).map(({ id }) => members.find((member) => idOf(member) === Number(id)))
   const left = voters.filter((voter) => voter == null || !cannotLead(voter))
   const [only] = left
@@ -70,7 +75,7 @@ async function byQuorumPort(
   { timeoutMs, routes, signal = new AbortController().signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
   const listens = async (member: ObservedMember): Promise<boolean> => {
-    const { host, quorumPort } = member.place
+    const { host, quorumPort } = member.address
     const listed = membership?.servers.get(BigInt(idOf(member) ?? -1))?.addresses[0]?.quorumPort
     const port = listed ?? quorumPort ?? Number(follower.answer?.settings.get('quorumPort'))
     if (!(port > 0 && port <= 65_535)) return false
@@ -81,11 +86,11 @@ async function byQuorumPort(
   return listening.length === 1 ? listening[0] : undefined
 }
 
-async function hasQuorum({ place, answer }: ObservedMember, options: ObserveOptions): Promise<boolean> {
+async function hasQuorum({ address, answer }: ObservedMember, options: ObserveOptions): Promise<boolean> {
   // The first transaction gives a 3.4 server a log without a snapshot, on which 3.5 does not start.
   if (answer?.version?.startsWith('3.4.') && counterOf(answer.zxid ?? 0n) === 0n) return true
-  const at = clientEndpoint({ place, tls: options.tls })
+  const at = clientEndpoint({ address, tls: options.tls })
   if (at === null) return false
   const { probeSession } = await import('../client/session-probe.ts')
-  return typeof (await probeSession({ host: place.host, ...at }, options)) === 'number'
+  return typeof (await probeSession({ host: address.host, ...at }, options)) === 'number'
 }

@@ -16,11 +16,11 @@ import type { ObservedMember, ObserveOptions } from './model.ts'
 
 export interface MemberQuery {
   readonly command: string
-  readonly word: string
+  readonly fourLetterWord: string
   /** Each client port has its own response. */
   readonly everyPort?: boolean
   /** The four-letter command reports more than the AdminServer. */
-  readonly wordFirst?: boolean
+  readonly preferFourLetter?: boolean
 }
 
 export interface AdminResponse {
@@ -49,7 +49,7 @@ export interface Unreported {
 export interface QueryResult {
   readonly answer: AdminResponse | FourLetterResponse | null
   /** Why the response is missing, entirely or for one client port. */
-  readonly untold: readonly Unreported[]
+  readonly unreported: readonly Unreported[]
 }
 
 /** A longer response is requested with the four-letter command, whose output is parsed line by line. */
@@ -69,11 +69,13 @@ export async function queryMember(
   member: ObservedMember,
   { timeoutMs, tls, admin, routes, signal }: QueryOptions,
 ): Promise<QueryResult> {
-  if (member.answer === null) return { answer: null, untold: [{ why: 'the server does not respond', setting: null }] }
-  if (isKeeper(member)) return { answer: null, untold: [{ why: `this is not supported for ${KEEPER}`, setting: null }] }
+  if (member.answer === null)
+    return { answer: null, unreported: [{ why: 'the server does not respond', setting: null }] }
+  if (isKeeper(member))
+    return { answer: null, unreported: [{ why: `this is not supported for ${KEEPER}`, setting: null }] }
   const last: Limited = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
   const first: Limited = { ...last, deadline: last.deadline - timeoutMs / 3 }
-  if (query.wordFirst) {
+  if (query.preferFourLetter) {
     const result = await queryPorts(query, member, first)
     return result.answer === null ? ((await queryAdminServer(query, member, last)) ?? result) : result
   }
@@ -83,14 +85,14 @@ export async function queryMember(
 /** Tries HTTP and then HTTPS. Returns null if the AdminServer does not run the command. */
 async function queryAdminServer(
   { command }: MemberQuery,
-  { place: { admin }, answer }: ObservedMember,
+  { address: { admin }, answer }: ObservedMember,
   limited: Limited,
 ): Promise<QueryResult | null> {
   if (answer?.via !== 'admin' || admin === null) return null
   const options = { ...limited, timeoutMs: restMs(limited), maxBytes: MAX_JSON_BYTES }
   const reply = await queryAdmin(admin, command, options).catch(() => null)
   if (reply === null || reply.error !== null) return null
-  return { answer: { via: 'admin', body: reply.body }, untold: [] }
+  return { answer: { via: 'admin', body: reply.body }, unreported: [] }
 }
 
 interface Port {
@@ -101,17 +103,17 @@ interface Port {
 async function queryPorts(query: MemberQuery, member: ObservedMember, limited: Limited): Promise<QueryResult> {
   const all = portsOf(member, limited.tls)
   const queried = query.everyPort ? all : all.slice(0, 1)
-  if (queried.length === 0) return { answer: null, untold: [{ why: 'the client port is unknown', setting: null }] }
-  const replies = await Promise.all(queried.map((port) => queryPort(query, member.place.host, port, limited)))
+  if (queried.length === 0) return { answer: null, unreported: [{ why: 'the client port is unknown', setting: null }] }
+  const replies = await Promise.all(queried.map((port) => queryPort(query, member.address.host, port, limited)))
   const ports = replies.flatMap((reply) => ('text' in reply ? [reply] : []))
   const unreported = replies.flatMap((reply) => ('why' in reply ? [reply] : []))
-  return { answer: ports.length === 0 ? null : { via: '4lw', ports }, untold: unreported }
+  return { answer: ports.length === 0 ? null : { via: '4lw', ports }, unreported }
 }
 
 /** The plaintext port comes first. Ports that were not specified are taken from the member's reported settings. */
-function portsOf({ place, answer }: ObservedMember, tls: TlsMaterial | null): readonly Port[] {
-  const plain = place.clientPort ?? portFrom(answer?.settings.get('clientPort'))
-  const secure = place.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
+function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): readonly Port[] {
+  const plain = address.clientPort ?? portFrom(answer?.settings.get('clientPort'))
+  const secure = address.securePort ?? portFrom(answer?.settings.get('secureClientPort'))
   return [
     ...(plain === null ? [] : [{ port: plain, tls: null }]),
     ...(secure === null ? [] : [{ port: secure, tls: tls ?? {} }]),
@@ -124,7 +126,7 @@ function portFrom(text: string | undefined): number | null {
 }
 
 async function queryPort(
-  { word, command }: MemberQuery,
+  { fourLetterWord, command }: MemberQuery,
   host: string,
   { port, tls }: Port,
   limited: Limited,
@@ -135,8 +137,13 @@ async function queryPort(
   }
   const bounds = { timeoutMs: restMs(limited), maxBytes: MAX_TEXT_BYTES, signal: limited.signal }
   try {
-    const text = await fourLetterCommand(host, port, word, { ...bounds, routes: limited.routes, tls, onLocalPort })
-    if (isNotAllowed(text, word)) return notAllowed(word, command)
+    const text = await fourLetterCommand(host, port, fourLetterWord, {
+      ...bounds,
+      routes: limited.routes,
+      tls,
+      onLocalPort,
+    })
+    if (isNotAllowed(text, fourLetterWord)) return notAllowed(fourLetterWord, command)
     if (text.startsWith(NOT_SERVING)) return { why: 'the server is not serving requests', setting: null }
     return { text, secure: tls !== null, localPort }
   } catch (error) {
@@ -145,7 +152,7 @@ async function queryPort(
   }
 }
 
-function notAllowed(word: string, command: string): Unreported {
-  const why = `${word} is not in the whitelist, and the AdminServer does not answer ${command}`
-  return { why, setting: `4lw.commands.whitelist=srvr,mntr,conf,${word}` }
+function notAllowed(fourLetterWord: string, command: string): Unreported {
+  const why = `${fourLetterWord} is not in the whitelist, and the AdminServer does not answer ${command}`
+  return { why, setting: `4lw.commands.whitelist=srvr,mntr,conf,${fourLetterWord}` }
 }

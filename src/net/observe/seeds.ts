@@ -23,7 +23,7 @@ export async function querySeeds(
   addresses: readonly MemberAddress[],
   options: ObserveOptions,
 ): Promise<ObservedMember[]> {
-  const { ask: query = observeMember, tls, timeoutMs } = options
+  const { query = observeMember, tls, timeoutMs } = options
   const [name] = addresses
   // A certificate is verified against the name, so TLS connections keep it.
   const hosts =
@@ -31,7 +31,7 @@ export async function querySeeds(
   if (hosts.length < 2) return Promise.all(addresses.map((endpoint) => query(endpoint, options)))
   const members = await Promise.all(hosts.map((host) => query({ ...atHost(name!, host), expanded: true }, options)))
   const standalone = members.find(({ answer }) => answer?.state === 'standalone')
-  return standalone === undefined ? members : [{ ...standalone, place: name! }]
+  return standalone === undefined ? members : [{ ...standalone, address: name! }]
 }
 
 /** The addresses of one family, so that a host with IPv4 and IPv6 counts once. */
@@ -47,7 +47,7 @@ const atHost = (endpoint: MemberAddress, host: string): MemberAddress => ({
 })
 
 export async function identifySeeds(seeds: readonly ObservedMember[], options: ObserveOptions): Promise<Identified> {
-  const { ask: query = observeMember, met: knownMembers = {} } = options
+  const { query = observeMember, knownMembers = {} } = options
   const direct = await identify(seeds, true, options)
   if (direct.membership !== null) return direct
   const addresses = rememberedAddresses(seeds, knownMembers)
@@ -56,8 +56,10 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
     return other === undefined ? withoutRepeats(direct) : identify([other], true, options)
   }
   const others = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
-  const members = direct.known.filter(({ place: endpoint }) => addressKey(endpoint) in knownMembers)
-  const silent = direct.known.filter((seed) => !members.includes(seed) && seed.answer === null && !seed.place.expanded)
+  const members = direct.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
+  const silent = direct.known.filter(
+    (seed) => !members.includes(seed) && seed.answer === null && !seed.address.expanded,
+  )
   // A server from an earlier run that does not respond may have been removed. It is retried only if it is a member.
   const answering = others.filter(({ answer }) => answer !== null)
   const found = answering.length === 0 ? direct : await identify([...answering, ...members, ...silent], true, options)
@@ -71,10 +73,10 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
 /** The latest address of each server that an earlier run found, except the seeds. */
 function rememberedAddresses(
   seeds: readonly ObservedMember[],
-  knownMembers: NonNullable<ObserveOptions['met']>,
+  knownMembers: NonNullable<ObserveOptions['knownMembers']>,
 ): MemberAddress[] {
-  const named = new Set(seeds.map(({ place: endpoint }) => knownMembers[addressKey(endpoint)]?.id))
-  const secure = seeds[0]?.place.clientPort === null
+  const named = new Set(seeds.map(({ address: endpoint }) => knownMembers[addressKey(endpoint)]?.id))
+  const secure = seeds[0]?.address.clientPort === null
   const byId = groupBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
     const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
@@ -89,7 +91,7 @@ function rememberedAddresses(
 function withoutRepeats(identified: Identified): Identified {
   const [first] = identified.known
   const state = first?.answer?.state
-  const isOne = ({ place: endpoint, answer }: ObservedMember): boolean =>
+  const isOne = ({ address: endpoint, answer }: ObservedMember): boolean =>
     endpoint.expanded === true && answer?.state === state
   return state !== undefined && state !== 'looking' && identified.known.every(isOne)
     ? { ...identified, known: [first!] }
@@ -100,10 +102,10 @@ const BACKEND_ATTEMPTS = 5
 
 /** A load balancer may have chosen a member that does not serve. Its next connections then reach one that does. */
 async function servingBackend(
-  { place: endpoint, answer, failures }: ObservedMember,
+  { address: endpoint, answer, failures }: ObservedMember,
   { tls, timeoutMs, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
-  const at = clientEndpoint({ place: endpoint, tls })
+  const at = clientEndpoint({ address: endpoint, tls })
   if (answer?.state !== 'looking' || at === null) return undefined
   const options = { timeoutMs: timeoutMs / BACKEND_ATTEMPTS, tls: at.tls, routes, signal }
   for (let i = 0; i < BACKEND_ATTEMPTS; i++) {
@@ -112,7 +114,7 @@ async function servingBackend(
     const fields = srvrFields(reply)
     const state = stateFrom(fields?.get('Mode'))
     const version = versionFrom(fields?.get('Zookeeper version'))
-    if (state !== undefined) return { place: endpoint, failures, answer: { ...answer, state, version } }
+    if (state !== undefined) return { address: endpoint, failures, answer: { ...answer, state, version } }
   }
   return undefined
 }

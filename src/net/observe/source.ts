@@ -7,7 +7,7 @@ import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Sou
 export interface SourceContext
   extends Pick<ObserveOptions, 'sasl' | 'admin' | 'routes'>,
     Pick<ExchangeOptions, 'onServerTime'> {
-  readonly place: MemberAddress
+  readonly address: MemberAddress
   readonly tls: TlsMaterial | null
   /** By `performance.now()`. Later responses are ignored. */
   readonly deadline: number
@@ -26,26 +26,26 @@ const MAX_BYTES = 512 << 10
 
 /** The port for four-letter commands: the plaintext client port, or else the TLS port. Null if neither is known. */
 export function clientEndpoint({
-  place,
+  address,
   tls,
-}: Pick<SourceContext, 'place' | 'tls'>): { port: number; tls: TlsMaterial | null } | null {
-  if (place.clientPort !== null) return { port: place.clientPort, tls: null }
-  return place.securePort === null ? null : { port: place.securePort, tls: tls ?? {} }
+}: Pick<SourceContext, 'address' | 'tls'>): { port: number; tls: TlsMaterial | null } | null {
+  if (address.clientPort !== null) return { port: address.clientPort, tls: null }
+  return address.securePort === null ? null : { port: address.securePort, tls: tls ?? {} }
 }
 
 /** Where a session is opened. Sessions carry credentials and data, so with TLS settings they never use plaintext. */
 export function sessionEndpoint(
-  { place, answer }: Pick<ObservedMember, 'place'> & Partial<Pick<ObservedMember, 'answer'>>,
+  { address, answer }: Pick<ObservedMember, 'address'> & Partial<Pick<ObservedMember, 'answer'>>,
   tls: TlsMaterial | null,
 ): ReturnType<typeof clientEndpoint> {
-  if (tls === null || place.clientPort === null) return clientEndpoint({ place, tls })
+  if (tls === null || address.clientPort === null) return clientEndpoint({ address, tls })
   const reported = Number(answer?.settings.get('secureClientPort'))
   // With client.portUnification, the plaintext port also accepts TLS.
-  return { port: reported > 0 ? reported : (place.securePort ?? place.clientPort), tls }
+  return { port: reported > 0 ? reported : (address.securePort ?? address.clientPort), tls }
 }
 
-export function noClientPort({ place }: Pick<SourceContext, 'place'>): ZkopsError {
-  return new ZkopsError('server.no-port', `the client port of server ${place.id ?? place.host} is unknown`, {
+export function noClientPort({ address }: Pick<SourceContext, 'address'>): ZkopsError {
+  return new ZkopsError('server.no-port', `the client port of server ${address.id ?? address.host} is unknown`, {
     hint: 'Specify the port in the server.N entry (server.N=host:2888:3888;2181), in the inventory or in --connect.',
   })
 }

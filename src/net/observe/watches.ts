@@ -21,15 +21,19 @@ export interface WatchSummary {
 export interface SummaryReport {
   readonly via: 'admin' | '4lw' | null
   readonly summary: WatchSummary | null
-  readonly untold: readonly Unreported[]
+  readonly unreported: readonly Unreported[]
 }
 
 export async function readWatchSummary(member: ObservedMember, options: QueryOptions): Promise<SummaryReport> {
-  const { answer, untold } = await queryMember({ command: 'watch_summary', word: 'wchs' }, member, options)
-  if (answer === null) return { via: null, summary: null, untold }
+  const { answer, unreported } = await queryMember(
+    { command: 'watch_summary', fourLetterWord: 'wchs' },
+    member,
+    options,
+  )
+  if (answer === null) return { via: null, summary: null, unreported }
   const summary = answer.via === 'admin' ? summaryOfBody(answer.body) : summaryOfText(answer.ports[0]!.text)
-  if (summary !== null) return { via: answer.via, summary, untold }
-  return { via: null, summary: null, untold: [{ why: 'cannot parse the response to wchs', setting: null }] }
+  if (summary !== null) return { via: answer.via, summary, unreported }
+  return { via: null, summary: null, unreported: [{ why: 'cannot parse the response to wchs', setting: null }] }
 }
 
 export function summaryOfText(text: string): WatchSummary | null {
@@ -51,12 +55,16 @@ export async function readWatches(
   member: ObservedMember,
   options: QueryOptions,
   onWatch: OnWatch,
-): Promise<Pick<SummaryReport, 'via' | 'untold'>> {
-  const { answer, untold } = await queryMember({ command: 'watches_by_path', word: 'wchp' }, member, options)
-  if (answer === null) return { via: null, untold }
+): Promise<Pick<SummaryReport, 'via' | 'unreported'>> {
+  const { answer, unreported } = await queryMember(
+    { command: 'watches_by_path', fourLetterWord: 'wchp' },
+    member,
+    options,
+  )
+  if (answer === null) return { via: null, unreported }
   if (answer.via === '4lw') watchesOfText(answer.ports[0]!.text, onWatch)
   else watchesOfBody(answer.body, onWatch)
-  return { via: answer.via, untold }
+  return { via: answer.via, unreported }
 }
 
 export function watchesOfText(text: string, onWatch: OnWatch): void {

@@ -39,7 +39,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
   const { signal, progress } = options
   const installation = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
   const scratch = await temporaryDirectory('zkops-drill-')
-  const output = join(scratch.folder, 'data')
+  const output = join(scratch.directory, 'data')
   const request = { ...options, at: options.at ?? {}, output, zookeeper: installation.version, acceptLoss: false }
   const { fetched, draft } = await restoredTree(catalog, { ...request, sessions: 'keep' })
   try {
@@ -47,7 +47,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
     const { juteMaxbuffer } = fetched
     const sessions = new Map([...draft.content.sessions.keys()].map((id) => [id, FROZEN_MS]))
     const content = await withMembership({ ...draft.content, sessions }, '', fetched.directory)
-    await writeRestored({ content, name: draft.name }, [{ folder: '', files: [] }], {
+    await writeRestored({ content, name: draft.name }, [{ subdirectory: '', files: [] }], {
       ...options,
       output,
       juteMaxbuffer,
@@ -73,7 +73,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
     const sandbox = await findSandbox(name)
     try {
       // The expected tree comes from the stored objects, and not from the snapshot that the server has loaded.
-      const input = await openInput({ place: fetched.directory, juteMaxbuffer, signal, progress }, 'tree')
+      const input = await openInput({ location: fetched.directory, juteMaxbuffer, signal, progress }, 'tree')
       const expected = await openOfflineTree(input)
       const live = {
         connect: `127.0.0.1:${sandbox.servers[0]!.clientPort}`,
@@ -81,7 +81,7 @@ export async function drill(catalog: Catalog, options: DrillOptions): Promise<Ch
         passwordFile: passwordFile(sandbox),
         timeoutMs: 40_000,
       }
-      const context = { signal, ask: async () => '' }
+      const context = { signal, prompt: async () => '' }
       const { count, difference } = await withLiveTree(live, context, { path: '/', sync: false, progress }, (served) =>
         compareServed(expected, served),
       )

@@ -5,7 +5,7 @@
 import type { Base, History } from '../../backup/history.ts'
 import { type FetchContext, materialize } from '../../backup/materialize.ts'
 import type { Repository } from '../../backup/repository.ts'
-import { restoreProved } from '../../datadir/read/proved-restore.ts'
+import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
@@ -47,19 +47,19 @@ export async function findMixture(
   try {
     const options = { ...context, juteMaxbuffer }
     const directories = { snapshots: [directory], logs: [directory], trustEmpty: true }
-    const { tree } = await restoreProved({ ...options, ...directories, until: { zxid: base.fromZxid } })
+    const { tree } = await restoreVerified({ ...options, ...directories, until: { zxid: base.fromZxid } })
     const replay = new StrictReplay(tree)
-    for await (const batch of (await openLogs({ ...options, places: [directory] })).read()) {
+    for await (const batch of (await openLogs({ ...options, logPaths: [directory] })).read()) {
       for (let row = 0; batch.kind === 'records' && row < batch.count; row++) {
         const at = batch.table[2 * row]! + FIELD.session
         const txn = decodeTxn(batch.bytes, at, at + batch.table[2 * row + 1]!)
         const { zxid } = txn.header
         if (zxid <= base.fromZxid) continue
-        const misfit = replay.apply(txn)
-        if (misfit === undefined) continue
+        const conflict = replay.apply(txn)
+        if (conflict === undefined) continue
         const boundary = boundaries.findLast(({ fromZxid }) => fromZxid <= zxid)
         // In an ensemble, a local session can write without a createSession record in the logs.
-        if (misfit === 'tree' || boundary?.log.committed) return boundary?.log.first.timeMs
+        if (conflict === 'tree' || boundary?.log.committed) return boundary?.log.first.timeMs
       }
     }
     return undefined

@@ -34,7 +34,7 @@ export interface Verified {
 
 /** Links to the files of one replay, in a temporary directory. */
 interface Links {
-  readonly places: ReplayDirectories
+  readonly directories: ReplayDirectories
   readonly bytes: number
   /** The name of a file that no longer exists. */
   readonly purged: string | undefined
@@ -108,7 +108,7 @@ export class SourceReplay {
   async #start(listing: Listing): Promise<void> {
     this.#earlySnapshot = listing.snapshots.at(-1)
     this.#earlyLinks = await linkFiles(this.#source, listing.snapshots.slice(-1), listing)
-    const { places: replayDirectories, bytes, purged } = this.#earlyLinks
+    const { directories: replayDirectories, bytes, purged } = this.#earlyLinks
     if (purged === undefined) this.#early = await this.#startEarly(replayDirectories, bytes)
   }
 
@@ -136,7 +136,7 @@ export class SourceReplay {
     try {
       links = await linkFiles(this.#source, snapshots, listing)
       if (links.purged !== undefined) return skipped(`${links.purged} was purged before it could be replayed`)
-      return verifiedOf(await run({ ...request, ...links.places }), snapshots.at(-1)?.zxid ?? 0n)
+      return verifiedOf(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
       if (isDiskFull(error)) return skipped(`${tmpdir()} is full`)
       if (!isKind(error, 'input')) throw error
@@ -151,17 +151,17 @@ export class SourceReplay {
 async function linkFiles(source: Source, snapshots: readonly SourceFile[], listing: Listing): Promise<Links> {
   const from = listing.logs.findLastIndex(({ zxid }) => zxid <= (snapshots[0]?.zxid ?? 0n) + 1n)
   const logs = listing.logs.slice(Math.max(0, from))
-  const { folder: linkDirectory, remove } = await temporaryDirectory('zkops-backup-')
+  const { directory: linkDirectory, remove } = await temporaryDirectory('zkops-backup-')
   const replayDirectories = { snapshots: [linkDirectory], logs: logs.length === 0 ? [] : [linkDirectory] }
   let bytes = 0
   try {
     for (const file of [...snapshots, ...logs]) {
       const path = await source.open(file)
-      if (path === undefined) return { places: replayDirectories, bytes, purged: file.name, remove }
+      if (path === undefined) return { directories: replayDirectories, bytes, purged: file.name, remove }
       await symlink(resolve(path), join(linkDirectory, file.name))
       bytes += (await stat(path).catch(() => undefined))?.size ?? 0
     }
-    return { places: replayDirectories, bytes, purged: undefined, remove }
+    return { directories: replayDirectories, bytes, purged: undefined, remove }
   } catch (error) {
     await remove()
     throw error

@@ -1,7 +1,7 @@
 /* Replays a directory to its end and verifies the result against its digests. */
 import { backupFinding } from '../../backup/findings.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
-import { restoreProved } from '../../datadir/read/proved-restore.ts'
+import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import type { RestoreOptions } from '../../datadir/read/restore.ts'
 import type { Finding } from '../../support/finding.ts'
 import { type BuildProof, proofOf, restoreRisks } from '../snapshot/build/proof.ts'
@@ -18,7 +18,7 @@ export const VERDICTS = { proved: true, partly: null, unproved: null, differs: f
 
 /** Throws `input.*`. */
 export async function replay(request: ReplayRequest): Promise<Replayed> {
-  const restored = await restoreProved({ ...request, trustEmpty: true })
+  const restored = await restoreVerified({ ...request, trustEmpty: true })
   const zxid = restored.proof.toZxid
   // Gaps and fuzzy snapshots have already been checked against the history.
   const digestRefusals = restoreRisks(restored, { until: request.until ?? {}, zxid }).filter(

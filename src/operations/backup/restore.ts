@@ -83,8 +83,8 @@ function planRestore(
   const known = BigInt(Math.max(catalog.state(0).acceptedEpoch, Number(epochOf(zxid)), ...epochs))
   const epoch = wanted && raisedEpoch(known, options.epoch)
   const release = releaseFor(options.zookeeper ?? (tree.lookup('/zookeeper/config') ? undefined : '3.4'))
-  const { made: generatedMembers, refused: rejected } =
-    wanted === undefined ? { made: [], refused: null } : generateMembers(wanted, release, options, draft.required)
+  const { generated: generatedMembers, refused: rejected } =
+    wanted === undefined ? { generated: [], refused: null } : generateMembers(wanted, release, options, draft.required)
   const launcher = wanted === undefined ? launcherTexts(draft.required) : []
   const serverEntries = generatedMembers.map(({ own }) => `server.${own.id}=${own.value}`)
   const step = (action: string, target: string, detail: string) => ({
@@ -179,7 +179,7 @@ function planRestore(
     const shared = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }, ...texts]
     const directories = subdirectories.map(
       (subdirectory, i): DataDirectory => ({
-        folder: subdirectory,
+        subdirectory,
         files: [...shared, ...(generatedMembers[i]?.files ?? [])],
       }),
     )

@@ -39,10 +39,10 @@ export async function restoredTree(catalog: Catalog, options: RestoredTreeOption
 
 async function attempt(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
   const fetched = await fetchPointInTime(catalog, options)
-  const { directory: place, juteMaxbuffer, objects } = fetched
-  const logs = objects.some((object) => 'last' in object) ? [place] : []
+  const { directory: location, juteMaxbuffer, objects } = fetched
+  const logs = objects.some((object) => 'last' in object) ? [location] : []
   try {
-    const draft = await draftTree({ ...options, place, logs, until: {}, compression: 'none', juteMaxbuffer })
+    const draft = await draftTree({ ...options, location, logs, until: {}, compression: 'none', juteMaxbuffer })
     const timeMs = await findMixture(catalog.repository, { ...fetched, toZxid: fetched.zxid }, draft.proof, options)
     if (timeMs === undefined || !catalog.addRollback({ timeline: fetched.timeline, timeMs })) return { fetched, draft }
   } catch (error) {
@@ -67,7 +67,7 @@ export async function withMembership<T extends SnapshotContent>(
   if (row === 0) return content
   const file = join(directory, 'membership')
   await writeFile(file, text, { mode: 0o600 }).catch((error) => Promise.reject(temporaryError(error)))
-  const place = { source: sources.length, offset: 0, length: Buffer.byteLength(text) }
-  const kernel = { ...tree.kernel, value: (one: number) => (one === row ? place : tree.kernel.value(one)) }
+  const location = { source: sources.length, offset: 0, length: Buffer.byteLength(text) }
+  const kernel = { ...tree.kernel, value: (one: number) => (one === row ? location : tree.kernel.value(one)) }
   return { ...content, tree: { ...tree, kernel }, sources: [...sources, file] }
 }

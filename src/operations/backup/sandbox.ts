@@ -33,7 +33,7 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
   const { source, signal, progress } = options
   const { version } = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
   const scratch = await temporaryDirectory('zkops-seed-')
-  const output = join(scratch.folder, 'data')
+  const output = join(scratch.directory, 'data')
   const request = { signal, progress, output, at: options.at ?? {}, timeline: source.timeline, zookeeper: version }
   try {
     const needs = await withRepository(await backupSettings(source), options, async (repository) => {
@@ -56,7 +56,7 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
         }
         const files = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }]
         const content = await withMembership(draft.content, '', fetched.directory)
-        await writeRestored({ content, name: draft.name }, [{ folder: '', files }], { ...request, juteMaxbuffer })
+        await writeRestored({ content, name: draft.name }, [{ subdirectory: '', files }], { ...request, juteMaxbuffer })
         return [treeHeapFlag(tree), ...draft.required.map(flagOf)]
       } finally {
         await fetched.remove()

@@ -19,7 +19,7 @@ export async function checkHeap(member: Member, release: Release, signal: AbortS
   const location = { file: member.file, key: '-Xmx' }
   try {
     const { tree } = await openTree(
-      await openInput({ place: dataDir, logDir, juteMaxbuffer, signal, progress: noProgress }, 'tree'),
+      await openInput({ location: dataDir, logDir, juteMaxbuffer, signal, progress: noProgress }, 'tree'),
     )
     return heapFindings(treeSizeOf(tree), heapBytes).map((finding) => {
       const level = finding.severity === 'error' ? 'ERROR' : 'HIGH'

@@ -30,7 +30,7 @@ import type { Finding } from '../../support/finding.ts'
 import { releaseFor } from './lint.ts'
 
 export interface ConvertOptions {
-  readonly place: string
+  readonly path: string
   readonly zookeeper: string | undefined
   readonly layout: Layout
   /** The output directory, or undefined to convert in place. */
@@ -55,14 +55,14 @@ export interface PlannedConvert {
 interface Converted {
   readonly member: Member
   /** The directory that the result is written to. */
-  readonly folder: string
+  readonly directory: string
   readonly dynamicFile: string
   readonly result: ConvertedMember
 }
 
 /** Throws `usage`, `input.*`. */
 export function planConvert(options: ConvertOptions): PlannedConvert {
-  const { place: inputPath, layout, output } = options
+  const { path: inputPath, layout, output } = options
   const release = releaseFor(options.zookeeper)
   if (layout === 'dynamic' && release.minor === 4) throw new ZkopsError('usage', '3.4 has no dynamic file')
   const configs = configsAt(inputPath)
@@ -74,7 +74,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     const env = textOf(member.jvm?.file)
     return {
       member,
-      folder: directory,
+      directory,
       dynamicFile,
       result: convertMember({ member, others, release, layout, dynamicFile, env }),
     }
@@ -93,13 +93,15 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     return { change: refusedChange(change.plan, refused, change.findings), diffs: [], members: [], order: [] }
   }
   const all = converted.flatMap(({ result }) => result.changes)
-  const oldStyle = others.some(({ ensemble }) => [...ensemble.servers.values()].some(({ client }) => client === null))
+  const lacksClientAddresses = others.some(({ ensemble }) =>
+    [...ensemble.servers.values()].some(({ client }) => client === null),
+  )
   const moved = layout !== 'as-is' && all.some(({ key }) => key === 'dynamicConfigFile') ? layout : null
   return {
     change,
     diffs: drafts.flatMap(diffOf),
     members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(shown) })),
-    order: rollingOrder({ release, oldStyle, moved, changes: all }),
+    order: rollingOrder({ release, lacksClientAddresses, moved, changes: all }),
   }
 }
 
@@ -124,7 +126,7 @@ function textOf(file: string | undefined): string | null {
 }
 
 /** A separate output directory gets a complete set of files, so unchanged files are copied. */
-function draftsOf({ member, folder: directory, result }: Converted, copiesAll: boolean): Draft[] {
+function draftsOf({ member, directory, result }: Converted, copiesAll: boolean): Draft[] {
   const { zooCfg, dynamic, env } = result
   const mode = modeLike(member)
   const one = (name: string, content: string | Uint8Array | null) =>
@@ -230,7 +232,7 @@ function findingsOf(converted: readonly Converted[], release: Release): readonly
         .map(({ key, before }) =>
           one('convert.takes-effect', 'warning', `${key}=${shownValue(key, before!)} now takes effect`, { key }),
         ),
-      ...result.byHand.map((key) => one('convert.by-hand', 'warning', `${key} belongs in java.env`, { key })),
+      ...result.manualKeys.map((key) => one('convert.by-hand', 'warning', `${key} belongs in java.env`, { key })),
       ...(ids.length === 0
         ? []
         : [

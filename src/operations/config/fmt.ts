@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import type { FileDiff } from '../../change/files/file-diff.ts'
-import { holds, keptName, restoreCommand } from '../../change/files/kept-file.ts'
+import { hasContent, keptName, restoreCommand } from '../../change/files/kept-file.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readable } from '../../config/files/read-member.ts'
@@ -77,7 +77,7 @@ function draftOf(file: string): Draft {
 }
 
 async function write({ file, properties, bytes, keep }: Draft, done: number): Promise<void> {
-  if (!holds(file, properties.bytes)) {
+  if (!hasContent(file, properties.bytes)) {
     const code = done === 0 ? 'refused.changed' : 'stopped.changed'
     throw new ZkopsError(code, `${file} was modified after zkops read it`, {
       file,

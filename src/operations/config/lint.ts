@@ -31,7 +31,7 @@ import { withUnknownFiles } from './off-host.ts'
 import { ignoredCodes, suppress } from './suppression.ts'
 
 export interface LintOptions {
-  readonly places: readonly string[]
+  readonly paths: readonly string[]
   /** A release or release line. If undefined, all are checked, and the rules use the default or inferred one. */
   readonly zookeeper?: string | undefined
   readonly checkFiles: boolean
@@ -69,7 +69,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const given = assumeRelease(options.zookeeper)
   const releases =
     given.zookeeper === undefined ? RELEASE_LINES.map((line) => releaseOf(line)!) : [releaseFor(given.zookeeper)]
-  const files = [...new Set(options.places.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
+  const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
   const read: Loaded[] = []
   for (const file of files) {
@@ -150,7 +150,7 @@ export async function allVerdicts(
   const names = await resolveForServer(open.flatMap(({ view }) => [...view.unresolved]))
   signal.throwIfAborted()
   for (const one of open) {
-    for (const host of [...one.view.unresolved]) one.view.learn(host, names.get(host)!)
+    for (const host of [...one.view.unresolved]) one.view.addResolved(host, names.get(host)!)
     verdicts.set(one.member, memberVerdicts(one))
   }
   return verdicts

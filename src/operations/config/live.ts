@@ -56,7 +56,7 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
     ]
   }
   const unreportedFindings: Finding[] =
-    own.blind === null
+    own.requiredSetting === null
       ? []
       : [
           {
@@ -65,7 +65,7 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
             level: 'INFO',
             ...location,
             message: `${own.name} does not report its settings`,
-            evidence: { setting: own.blind },
+            evidence: { setting: own.requiredSetting },
           },
         ]
   return [
@@ -143,7 +143,7 @@ export async function diffLive(
   }
   if (own.settings.size === 0) {
     throw new ZkopsError('server.not-allowed', `${own.name} does not report its settings`, {
-      hint: own.blind === null ? undefined : `Set ${own.blind}.`,
+      hint: own.requiredSetting === null ? undefined : `Set ${own.requiredSetting}.`,
     })
   }
   return { b: own.name, differences: differencesOf(member, own, running, release) }

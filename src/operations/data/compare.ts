@@ -123,7 +123,7 @@ export async function compareData(options: CompareDataOptions): Promise<CompareD
   if (read.length < 2) throw new ZkopsError('usage', 'expected at least two directories to compare')
   if ((await Promise.all(read.map(holdsLogs))).every((holds) => !holds)) {
     throw new ZkopsError('input.no-logs', 'none of the directories contains transaction logs (log.<zxid>) to compare', {
-      file: read[0]!.place.directory,
+      file: read[0]!.location.directory,
       hint: "If the logs are in separate directories, pass them with --log-dir, or pass each member's zoo.cfg instead of its directory.",
     })
   }
@@ -145,17 +145,17 @@ export async function compareMembers(
       read.filter((other) => other !== member),
     )
     findings.push(...found.findings)
-    const myid = member.place.layout === undefined ? null : resolveMyid(member.place.layout).value
+    const myid = member.location.layout === undefined ? null : resolveMyid(member.location.layout).value
     const role = myid === null ? null : (ensemble?.servers.get(BigInt(myid))?.role ?? null)
     // A recovery builds a new snapshot, so no server starts on the files of a survivor.
-    const { start = 'serves', faults = [] } = survivors ? {} : await memberFaults(member.place, options)
+    const { start = 'serves', faults = [] } = survivors ? {} : await memberFaults(member.location, options)
     findings.push(...faults.filter(({ code }) => !found.findings.some((known) => known.code === code)))
-    members.push({ ...member, directory: member.place.directory, myid, role, row: found.row, start })
+    members.push({ ...member, directory: member.location.directory, myid, role, row: found.row, start })
   }
   const compared = await compareTrees(members, options)
   const pairs = await comparePairs(members, compared.verdict, options, findings)
   const judged = judgeMembers(members, pairs)
-  const { verdict, zxid, odd } = compared.verdict
+  const { verdict, zxid, divergent } = compared.verdict
   const { wouldWin, directories: rows } = judged
   const choice = await chooseMember({ members, rows, compared, wouldWin, survivors })
   const commonZxid = members.map(({ reach }) => reach.lastZxid).reduce(minOf)
@@ -163,12 +163,12 @@ export async function compareMembers(
   const [first] = pairs.flatMap(({ logs }) => logs.firstDifference ?? []).sort((x, y) => (x.zxid < y.zxid ? -1 : 1))
   const result: CompareDataResult = {
     verdict: worst(pairs, findings.some(({ code }) => code === 'compare.no-logs') ? 'prefix' : 'identical'),
-    data: { verdict, zxid, odd: odd.map((name) => members[Number(name)]!.directory) },
+    data: { verdict, zxid, odd: divergent.map((name) => members[Number(name)]!.directory) },
     common: commonOf(pairs),
     firstDifference: first === undefined ? null : { zxid: first.zxid, path: first.path },
     only: pairs.flatMap(({ a, b, logs }) =>
       logs.only.map((run) => {
-        const [where, lacking] = run.where === a.place.logs ? [a, b] : [b, a]
+        const [where, lacking] = run.where === a.location.logs ? [a, b] : [b, a]
         return { ...run, where: where.directory, lacking: lacking.directory }
       }),
     ),
@@ -190,12 +190,14 @@ export async function compareMembers(
 /** Reads the membership from the most advanced member's snapshot (3.5 and later), or else from a given zoo.cfg. */
 async function ensembleOf(
   read: readonly MemberEpochs[],
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<Ensemble | null> {
-  for (const { place, reach } of [...read].sort((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))) {
+  for (const { location, reach } of [...read].sort((a, b) => (a.reach.lastZxid > b.reach.lastZxid ? -1 : 1))) {
     const membership = reach.snapshot === null ? null : await configIn(reach.snapshot, options)
     if (membership !== null) return membership
-    const { ensemble } = (await isDirectory(place.directory)) ? { ensemble: null } : loadMember(place.directory).member
+    const { ensemble } = (await isDirectory(location.directory))
+      ? { ensemble: null }
+      : loadMember(location.directory).member
     if (ensemble !== null && ensemble.servers.size > 0) return ensemble
   }
   return null
@@ -209,7 +211,7 @@ const CONFLICT_REMEDY =
 async function comparePairs(
   members: readonly ComparedMember[],
   trees: DataVerdict,
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
   findings: Finding[],
 ): Promise<MemberPair[]> {
   const pairs: MemberPair[] = []
@@ -223,7 +225,7 @@ async function comparePairs(
       const names = [a, b].map((member) => `${members.indexOf(member)}`)
       const pair = trees.pairs.find((one) => names.includes(one.a) && names.includes(one.b))
       const sameAt = pair?.verdict === 'same' ? pair.zxid : undefined
-      const sides = [a, b].map(({ place }) => ({ where: place.logs, data: place.snapshots, sameAt }))
+      const sides = [a, b].map(({ location }) => ({ where: location.logs, data: location.snapshots, sameAt }))
       const logs = await compareLogs([sides[0]!, sides[1]!], { ...options, progress: noProgress })
       pairs.push({ a, b, logs: withoutDeadBranches(logs) })
       // Gaps and copies are omitted, because log verify reports them once per log.
@@ -239,9 +241,9 @@ async function comparePairs(
   return pairs
 }
 
-async function holdsLogs({ place }: MemberEpochs): Promise<boolean> {
-  const { logs, folders } = await listLogs(place.logs)
-  return logs.length + folders.length > 0
+async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
+  const { logs, logNamedDirectories } = await listLogs(location.logs)
+  return logs.length + logNamedDirectories.length > 0
 }
 
 function withoutLogs({ directory }: ComparedMember): Finding {

@@ -47,15 +47,15 @@ function ancestorPzxid(znodes: Znodes, path: string): bigint {
 
 /** Up to `unloggedTo`, the member may have applied transactions that were purged or came in a snapshot. */
 async function readDeletions(
-  { place, restored, znodes }: MemberTree,
+  { location, restored, znodes }: MemberTree,
   paths: ReadonlyMap<string, unknown>,
   options: ReadOptions,
 ): Promise<{ readonly logged: ReadonlyMap<string, bigint>; readonly unloggedTo: bigint }> {
   const logged = new Map<string, bigint>()
-  const { snapshots } = await listLogs(place.snapshots)
+  const { snapshots } = await listLogs(location.snapshots)
   const order = orderCheck(snapshots)
   let firstZxid: bigint | undefined
-  const logs = await openLogs({ ...options, places: [place.logs] }).catch((error) => {
+  const logs = await openLogs({ ...options, logPaths: [location.logs] }).catch((error) => {
     if (isCode(error, 'input.no-logs')) return undefined
     throw error
   })

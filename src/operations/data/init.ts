@@ -95,10 +95,10 @@ interface Owner {
 
 /** The first parent directory that root does not own identifies the service user. */
 async function ownerFor(roots: readonly string[]): Promise<Owner> {
-  const around = await Promise.all(roots.map((root) => nearest(resolve(root))))
+  const parentOwners = await Promise.all(roots.map((root) => nearest(resolve(root))))
   const uid = process.getuid?.() ?? 0
   // Only root can change a file's owner.
-  return uid === 0 ? (around.find((one) => one.uid !== 0) ?? around[0]!) : { ...around[0]!, uid }
+  return uid === 0 ? (parentOwners.find((one) => one.uid !== 0) ?? parentOwners[0]!) : { ...parentOwners[0]!, uid }
 }
 
 function rootOwnedFinding(roots: readonly string[]): Finding {
@@ -118,19 +118,20 @@ async function missing(dirPath: string): Promise<readonly string[]> {
 }
 
 async function occupied(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
-  const no = (code: string, why: string): Refusal => ({ code, why, counterexample: null })
+  const refuse = (code: string, why: string): Refusal => ({ code, why, counterexample: null })
   for (const root of new Set([data, logs])) {
     const inside = (await entriesOf(root)) ?? []
     if (inside.includes('myid'))
-      return no('refused.exists', `${join(root, 'myid')} exists: the directory is already initialized`)
+      return refuse('refused.exists', `${join(root, 'myid')} exists: the directory is already initialized`)
     const files = (await entriesOf(join(root, 'version-2'))) ?? []
     if (files.length > 0)
-      return no('refused.exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
+      return refuse('refused.exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
     if (role === 'joiner' && inside.includes('initialize')) {
-      return no('refused.exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
+      return refuse('refused.exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
     }
     const server = inside.length === 0 ? undefined : await runningServer(root)
-    if (server !== undefined) return no('refused.running-server', `a running server is using ${root}: ${server.why}`)
+    if (server !== undefined)
+      return refuse('refused.running-server', `a running server is using ${root}: ${server.why}`)
   }
   return undefined
 }

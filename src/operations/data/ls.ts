@@ -12,7 +12,7 @@ import { notACandidate } from '../../datadir/candidate-snapshot.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
-import type { DataPlace } from '../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { layoutFindings } from '../../datadir/resolve/layout-findings.ts'
 import { logsFrom, type SnapshotFile, snapshotFile } from '../../datadir/snapshot-files.ts'
@@ -68,35 +68,35 @@ export interface DataLsResult {
   readonly findings: readonly Finding[]
 }
 
-export interface DataLsOptions extends Omit<ReadLogsOptions, 'places'>, LayoutOptions {
+export interface DataLsOptions extends Omit<ReadLogsOptions, 'logPaths'>, LayoutOptions {
   readonly verify: boolean
 }
 
 /** Throws `input.*` when a directory cannot be read. */
 export async function listData(options: DataLsOptions): Promise<DataLsResult> {
-  const place = await openInput(options, 'server')
-  const entries = await dataEntries(place)
+  const location = await openInput(options, 'server')
+  const entries = await dataEntries(location)
   const files: Omit<ListedFile, 'loaded'>[] = []
   const findings: Finding[] = []
   for (const entry of entries) {
     const { file, problems } = await listed(entry, options)
     files.push(file)
-    findings.push(...problems, ...locationFindings(entry, place))
+    findings.push(...problems, ...locationFindings(entry, location))
   }
-  const ignoredData = ignoredDataFindings(place, entries, options)
-  const isSeen = !ignoredData.some(({ file }) => file === place.snapshots)
+  const ignoredData = ignoredDataFindings(location, entries, options)
+  const isSeen = !ignoredData.some(({ file }) => file === location.snapshots)
   const loads = loadedOf(isSeen ? files : [])
   const chain = chainOf(files)
   return {
-    directory: place.directory,
-    snapshotDirectory: place.snapshots,
-    logDirectory: place.logs,
+    directory: location.directory,
+    snapshotDirectory: location.snapshots,
+    logDirectory: location.logs,
     verified: options.verify,
     files: files.map((file) => ({ ...file, loaded: file.file === loads.snapshot || loads.logs.includes(file.file) })),
     chain,
     loads,
     findings: [
-      ...layoutFindings(place.layout),
+      ...layoutFindings(location.layout),
       ...findings,
       ...ignoredData,
       ...(isSeen ? chainFindings(chain, loads.snapshot, files) : []),
@@ -136,7 +136,7 @@ async function listedLog(common: Listed['file'], options: DataLsOptions): Promis
     const { tail, ...known } = ends
     return { file: { ...common, ...known, end: tail }, problems: [] }
   }
-  const { files, findings } = await verifyLogs({ ...options, places: [common.file] })
+  const { files, findings } = await verifyLogs({ ...options, logPaths: [common.file] })
   const { usedBytes, firstZxid, lastZxid, records, tail } = files[0]!
   const usable = tail !== 'damaged' && !hasError(findings)
   const file = { ...common, usedBytes, firstZxid, lastZxid, records, end: tail, usable }
@@ -151,8 +151,8 @@ async function listedSnapshot(common: Listed['file'], options: DataLsOptions): P
     const usable = problem === undefined ? null : false
     return { file: { ...common, ...zxids, usable }, problems: problem === undefined ? [] : [problem] }
   }
-  const { result, whole } = await examineSnapshot(snapshot, { ...options, digest: false })
-  const usable = whole && result.serverAccepts
+  const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
+  const usable = isIntact && result.serverAccepts
   const problems = result.findings.filter(({ severity }) => severity !== 'info')
   return { file: { ...common, ...zxids, records: result.nodes, usedBytes: common.bytes, usable }, problems }
 }
@@ -168,7 +168,7 @@ function candidateProblem(snapshot: SnapshotFile): Finding | undefined {
 
 /** Reports data that a server ignores: files next to version-2, or a version-2 nested in another. */
 function ignoredDataFindings(
-  { snapshots }: DataPlace,
+  { snapshots }: DataLocation,
   entries: readonly DataEntry[],
   { directory, config }: LayoutOptions,
 ): readonly Finding[] {
@@ -186,10 +186,10 @@ function ignoredDataFindings(
   }))
 }
 
-function locationFindings({ file, kind, misplaced, stray }: DataEntry, place: DataPlace): Finding[] {
+function locationFindings({ file, kind, misplaced, stray }: DataEntry, location: DataLocation): Finding[] {
   const findings: Finding[] = []
   if (misplaced) {
-    const [kindName, expectedDirectory] = kind === 'log' ? ['log', place.logs] : ['snapshot', place.snapshots]
+    const [kindName, expectedDirectory] = kind === 'log' ? ['log', location.logs] : ['snapshot', location.snapshots]
     findings.push({
       code: 'data.misplaced',
       severity: 'error',

@@ -2,10 +2,10 @@
 
 import type { Acl } from '../../change/znodes/model.ts'
 import { listLogs } from '../../datadir/log-files.ts'
-import { restoreProved } from '../../datadir/read/proved-restore.ts'
+import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import type { Restored } from '../../datadir/read/restore.ts'
-import type { DataPlace } from '../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { logsFrom } from '../../datadir/snapshot-files.ts'
 import { crc32 } from '../../formats/checksum/crc32.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
@@ -27,8 +27,8 @@ import type { ZnodeState } from '../../tree/verdict/history.ts'
 import { readRun } from '../log/repair/run-paths.ts'
 import { salvageWithRaisedLimit } from '../log/repair/salvaged.ts'
 
-export type ReadOptions = Omit<ReadLogsOptions, 'places'>
-type MemberDirectories = Pick<DataPlace, 'snapshots' | 'logs'>
+export type ReadOptions = Omit<ReadLogsOptions, 'logPaths'>
+type MemberDirectories = Pick<DataLocation, 'snapshots' | 'logs'>
 
 export interface Znodes {
   /** The last zxid that could be read. */
@@ -57,7 +57,7 @@ export interface RestoredTree extends Znodes {
 }
 
 export interface MemberTree {
-  readonly place: MemberDirectories
+  readonly location: MemberDirectories
   /** Null if no snapshot can be loaded. */
   readonly restored: RestoredTree | null
   readonly znodes: Znodes
@@ -97,24 +97,26 @@ function storedAcl(bytes: Uint8Array): readonly Acl[] {
 }
 
 /** Throws `input.*` if a log cannot be opened. */
-export async function readMemberTree(place: MemberDirectories, options: ReadOptions): Promise<MemberTree> {
-  const restored = await restoreTree(place, options)
-  if (restored?.isIntact) return { place, restored, znodes: restored }
+export async function readMemberTree(location: MemberDirectories, options: ReadOptions): Promise<MemberTree> {
+  const restored = await restoreTree(location, options)
+  if (restored?.isIntact) return { location, restored, znodes: restored }
   const base = restored ?? { zxid: 0n, completeZxid: 0n, paths: () => [], get: () => null }
-  return { place, restored, znodes: await withLaterWrites(base, place, options) }
+  return { location, restored, znodes: await withLaterWrites(base, location, options) }
 }
 
 /** The tree at `zxid` or before it (default: the last one); null if no snapshot is usable. Throws `input.*`. */
 export async function restoreTree(
-  place: MemberDirectories,
+  location: MemberDirectories,
   options: ReadOptions,
   zxid?: bigint,
 ): Promise<RestoredTree | null> {
   const { juteMaxbuffer, signal, progress } = options
-  const logs = (await listLogs(place.logs)).logs.length === 0 ? [] : [place.logs]
+  const logs = (await listLogs(location.logs)).logs.length === 0 ? [] : [location.logs]
   const until = zxid === undefined ? {} : { zxid }
   try {
-    return treeOf(await restoreProved({ snapshots: [place.snapshots], logs, until, juteMaxbuffer, signal, progress }))
+    return treeOf(
+      await restoreVerified({ snapshots: [location.snapshots], logs, until, juteMaxbuffer, signal, progress }),
+    )
   } catch (error) {
     if (isCode(error, 'input.no-snapshots')) return null
     throw error
@@ -127,7 +129,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
   kernel.digestIn('utf8', true)
   const aclLists = [...kernel.acls(), [OPEN_ACL_REF, OPEN_ACL_BYTES] as const]
   const acls = new Map(aclLists.map(([id, bytes]) => [id, crc32(bytes)]))
-  const aclPrints = new Map(aclLists.map(([id, bytes]) => [id, aclFingerprint(storedAcl(bytes))]))
+  const aclFingerprints = new Map(aclLists.map(([id, bytes]) => [id, aclFingerprint(storedAcl(bytes))]))
   const aclOf = (row: number): number => acls.get(kernel.aclId(row)) ?? 0
   const aclSum = kernel.rows().reduce((sum, row) => (sum + Math.imul(kernel.digestOf(row), aclOf(row))) | 0, 0)
   const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
@@ -161,7 +163,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
       const ephemeral = nodeKind(ephemeralOwner) === 'ephemeral'
       const checksum = `${kernel.digestWithPzxid(row, 0n)} ${aclOf(row)}`
       const value = withoutStat(kernel.digestOf(row), statBytesOf(stat, true))
-      const acl = aclPrints.get(kernel.aclId(row))
+      const acl = aclFingerprints.get(kernel.aclId(row))
       const created = { zxid: czxid, timeMs: ctime }
       return { created, mzxid, mtime, pzxid, version, aversion, ephemeral, checksum, value, acl }
     },
@@ -169,12 +171,12 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
 }
 
 /** A replay stops at damage, so the later records are applied only to the stats. */
-async function withLaterWrites(base: Znodes, place: MemberDirectories, given: ReadOptions): Promise<Znodes> {
+async function withLaterWrites(base: Znodes, location: MemberDirectories, given: ReadOptions): Promise<Znodes> {
   const later = new Map<string, ZnodeState | null>()
   const laterDeletions = new Map<string, bigint>()
   const get = (path: string): ZnodeState | null => (later.has(path) ? later.get(path)! : base.get(path))
   const { all, options } = await salvageWithRaisedLimit(
-    logsFrom((await listLogs(place.logs)).logs, base.zxid + 1n),
+    logsFrom((await listLogs(location.logs)).logs, base.zxid + 1n),
     given,
   )
   let { zxid } = base

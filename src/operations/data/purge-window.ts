@@ -21,16 +21,16 @@ export async function anchorOf(
   snapshots: readonly SnapshotFile[],
   { keep, since, ...options }: AnchorOptions,
   findings: Finding[],
-): Promise<{ anchor?: SnapshotFile; wholeFrom?: bigint; counted: number }> {
+): Promise<{ anchor?: SnapshotFile; consistentFrom?: bigint; counted: number }> {
   let counted = 0
   if (since === null) return { counted }
   for (const snapshot of snapshots) {
     if (snapshot.stray || (since !== undefined && snapshot.nameZxid! > since)) continue
-    const { result, whole } = await examineSnapshot(snapshot, { ...options, digest: true })
+    const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
     // If the name has a higher zxid than the contents, a purge would delete the only copy of the transactions between.
-    const claimsMore = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
-    if (!whole || result.verdict !== 'valid' || !result.serverAccepts || claimsMore !== undefined) {
-      const { message } = claimsMore ?? result.findings[0] ?? { message: 'a server cannot load it' }
+    const nameMismatch = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
+    if (!isIntact || result.verdict !== 'valid' || !result.serverAccepts || nameMismatch !== undefined) {
+      const { message } = nameMismatch ?? result.findings[0] ?? { message: 'a server cannot load it' }
       findings.push({
         code: 'purge.bad-snapshot',
         severity: 'warning',
@@ -44,7 +44,7 @@ export async function anchorOf(
     const consistentFrom = maxOf(snapshot.nameZxid!, result.fuzzy?.toZxid ?? 0n)
     if (since !== undefined && consistentFrom > since) continue
     counted++
-    if (since !== undefined || counted === keep) return { anchor: snapshot, wholeFrom: consistentFrom, counted }
+    if (since !== undefined || counted === keep) return { anchor: snapshot, consistentFrom, counted }
   }
   return { counted }
 }

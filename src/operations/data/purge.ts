@@ -21,7 +21,7 @@ import { changeLockFor } from '../../change/files/change-lock.ts'
 import { type LogFile, listLogs, rootOf } from '../../datadir/log-files.ts'
 import { openFileCheck } from '../../datadir/open-file-check.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
-import type { DataPlace } from '../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { unknownRefusal } from '../../datadir/resolve/layout-findings.ts'
 import { logsFrom, type SnapshotFile } from '../../datadir/snapshot-files.ts'
@@ -41,7 +41,7 @@ import { type VerifyLogResult, verifyLogs } from '../log/verify.ts'
 import { unfinishedRefusal } from './doctor/unfinished.ts'
 import { anchorOf, damageRefusal, gapsAfter, snapshotsAfter } from './purge-window.ts'
 
-export interface PurgeOptions extends Omit<ReadLogsOptions, 'places'>, LayoutOptions {
+export interface PurgeOptions extends Omit<ReadLogsOptions, 'logPaths'>, LayoutOptions {
   /** The number of valid snapshots to keep. Either this or `keepForMs` is set. */
   readonly keep?: number | undefined
   readonly keepForMs?: number | undefined
@@ -61,21 +61,21 @@ interface FileToDelete {
 
 /** Throws `input.*` when a directory cannot be read. */
 export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
-  const place = await openInput(options, 'server')
+  const location = await openInput(options, 'server')
   if (options.keep === undefined && options.keepForMs === undefined) {
     throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
   }
-  const root = rootOf(place.snapshots)
+  const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [], { freesSpace: true })
-  const snapshots = snapshotsIn(listDirectory(place.snapshots), true)
-  const { logs } = await listLogs(place.logs)
+  const snapshots = snapshotsIn(listDirectory(location.snapshots), true)
+  const { logs } = await listLogs(location.logs)
   const live = logs.filter(({ stray }) => stray === false)
   const findings: Finding[] = []
   const since =
     options.keepForMs === undefined ? undefined : await zxidAtTime(logs, Date.now() - options.keepForMs, options)
-  const { anchor, wholeFrom, counted } = await anchorOf(snapshots, { ...options, since }, findings)
+  const { anchor, consistentFrom, counted } = await anchorOf(snapshots, { ...options, since }, findings)
   const base = {
-    directory: place.directory,
+    directory: location.directory,
     snapshots: snapshots.length,
     logs: logs.length,
     anchor: anchor?.file ?? null,
@@ -85,26 +85,26 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
   if (unfinished !== undefined) return refusedChange(makePlan(nothing), unfinished)
   // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
   const isUnused =
-    place.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
+    location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
   if (live.length === 0 && snapshots.length > 0) {
-    if (!isUnused) return refusedChange(makePlan(nothing), noLogs(place), findings)
+    if (!isUnused) return refusedChange(makePlan(nothing), noLogs(location), findings)
     return idleChange(makePlan(nothing), findings)
   }
-  const unknown = unknownRefusal(place.layout?.unknowns)
+  const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refusedChange(makePlan(nothing), unknown, findings)
   const unchanged = (message: string, remedy?: string): PurgeChange => {
-    const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: place.directory }
+    const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
     if (remedy === undefined) return idleChange(makePlan(nothing), [...findings, finding])
     return { ...idleChange(makePlan(nothing), [...findings, { ...finding, remedy }]), blocked: true }
   }
   if (anchor === undefined) {
     // The damaged snapshots block the purge only if it would otherwise have deleted something.
     const blocked = counted + findings.length > (options.keep ?? 1)
-    return unchanged(keepsAll(options, counted), blocked ? remedyFor(counted, place, options) : undefined)
+    return unchanged(keepsAll(options, counted), blocked ? remedyFor(counted, location, options) : undefined)
   }
   // A stray copy never substitutes for a log.
   const needed = logsFrom(live, anchor.nameZxid! + 1n)
-  const chain = await verifyLogs({ ...options, places: needed.map(({ file }) => file) })
+  const chain = await verifyLogs({ ...options, logPaths: needed.map(({ file }) => file) })
   const damaged = damageRefusal(chain)
   if (damaged !== undefined) return refusedChange(makePlan(nothing), damaged, [...findings, ...chain.findings])
   const gaps = gapsAfter(anchor.nameZxid!, chain)
@@ -116,10 +116,10 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
     if (usable === 0 || (options.keep !== undefined && !gaps.every(isSync))) {
       return unchanged(
         `cannot purge up to ${basename(anchor.file)}: ${gapText(lastGap)}`,
-        remedyFor(usable, place, options),
+        remedyFor(usable, location, options),
       )
     }
-    findings.push(...gaps.map((gap) => gapFinding(gap, isSync(gap), place.directory)))
+    findings.push(...gaps.map((gap) => gapFinding(gap, isSync(gap), location.directory)))
   }
 
   const oldSnapshots = snapshots.filter(({ nameZxid }) => nameZxid! < anchor.nameZxid!)
@@ -132,7 +132,7 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
     toDelete.push({ file, bytes: size, inode: ino, changedMs: mtimeMs })
   }
   const purgedLogs = oldLogs.filter(({ stray }) => stray === false).map(({ file }) => file)
-  const dropped = purgedLogs.length === 0 ? undefined : await verifyLogs({ ...options, places: purgedLogs })
+  const dropped = purgedLogs.length === 0 ? undefined : await verifyLogs({ ...options, logPaths: purgedLogs })
   const plan = makePlan({
     kind: 'data purge',
     base,
@@ -140,9 +140,9 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
       return { action: 'delete', target: file, detail: `${bytes} bytes`, reversible: false }
     }),
     loses: lossOf(toDelete, dropped),
-    undo: `None. Every point in time from ${hex64(wholeFrom ?? anchor.nameZxid!)} on${gaps.length === 0 ? '' : ', except in the gaps,'} can still be restored (${basename(anchor.file)} and ${needed.length} logs).`,
+    undo: `None. Every point in time from ${hex64(consistentFrom ?? anchor.nameZxid!)} on${gaps.length === 0 ? '' : ', except in the gaps,'} can still be restored (${basename(anchor.file)} and ${needed.length} logs).`,
   })
-  return { plan, refused: null, findings, apply: () => runLocked(() => apply(toDelete, anchor, place)) }
+  return { plan, refused: null, findings, apply: () => runLocked(() => apply(toDelete, anchor, location)) }
 }
 
 function keepsAll({ keep, keepForMs }: PurgeOptions, counted: number): string {
@@ -161,14 +161,14 @@ function gapFinding(gap: ZxidGap, synced: boolean, file: string): Finding {
 }
 
 /** `usable` is the number of valid snapshots from which the logs replay to their end. */
-function remedyFor(usable: number, { snapshots, logs }: DataPlace, { juteMaxbuffer }: PurgeOptions): string {
+function remedyFor(usable: number, { snapshots, logs }: DataLocation, { juteMaxbuffer }: PurgeOptions): string {
   const target = `${quoted(rootOf(snapshots))}${logs === snapshots ? '' : ` --log-dir ${quoted(logs)}`}`
   if (usable === 0) return `Check the data first: zkops data doctor ${target}`
   const limit = juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? '' : ` --jute-maxbuffer ${juteMaxbuffer}`
   return `Keep only the usable snapshots: zkops data purge ${target}${limit} --keep ${usable}`
 }
 
-function noLogs({ logs }: DataPlace): Refusal {
+function noLogs({ logs }: DataLocation): Refusal {
   const why = `${logs} contains no transaction logs, so the purge cannot be verified as safe: pass the log directory with --log-dir, or pass --config`
   return { code: 'refused.no-logs', why, counterexample: null }
 }
@@ -198,7 +198,11 @@ function lossOf(toDelete: readonly FileToDelete[], dropped: VerifyLogResult | un
   }
 }
 
-async function apply(toDelete: readonly FileToDelete[], anchor: SnapshotFile, place: DataPlace): Promise<Applied> {
+async function apply(
+  toDelete: readonly FileToDelete[],
+  anchor: SnapshotFile,
+  location: DataLocation,
+): Promise<Applied> {
   if ((await stat(anchor.file).catch(() => undefined)) === undefined) {
     throw new ZkopsError('refused.moved', `${anchor.file} no longer exists: nothing was deleted`, {
       file: anchor.file,
@@ -228,7 +232,7 @@ async function apply(toDelete: readonly FileToDelete[], anchor: SnapshotFile, pl
       stopped(dirPath, `cannot be synced (${code}), so deleted files may reappear after a power failure`, done, error)
     })
   }
-  const anchorExists = snapshotsIn(listDirectory(place.snapshots), true).some(({ file }) => file === anchor.file)
+  const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
   const detail = `${basename(anchor.file)} and the logs after it were read in full before the purge and still exist`
   return { stepsDone: done, verified: [{ check: 'the window', ok: anchorExists, detail }], journal: null, undo: null }
 }

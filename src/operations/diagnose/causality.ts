@@ -49,7 +49,7 @@ function levelOf({ code }: Problem): number {
 export function depthOf(problem: Problem): number {
   const { clientFault, kind } = problem.shown
   if (clientFault !== undefined)
-    return LEVELS.length + [undefined, 'transient', 'result', 'ordinary'].indexOf(clientFault.nature)
+    return LEVELS.length + [undefined, 'transient', 'result', 'ordinary'].indexOf(clientFault.category)
   // The side that rejects a certificate logs the reason.
   if (isRejection(problem)) return (affectsQuorum(problem) ? levelOf(problem) : LEVELS.length) + 0.5
   return problem.stopsStart || kind === 'bind-failed' ? Math.min(1, levelOf(problem)) : levelOf(problem)
@@ -124,7 +124,7 @@ function canAffectClient(cause: Problem, effect: Problem, isSameMember: boolean)
     return (
       isSameMember &&
       !cause.code.startsWith('server.') &&
-      (clientFault.nature === 'result' || effect.code === 'client.closed')
+      (clientFault.category === 'result' || effect.code === 'client.closed')
     )
   const name = `${cause.stopsStart ? 'start ' : ''}${cause.code}`
   return CAUSES_OF_CLIENTS.some(([effects, causes]) => effects.test(effect.code) && causes.test(name))

@@ -19,15 +19,15 @@ export function clientProblems({ clients, members }: History): readonly Problem[
     const hasOtherFault = [...faults.keys()].some(({ code }) => code.startsWith('client.') && code !== 'client.sasl')
     return [...faults].map(([fault, events]): Problem => {
       const shown = events.at(-1)!
-      const isAboutConnection = fault.nature !== undefined || /^client\.(?!broker|sasl|not-)/.test(fault.code)
-      const end = isAboutConnection && fault.nature !== 'ordinary' ? reconnection(shown) : undefined
+      const isAboutConnection = fault.category !== undefined || /^client\.(?!broker|sasl|not-)/.test(fault.code)
+      const end = isAboutConnection && fault.category !== 'ordinary' ? reconnection(shown) : undefined
       const isBrief =
         end !== undefined && events.every((event) => !(reconnection(event)!.time - event.time > RECONNECT_MS))
       const isHarmless =
-        fault.nature === 'ordinary'
+        fault.category === 'ordinary'
           ? events.every(({ value }) => value === 0)
           : (fault.variant === 'no-login' && hasOtherFault) ||
-            (isBrief && (fault.nature === 'transient' || fault.code === 'server.connection-loss'))
+            (isBrief && (fault.category === 'transient' || fault.code === 'server.connection-loss'))
       const isOpen = end === undefined && fault.code.startsWith('client.') && fault.variant !== 'no-login'
       const severity: Severity = isHarmless
         ? 'info'
@@ -41,7 +41,7 @@ export function clientProblems({ clients, members }: History): readonly Problem[
         code: fault.code,
         variant: fault.variant,
         severity,
-        message: `${client.name} ${phraseOf(fault.says, listText(addresses))}${decoded}${port}`,
+        message: `${client.name} ${phraseOf(fault.phrase, listText(addresses))}${decoded}${port}`,
         remedy: fault.remedy,
         events,
         shown,

@@ -77,13 +77,13 @@ function checked(
 }
 
 function doctorFindings(
-  { result, isFine, server, command }: Examined,
+  { result, isHealthy, server, command }: Examined,
   confirmed: ReadonlySet<Finding>,
 ): readonly DiagnosisFinding[] {
   const { reason } = result.prediction
   const findings = result.findings.filter((finding) => !confirmed.has(finding))
   // The doctor can exit with 1 on findings that are only informational, such as an unknown release.
-  const isDoubtful = !isFine && result.findings.every(({ severity }) => severity === 'info')
+  const isDoubtful = !isHealthy && result.findings.every(({ severity }) => severity === 'info')
   return findings
     .sort((a, b) => Number(b.code === reason) - Number(a.code === reason))
     .map((finding) => ({

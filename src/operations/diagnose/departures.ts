@@ -9,7 +9,7 @@ const REMEDY =
   'Check that the server is running, and run zkops diagnose on its log. A stopped or killed server logs nothing.'
 
 export function departedMembers({ members, departures, end }: History): readonly Problem[] {
-  const open = departures.filter((event) => end - event.time >= RESTART_MS && isLastSign(event, members))
+  const open = departures.filter((event) => end - event.time >= RESTART_MS && isFinalDeparture(event, members))
   const hasLeader = members.some(({ states }) => states.at(-2)?.kind === 'leading')
   return [...groupBy(open, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
     const confirmed = all.find(({ value }) => value === LEFT_LEADER)
@@ -38,7 +38,7 @@ export function departedMembers({ members, departures, end }: History): readonly
 }
 
 /** After an election, the members' connection errors show which peer is missing. */
-function isLastSign({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
+function isFinalDeparture({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
   const state = member.states.at(-1)
   if (state !== undefined && !(state.kind === 'serving' && state.time < time)) return false
   return members.every(({ id, votes, lastTime, states }) =>

@@ -52,11 +52,13 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     logs,
     findings: unread,
     routine,
-    terse,
+    logsWithoutInfo,
   } = await readServerLogs(inputs, options, bundles?.origins)
   const { members, clients, events } = history
   const notes = [...inputs.findings, ...(bundles?.notes(logs) ?? []), ...unread, ...newerReleases(members)]
-  const recognized = [members, clients, inputs.configs, inputs.stores, inputs.bundles].some(({ length }) => length > 0)
+  const recognized = [members, clients, inputs.configs, inputs.dataDirectories, inputs.bundles].some(
+    ({ length }) => length > 0,
+  )
   if (!recognized && live === undefined) throw unrecognized(paths, notes)
   const periods = leaderlessPeriods(history, completeSince)
   const checked = live === undefined ? undefined : await checkLive(live, false, signal)
@@ -64,18 +66,18 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
   const observed = checked === undefined ? bundles?.present : presentOf(checked)
   const hosts = (checked === undefined && bundles?.collections.at(-1)?.members) || []
   const fromLogs = logFindings(history, periods, observed)
-  const limited = fromLogs.flatMap(({ finding, silences, concerns }) =>
-    silences && finding.code === 'diagnose.connection-limit' ? concerns : [],
+  const limited = fromLogs.flatMap(({ finding, blocksResponses, memberIds }) =>
+    blocksResponses && finding.code === 'diagnose.connection-limit' ? memberIds : [],
   )
   const present = observed && withConnectionLimits(observed, limited)
-  notes.push(...terseLogs(fromLogs, terse))
+  notes.push(...logLevelNotes(fromLogs, logsWithoutInfo))
   // The directories in a collected log are those of another host.
   const isCollected = ({ files }: Member): boolean => files.some((file) => bundles?.origins.has(file))
   const suspects = fromLogs.flatMap(({ finding, member }) =>
     finding.severity === 'error' && isDataFault(finding.code) && !isCollected(member) ? [member] : [],
   )
   const { examined, findings: unexamined } =
-    inputs.stores.length + inputs.configs.length + suspects.length === 0
+    inputs.dataDirectories.length + inputs.configs.length + suspects.length === 0
       ? { examined: [], findings: [] }
       : await (await import('./directories.ts')).examineDirectories(inputs, { members, suspects, signal, progress })
   const lint = await lintFindings(inputs.configs, members, signal)
@@ -152,7 +154,7 @@ function unrecognized(paths: readonly string[], notes: readonly DiagnosisFinding
 }
 
 /** Members log their roles at INFO level. */
-function terseLogs(found: readonly LogFinding[], terse: ReadonlySet<string>): readonly DiagnosisFinding[] {
+function logLevelNotes(found: readonly LogFinding[], terse: ReadonlySet<string>): readonly DiagnosisFinding[] {
   const members = found.flatMap(({ finding, member }) => (isSymptom(finding.code) && !member.isClient ? [member] : []))
   const names = [...new Set(members)].flatMap(({ files, name }) => (files.every((file) => terse.has(file)) ? name : []))
   if (names.length === 0) return []
@@ -176,7 +178,7 @@ async function lintFindings(
   const releases = new Set(members.flatMap(({ version }) => nearestRelease(version ?? '')?.name ?? []))
   const zookeeper = releases.size === 1 ? [...releases][0] : undefined
   return (
-    await lintConfigs({ places: configPaths, zookeeper, checkFiles: false, resolve: false, detect: false, signal })
+    await lintConfigs({ paths: configPaths, zookeeper, checkFiles: false, resolve: false, detect: false, signal })
   ).findings
 }
 

@@ -17,7 +17,7 @@ export interface Examined extends DiagnosedDirectory {
   readonly member: Member | undefined
   readonly result: DoctorResult
   /** Whether the doctor exits with 0. */
-  readonly isFine: boolean
+  readonly isHealthy: boolean
   /** The directory with the transaction logs. */
   readonly logs: string
   /** The command that gives the doctor's full report. */
@@ -47,7 +47,7 @@ export async function examineDirectories(
   const findings: DiagnosisFinding[] = []
   const covered = new Set<string>()
   // Examine each dataDir first, because that also covers its log directory.
-  const stores = [...inputs.stores].sort((a, b) => Number(isLogsOnly(a)) - Number(isLogsOnly(b)))
+  const stores = [...inputs.dataDirectories].sort((a, b) => Number(isLogsOnly(a)) - Number(isLogsOnly(b)))
   const candidates: Candidate[] = [
     ...stores.map(
       (directory): Candidate => ({ directory, config: configOf(directory, inputs.configs), foundIn: 'arguments' }),
@@ -98,7 +98,7 @@ export async function examineDirectories(
         outcome,
         member,
         result,
-        isFine: isHealthyResult(result),
+        isHealthy: isHealthyResult(result),
         logs: layout.logs,
         command,
       })

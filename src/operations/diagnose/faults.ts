@@ -24,7 +24,7 @@ import { ELECTION_MS } from './waits.ts'
 
 interface Fault {
   /** Completes a sentence that starts with the members. `worst` is the event with the largest value. */
-  readonly says: (worst: MemberEvent, all: readonly MemberEvent[]) => string
+  readonly describe: (worst: MemberEvent, all: readonly MemberEvent[]) => string
   /** The evidence that the fault ended: serving after a restart, serving after the last occurrence, or none. */
   readonly endsWith?: 'restart' | 'serving'
   /** The severity while the logs show no end. */
@@ -39,47 +39,51 @@ const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 const durationText = (ms: number): string => (ms > 0 ? ` for up to ${secondsText(ms)}` : '')
 
 const FAULTS: Readonly<Partial<Record<EventKind, Fault>>> = {
-  'disk-full': { says: () => 'could not write to a full disk', endsWith: 'restart', severity: 'error' },
-  'out-of-memory': { says: () => 'ran out of memory', endsWith: 'restart', severity: 'error' },
-  'open-files': { says: () => 'ran out of file descriptors', endsWith: 'restart', severity: 'error' },
+  'disk-full': { describe: () => 'could not write to a full disk', endsWith: 'restart', severity: 'error' },
+  'out-of-memory': { describe: () => 'ran out of memory', endsWith: 'restart', severity: 'error' },
+  'open-files': { describe: () => 'ran out of file descriptors', endsWith: 'restart', severity: 'error' },
   'fatal-error': {
-    says: ({ text }) => `lost a thread or crashed: ${rootCauseText(text)}`,
+    describe: ({ text }) => `lost a thread or crashed: ${rootCauseText(text)}`,
     endsWith: 'restart',
     severity: 'error',
   },
-  'port-in-use': { says: () => 'could not listen on a port that is in use', endsWith: 'restart', severity: 'error' },
-  'bind-failed': { says: () => 'could not listen on one of its addresses', endsWith: 'serving', severity: 'error' },
-  'foreign-protocol': { says: (_, all) => probeText(all) },
+  'port-in-use': {
+    describe: () => 'could not listen on a port that is in use',
+    endsWith: 'restart',
+    severity: 'error',
+  },
+  'bind-failed': { describe: () => 'could not listen on one of its addresses', endsWith: 'serving', severity: 'error' },
+  'foreign-protocol': { describe: (_, all) => probeText(all) },
   'data-error': {
-    says: ({ code }) => DATA_ERRORS[code!] ?? `failed because ${START_FAILURES[code!]}`,
+    describe: ({ code }) => DATA_ERRORS[code!] ?? `failed because ${START_FAILURES[code!]}`,
     endsWith: 'restart',
   },
   'digest-mismatch': {
-    says: () => 'found that the data tree does not match the digests in the transactions',
+    describe: () => 'found that the data tree does not match the digests in the transactions',
     severity: 'error',
   },
   'slow-fsync': {
-    says: ({ value }) => `waited${durationText(value)} for an fsync of the transaction log`,
+    describe: ({ value }) => `waited${durationText(value)} for an fsync of the transaction log`,
     endsWith: 'serving',
   },
-  'jvm-pause': { says: ({ value }) => `paused${durationText(value)} in the JVM or its host`, endsWith: 'serving' },
-  'sync-timeout': { says: () => 'timed out waiting for another member', endsWith: 'serving' },
+  'jvm-pause': { describe: ({ value }) => `paused${durationText(value)} in the JVM or its host`, endsWith: 'serving' },
+  'sync-timeout': { describe: () => 'timed out waiting for another member', endsWith: 'serving' },
   'leader-epoch-behind': {
-    says: () => 'refused a leader whose epoch is lower than the accepted one',
+    describe: () => 'refused a leader whose epoch is lower than the accepted one',
     endsWith: 'serving',
     severity: 'error',
   },
   'oversized-packet': {
-    says: ({ value }) => `rejected a packet of ${value} bytes, which exceeds jute.maxbuffer`,
+    describe: ({ value }) => `rejected a packet of ${value} bytes, which exceeds jute.maxbuffer`,
     endsWith: 'serving',
   },
-  'connection-limit': { says: () => 'refused connections above the connection limit' },
-  'client-mismatch': { says: () => 'rejected requests that it does not support' },
-  'client-ahead': { says: () => 'refused a client that has seen a higher zxid' },
-  'tls-failure': { says: () => 'had TLS failures' },
-  'sasl-failure': { says: () => 'had SASL authentication failures' },
+  'connection-limit': { describe: () => 'refused connections above the connection limit' },
+  'client-mismatch': { describe: () => 'rejected requests that it does not support' },
+  'client-ahead': { describe: () => 'refused a client that has seen a higher zxid' },
+  'tls-failure': { describe: () => 'had TLS failures' },
+  'sasl-failure': { describe: () => 'had SASL authentication failures' },
   'session-expired': {
-    says: ({ value }) => `expired ${value} sessions within ${EXPIRY_BURST_MS / 1000} s`,
+    describe: ({ value }) => `expired ${value} sessions within ${EXPIRY_BURST_MS / 1000} s`,
     threshold: MASS_EXPIRY_SESSIONS,
   },
 }
@@ -92,18 +96,18 @@ const DATA_ERRORS: Readonly<Record<string, string>> = {
 
 export function runtimeFaults({ events, members }: History): readonly Problem[] {
   const faults = withoutVague(events.filter(({ kind }) => FAULTS[kind] !== undefined))
-  const keyOf = ({ kind, code, advice }: MemberEvent): string => `${kind} ${code} ${advice?.says}`
+  const keyOf = ({ kind, code, advice }: MemberEvent): string => `${kind} ${code} ${advice?.phrase}`
   const incidents = [...groupBy(faults, keyOf).values()].flatMap((all) => incidentsOf(all, endAfter))
   return incidents.flatMap((all): Problem[] => {
     const { kind, code, advice } = all[0]!
-    const { says, severity = 'warning', threshold = 0 } = FAULTS[kind]!
+    const { describe, severity = 'warning', threshold = 0 } = FAULTS[kind]!
     const events = all.filter(({ value }) => !(value < threshold))
     if (events.length === 0 || isOccasionalProbe(events)) return []
     const worst = events.reduce((max, event) => (event.value > max.value ? event : max))
     const ends = lastOfEachMember(events).map(recoveryAfter)
     const recovery = ends.includes(undefined) ? undefined : ends.sort((a, b) => a!.time - b!.time).at(-1)
     const suspect = /leader-silent|joining/.test(advice?.variant ?? '') ? leaderAt(members, worst) : undefined
-    const message = `${namesOf(events)} ${adviceText(worst) ?? says(worst, events)}${suspect ? `: ${suspect.name} was leading` : ''}`
+    const message = `${namesOf(events)} ${adviceText(worst) ?? describe(worst, events)}${suspect ? `: ${suspect.name} was leading` : ''}`
     const isFatal = kind === 'data-error' && code !== 'data.snapshot-failed' && code !== 'data.unreadable'
     const grade =
       HARMLESS.has(code!) ||

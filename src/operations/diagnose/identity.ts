@@ -43,8 +43,8 @@ function restartedAfter(event: MemberEvent): Recovery | undefined {
 
 /** Each election dials every listed voter, so a member that never reports an absent peer does not have it listed. */
 export function unsharedPeers({ members, events }: History): readonly Problem[] {
-  const complaints = events.filter(({ kind, peer }) => kind.startsWith('peer-') && peer !== undefined)
-  const unshared = [...groupBy(complaints, ({ peer }) => peer)].flatMap(([peer, all]) => {
+  const peerErrors = events.filter(({ kind, peer }) => kind.startsWith('peer-') && peer !== undefined)
+  const unshared = [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, all]) => {
     if (members.some(({ id, votes }) => id === peer || votes.has(peer))) return []
     const dialing = new Set(all.map(({ member }) => member))
     const hasElected = ({ kind, time, run }: MemberEvent): boolean =>
@@ -75,8 +75,8 @@ function isVoter({ states }: Member): boolean {
 
 /** Members also briefly log errors about a server that joins or leaves in a membership change. */
 export function unlistedPeers({ members, events }: History): readonly Problem[] {
-  const complaints = events.filter(({ kind }) => kind === 'unlisted-peer')
-  return [...groupBy(complaints, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
+  const peerErrors = events.filter(({ kind }) => kind === 'unlisted-peer')
+  return [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
     const shown = all.at(-1)!
     const hasJoined = members.some(
       ({ id, states }) => id === peer && states.some(({ kind, order }) => kind === 'serving' && order > shown.order),

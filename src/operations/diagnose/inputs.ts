@@ -21,7 +21,7 @@ export interface Inputs {
   readonly logs: string[]
   readonly configs: string[]
   /** Candidates for a dataDir or dataLogDir. */
-  readonly stores: string[]
+  readonly dataDirectories: string[]
   /** The directories of diagnostic bundles. Their files are described by their manifests. */
   readonly bundles: string[]
   /** The files that were passed explicitly, or that are named like a log. */
@@ -52,11 +52,11 @@ export function incomplete(severity: Severity, message: string, file?: string, r
 
 /** Throws `input.missing` and `input.unreadable` for an argument. */
 export function findInputs(paths: readonly string[]): Inputs {
-  const inputs: Inputs = { logs: [], configs: [], stores: [], bundles: [], named: new Set(), findings: [] }
+  const inputs: Inputs = { logs: [], configs: [], dataDirectories: [], bundles: [], named: new Set(), findings: [] }
   const seen = new Set<string>()
   let entries = 0
   const add = (list: string[], path: string): void => {
-    const key = `${list === inputs.stores} ${path === '-' ? path : canonical(path)}`
+    const key = `${list === inputs.dataDirectories} ${path === '-' ? path : canonical(path)}`
     if (!seen.has(key)) list.push(path)
     seen.add(key)
   }
@@ -65,7 +65,7 @@ export function findInputs(paths: readonly string[]): Inputs {
     if (name === BUNDLE_MANIFEST) return add(inputs.bundles, dirname(file))
     if (!isArgument && NOT_A_LOG.test(name) && !CONFIG_NAME.test(name)) return
     const kind = kindOf(file, isArgument)
-    if (kind === 'data') add(inputs.stores, storeAt(dirname(file)).root)
+    if (kind === 'data') add(inputs.dataDirectories, storeAt(dirname(file)).root)
     else if (kind === 'config') add(inputs.configs, file)
     else if (kind === 'log') {
       add(inputs.logs, file)
@@ -78,7 +78,7 @@ export function findInputs(paths: readonly string[]): Inputs {
     for (const entry of listed.toSorted((a, b) => searchOrder(a) - searchOrder(b))) {
       if (++entries > MAX_ENTRIES) return
       const path = join(directory, entry.name)
-      if (entry.name === VERSION_DIR) add(inputs.stores, directory)
+      if (entry.name === VERSION_DIR) add(inputs.dataDirectories, directory)
       else if (entry.isFile() || (entry.isSymbolicLink() && statOf(path)?.isFile())) addFile(path, false)
       else if (
         entry.isDirectory() &&
@@ -92,7 +92,7 @@ export function findInputs(paths: readonly string[]): Inputs {
   for (const path of paths) {
     const stats = path === '-' ? undefined : statOrThrow(path)
     if (stats?.isDirectory()) {
-      if (basename(canonical(path)) === VERSION_DIR) add(inputs.stores, storeAt(path).root)
+      if (basename(canonical(path)) === VERSION_DIR) add(inputs.dataDirectories, storeAt(path).root)
       else walk(path, 0)
     } else if (stats?.isFile()) addFile(path, true)
     else {
@@ -120,13 +120,13 @@ function withLikeliestLogs(inputs: Inputs, paths: ReadonlySet<string>): Inputs {
     if (ZOOKEEPER_TEXT.test(head) || (isNamed && /zoo|zk/i.test(file.split('/').slice(-2).join('/')))) return 1
     return isNamed || LOG_LINE.test(head) || head.startsWith('\x1f\x8b') ? 2 : 3
   }
-  const ranked = inputs.logs.map((file) => ({ file, doubt: logRank(file) })).sort((a, b) => a.doubt - b.doubt)
-  const count = Math.min(MAX_LOGS, ranked.filter(({ doubt }) => doubt < 3).length)
+  const ranked = inputs.logs.map((file) => ({ file, rank: logRank(file) })).sort((a, b) => a.rank - b.rank)
+  const count = Math.min(MAX_LOGS, ranked.filter(({ rank }) => rank < 3).length)
   const kept = new Set(ranked.slice(0, count).map(({ file }) => file))
-  const { file, doubt } = ranked[count]!
-  const skipped = `${ranked.length - count} ${doubt < 3 ? 'possible logs' : 'text files that do not look like logs'}`
+  const { file, rank } = ranked[count]!
+  const skipped = `${ranked.length - count} ${rank < 3 ? 'possible logs' : 'text files that do not look like logs'}`
   const message = `${skipped} were not read, such as this one: the limit is ${MAX_LOGS} files`
-  const note = incomplete(doubt < 3 ? 'warning' : 'info', message, file, 'Pass the log directories themselves.')
+  const note = incomplete(rank < 3 ? 'warning' : 'info', message, file, 'Pass the log directories themselves.')
   return { ...inputs, logs: inputs.logs.filter((log) => kept.has(log)), findings: [...inputs.findings, note] }
 }
 
@@ -153,8 +153,9 @@ function kindOf(file: string, isArgument: boolean): 'log' | 'config' | 'data' | 
       'Pass it as an argument, with a name that ends in .tar, .tar.gz, .tgz or .zip.',
     )
   }
-  const packed = head.length < 4 ? undefined : decompressHint(head.readInt32BE())
-  if (packed !== undefined) return mayBeLog ? incomplete('warning', 'the file was not read', file, packed) : 'other'
+  const compressionHint = head.length < 4 ? undefined : decompressHint(head.readInt32BE())
+  if (compressionHint !== undefined)
+    return mayBeLog ? incomplete('warning', 'the file was not read', file, compressionHint) : 'other'
   if (text.startsWith('LPKSHHRH')) {
     return incomplete(
       'info',

@@ -14,7 +14,7 @@ import { runtimeFaults } from './faults.ts'
 import { duplicateIds, loopbackBinds, unlistedPeers, unsharedPeers } from './identity.ts'
 import { isolatedMembers, withBlockedQuorumPorts } from './network.ts'
 import { nextCommand, nextForClient } from './next.ts'
-import { areServing, canBeStalled, judgedByPresent, type LiveState } from './present.ts'
+import { areServing, canBeStalled, type LiveState, withLiveRecovery } from './present.ts'
 import { lastTime, occurrences, type Problem, secondsText } from './problem.ts'
 import { electionLoops, failedJoins, missingLeader, missingPeers } from './quorum.ts'
 import { type Ranked, rank } from './rank.ts'
@@ -27,13 +27,13 @@ export interface LogFinding {
   readonly finding: DiagnosisFinding
   readonly member: Member
   /** The ids of all members that the finding is about. */
-  readonly concerns: readonly (number | null)[]
+  readonly memberIds: readonly (number | null)[]
   /** See `Ranked`. */
   readonly impact: Severity
   readonly incident: Ranked['incident']
   readonly root: Ranked['root']
   /** Whether the cause of its incident can keep running members from answering, and has not stopped. */
-  readonly silences: boolean
+  readonly blocksResponses: boolean
 }
 
 const CATALOGUE: FindingCatalogue = {
@@ -89,9 +89,9 @@ export function logFindings(
     ...missing,
     ...departedMembers(history).filter(({ peer }) => !isReported(peer) && isMember(peer)),
     ...missingLeader(history, periods).filter(({ events }) => !events.every((event) => explained.has(event))),
-  ].map((symptom) => judgedByPresent(symptom, present))
+  ].map((symptom) => withLiveRecovery(symptom, present))
   const known = [
-    ...[...failures, ...faults.map(reopened), ...exits(history)].map((fault) => judgedByPresent(fault, present)),
+    ...[...failures, ...faults.map(reopened), ...exits(history)].map((fault) => withLiveRecovery(fault, present)),
     ...duplicateIds(history),
     ...lists,
     ...unlistedPeers(history),
@@ -125,8 +125,8 @@ export function logFindings(
           }
         : finding,
       member: problem.shown.member,
-      concerns: problem.peer === undefined ? idsOf(problem) : [problem.peer],
-      silences:
+      memberIds: problem.peer === undefined ? idsOf(problem) : [problem.peer],
+      blocksResponses:
         (incident === 'recurring' || incident === 'ongoing') &&
         (isLongStall(root) || root.code === 'diagnose.connection-limit'),
     }

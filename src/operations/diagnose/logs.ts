@@ -38,7 +38,7 @@ export interface ReadLogs {
   readonly findings: readonly DiagnosisFinding[]
   readonly routine: readonly RoutineRecords[]
   /** The logs without INFO lines. */
-  readonly terse: ReadonlySet<string>
+  readonly logsWithoutInfo: ReadonlySet<string>
 }
 
 /** A shorter log is an excerpt, from which the log level cannot be inferred. */
@@ -111,17 +111,17 @@ export async function readServerLogs(
     }
   }
   const routine = routineIn(streams.filter(({ file }) => recognized.has(file)))
-  const terse = new Set(
+  const logsWithoutInfo = new Set(
     scanned.flatMap(({ file, lines, hasInfo }) =>
       hasInfo || (lines < FRAGMENT_LINES && !origins.has(file)) ? [] : file,
     ),
   )
-  return { history, completeSince: store.droppedUntil, logs, findings, routine, terse }
+  return { history, completeSince: store.droppedUntil, logs, findings, routine, logsWithoutInfo }
 }
 
 function routineIn(streams: readonly Stream[]): readonly RoutineRecords[] {
-  const all = streams.flatMap(({ file, setAside }) =>
-    [...setAside].map(([entry, records]) => ({ entry, file, ...records })),
+  const all = streams.flatMap(({ file, routineCounts }) =>
+    [...routineCounts].map(([entry, records]) => ({ entry, file, ...records })),
   )
   return [...groupBy(all, ({ entry }) => entry).values()]
     .map((kind): RoutineRecords => {

@@ -23,7 +23,7 @@ const RETRIES_EXHAUSTED = /Failed connect|exceeded|tries=[3-9]|timed out/
 interface Isolation {
   readonly member: Member
   readonly wait: Wait
-  readonly complaints: readonly MemberEvent[]
+  readonly peerErrors: readonly MemberEvent[]
   readonly stalls: readonly MemberEvent[]
   /** Whether other logs show that peers were running. */
   readonly isWitnessed: boolean
@@ -72,9 +72,9 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
         one.peer !== unresolved[0]!.peer || others.some((other) => other.id === one.peer && wasRunning(other, one)),
     )
   const reason = isUnresolved ? 'peer-unresolved' : 'peer-unreachable'
-  const complaints = during.filter(({ kind, peer }) => kind === reason && peer !== undefined)
+  const peerErrors = during.filter(({ kind, peer }) => kind === reason && peer !== undefined)
   const stalls = during.filter(({ kind }) => kind === 'election-stalled')
-  if (complaints.length + stalls.length === 0) return undefined
+  if (peerErrors.length + stalls.length === 0) return undefined
   const missed = new Set(persistent(reason).map(({ peer }) => peer))
   const missesAll = missed.size >= 2 && others.every(({ id }) => id === null || missed.has(id))
   const hasLeader = others.some(({ states }) => {
@@ -83,21 +83,21 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
   })
   const isWitnessed =
     (hasLeader && elected - start.time >= JOINING_MS && (end === undefined || wait.hasServed)) ||
-    (missesAll && others.some((other) => complaints.some((one) => one.peer === other.id && wasRunning(other, one))))
+    (missesAll && others.some((other) => peerErrors.some((one) => one.peer === other.id && wasRunning(other, one))))
   const isSilent =
     missesAll &&
     others.length === 0 &&
     end === undefined &&
-    complaints.every((one) => one.advice?.variant === 'no-answer')
-  return isWitnessed || isSilent ? { member, wait, complaints, stalls, isWitnessed } : undefined
+    peerErrors.every((one) => one.advice?.variant === 'no-answer')
+  return isWitnessed || isSilent ? { member, wait, peerErrors, stalls, isWitnessed } : undefined
 }
 
-function isolationProblem({ member, wait: { rounds, end }, complaints, stalls, isWitnessed }: Isolation): Problem {
+function isolationProblem({ member, wait: { rounds, end }, peerErrors, stalls, isWitnessed }: Isolation): Problem {
   const start = rounds.at(-1)!
-  const peers = [...new Set(complaints.map(({ peer }) => String(peer)))].sort()
-  const isUnresolved = complaints[0]?.kind === 'peer-unresolved'
+  const peers = [...new Set(peerErrors.map(({ peer }) => String(peer)))].sort()
+  const isUnresolved = peerErrors[0]?.kind === 'peer-unresolved'
   const names = [
-    ...new Set(complaints.map(({ subject, peer }) => subject?.replace(/(?:\/.*)?:\d+$/, '') ?? `server ${peer}`)),
+    ...new Set(peerErrors.map(({ subject, peer }) => subject?.replace(/(?:\/.*)?:\d+$/, '') ?? `server ${peer}`)),
   ].sort()
   const what = isUnresolved
     ? `could not resolve ${listText(names)}`
@@ -112,8 +112,8 @@ function isolationProblem({ member, wait: { rounds, end }, complaints, stalls, i
     code: isUnresolved ? 'diagnose.peer-unresolved' : 'diagnose.isolated',
     severity: end === undefined ? 'error' : 'warning',
     message: `${member.name} ${isUnresolved ? '' : 'was isolated: it '}${what} and was out of the quorum for ${span}${rest}`,
-    events: [start, ...complaints, ...stalls].sort((a, b) => a.order - b.order),
-    shown: complaints.at(-1) ?? stalls.at(-1) ?? start,
+    events: [start, ...peerErrors, ...stalls].sort((a, b) => a.order - b.order),
+    shown: peerErrors.at(-1) ?? stalls.at(-1) ?? start,
     recovery: end && recoveredAt('serving again', end.time),
   }
 }

@@ -34,7 +34,7 @@ const TIERS = [
 interface Entry {
   readonly finding: DiagnosisFinding
   readonly tier: (typeof TIERS)[number]
-  readonly concerns: readonly (number | null)[]
+  readonly memberIds: readonly (number | null)[]
 }
 
 /** Whether a code is a symptom that members log when another member is absent, for whatever reason. */
@@ -57,55 +57,56 @@ export function ordered(
 ): readonly DiagnosisFinding[] {
   const unavailable = unavailableMembers(present).map(({ id }) => id)
   /** A fault of a member that is serving does not explain why another is not. */
-  const mayExplain = (ids: Entry['concerns']): boolean =>
+  const mayExplain = (ids: Entry['memberIds']): boolean =>
     unavailable.length === 0 || ids.length === 0 || ids.some((id) => id === null || unavailable.includes(id))
 
   const hasOutage = unavailable.length > 0 || others.some((one) => one.source === 'health' && isCause(one))
   // A stall or the connection limit is the reason why members that are running do not answer.
   const reasons = new Set(
-    logs.flatMap(({ silences, root, finding, concerns }) => {
-      if (!silences || !hasOutage || present === undefined || finding.code !== root.code) return []
+    logs.flatMap(({ blocksResponses, root, finding, memberIds }) => {
+      if (!blocksResponses || !hasOutage || present === undefined || finding.code !== root.code) return []
       const isStall = root.code !== 'diagnose.connection-limit'
-      return unavailable.length === 0 || (isStall && canBeStalled(present, concerns)) ? root : []
+      return unavailable.length === 0 || (isStall && canBeStalled(present, memberIds)) ? root : []
     }),
   )
 
-  const logEntry = ({ finding, concerns, impact, incident, root }: LogFinding): Entry => {
-    if (impact === 'info') return { finding, concerns, tier: 'advice' }
+  const logEntry = ({ finding, memberIds, impact, incident, root }: LogFinding): Entry => {
+    if (impact === 'info') return { finding, memberIds, tier: 'advice' }
     if (incident === 'recovered' || incident === 'stopped')
-      return { finding: { ...finding, past: true }, concerns, tier: 'logged warning' }
+      return { finding: { ...finding, past: true }, memberIds, tier: 'logged warning' }
     if (incident !== 'ongoing')
-      return { finding, concerns, tier: reasons.has(root) ? 'reason for the health check' : 'logged warning' }
+      return { finding, memberIds, tier: reasons.has(root) ? 'reason for the health check' : 'logged warning' }
     const { member } = root.shown
-    if (member.isClient) return { finding, concerns, tier: 'other fault' }
-    if (isSymptom(root.code) || root.severity !== 'error') return { finding, concerns, tier: 'symptom' }
+    if (member.isClient) return { finding, memberIds, tier: 'other fault' }
+    if (isSymptom(root.code) || root.severity !== 'error') return { finding, memberIds, tier: 'symptom' }
     return {
       finding,
-      concerns,
+      memberIds,
       tier: mayExplain(root.events.map((event) => event.member.id)) ? 'cause' : 'other fault',
     }
   }
   const otherEntry = (finding: DiagnosisFinding): Entry => {
     const { code, severity, source, member } = finding
-    const concerns = member === undefined || !/^\d+$/.test(member) ? [] : [Number(member)]
+    const memberIds = member === undefined || !/^\d+$/.test(member) ? [] : [Number(member)]
     const tier = (): Entry['tier'] => {
       if (!isCause(finding)) return 'advice'
       if (source === 'health') {
-        const isOutage = severity === 'error' || (concerns.length > 0 && unavailable.length > 0 && mayExplain(concerns))
+        const isOutage =
+          severity === 'error' || (memberIds.length > 0 && unavailable.length > 0 && mayExplain(memberIds))
         return isOutage ? 'outage in the health check' : 'other warning'
       }
       if (source === 'host' && code === 'diagnose.duplicate-id') return 'duplicate id'
       if (code === 'diagnose.client-port' && reasons.size > 0) return 'outage in the health check'
       if (severity !== 'error') return source === 'host' ? 'outage in the health check' : 'other warning'
-      return ABSENCES.has(code) ? 'absence' : mayExplain(concerns) ? 'cause' : 'other fault'
+      return ABSENCES.has(code) ? 'absence' : mayExplain(memberIds) ? 'cause' : 'other fault'
     }
-    return { finding, concerns, tier: tier() }
+    return { finding, memberIds, tier: tier() }
   }
 
   const entries = withoutRepeats([...logs.map(logEntry), ...others.map(otherEntry)])
-  const level = ({ tier, finding, concerns }: Entry): number => {
+  const level = ({ tier, finding, memberIds }: Entry): number => {
     // A fault of an unavailable member explains the state of the quorum.
-    if (tier === 'outage in the health check') return concerns.some((id) => unavailable.includes(id)) ? 0 : 1
+    if (tier === 'outage in the health check') return memberIds.some((id) => unavailable.includes(id)) ? 0 : 1
     return tier === 'advice' ? severityRank(finding.severity) : 0
   }
   const sorted = entries.toSorted((a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier) || level(a) - level(b))
@@ -137,11 +138,11 @@ function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
 }
 
 /** Links the absence of a member, and what the others log about it, to a present cause. */
-function linked({ finding, tier, concerns }: Entry, earlier: readonly Entry[]): DiagnosisFinding {
+function linked({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): DiagnosisFinding {
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
   const cause = earlier.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
-    const isSameMember = candidate.concerns.some((id) => concerns.includes(id))
+    const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
     if (tier === 'absence') return isSameMember
     // The causes in the logs are linked already, and a closed client port does not disturb the quorum.
     if (candidate.finding.source !== 'host' || candidate.finding.code === 'diagnose.client-port') return false
@@ -152,16 +153,16 @@ function linked({ finding, tier, concerns }: Entry, earlier: readonly Entry[]): 
 
 /** Links an outage in the health check to the first current finding about an unavailable member, or to `reason`. */
 function linkedOutage(
-  { finding, concerns }: Entry,
+  { finding, memberIds }: Entry,
   earlier: readonly Entry[],
-  unavailable: Entry['concerns'],
+  unavailable: Entry['memberIds'],
   reason: string | undefined,
 ): DiagnosisFinding {
   if (!OUTAGE.test(finding.code)) return finding
-  const affected = concerns.length > 0 ? concerns : unavailable
+  const affected = memberIds.length > 0 ? memberIds : unavailable
   const cause = earlier.find(
     (other) =>
-      other.tier !== 'other fault' && !other.finding.recovered && other.concerns.some((id) => affected.includes(id)),
+      other.tier !== 'other fault' && !other.finding.recovered && other.memberIds.some((id) => affected.includes(id)),
   )
   const consequenceOf = reason ?? cause?.finding.code
   return consequenceOf === undefined ? finding : { ...finding, consequenceOf }

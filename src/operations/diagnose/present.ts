@@ -108,7 +108,7 @@ export function unavailableMembers(present: Present | undefined): readonly Prese
 }
 
 /** Marks an outage as recovered if all members that it concerns are serving. */
-export function judgedByPresent(problem: Problem, present: Present | undefined): Problem {
+export function withLiveRecovery(problem: Problem, present: Present | undefined): Problem {
   const { code, events, recovery, stopsStart, peer, variant, severity } = problem
   const isOutage = stopsStart === true || events[0]!.kind === 'exited' || OUTAGE.test(code)
   // Members keep serving behind a blocked election port, until the next election.

@@ -96,12 +96,12 @@ export function missingPeers(
   periods: readonly Leaderless[],
   explained: ReadonlySet<MemberEvent>,
 ): readonly Problem[] {
-  const complaints = history.events.filter((event) => event.kind.startsWith('peer-') && !explained.has(event))
-  const outages = new Set(history.members.flatMap((member) => outageComplaints(member, complaints)))
-  const hasPeerIds = complaints.some(({ kind, peer }) => kind === 'peer-unresolved' && peer !== undefined)
+  const peerErrors = history.events.filter((event) => event.kind.startsWith('peer-') && !explained.has(event))
+  const outages = new Set(history.members.flatMap((member) => outagePeerErrors(member, peerErrors)))
+  const hasPeerIds = peerErrors.some(({ kind, peer }) => kind === 'peer-unresolved' && peer !== undefined)
   const leaderless = periods.find(({ to }) => Number.isNaN(to))
   const isLeaderless = leaderless !== undefined && history.end - leaderless.from >= SHUTDOWN_MS
-  return [...groupBy(complaints, ({ peer }) => peer ?? (hasPeerIds ? undefined : 'unnamed')).values()].flatMap(
+  return [...groupBy(peerErrors, ({ peer }) => peer ?? (hasPeerIds ? undefined : 'unnamed')).values()].flatMap(
     (all): Problem[] => {
       const { peer } = all[0]!
       const seen = lastSeen(history, all[0]!)
@@ -185,8 +185,8 @@ function lastSeen(
 }
 
 /** The connection errors that a member logged during waits that a restart of one peer does not explain. */
-function outageComplaints(member: Member, complaints: readonly MemberEvent[]): readonly MemberEvent[] {
-  const own = complaints.filter((event) => event.member === member)
+function outagePeerErrors(member: Member, peerErrors: readonly MemberEvent[]): readonly MemberEvent[] {
+  const own = peerErrors.filter((event) => event.member === member)
   return waitsOf(member).flatMap(({ rounds: [first], hasServed, end }) => {
     if (end?.kind !== 'serving' || !(end.time - first!.time >= ELECTION_MS)) return []
     const during = own.filter(({ order }) => order > first!.order && order < end.order)

@@ -91,5 +91,5 @@ function reasonOf(code: string, { text }: MemberEvent): string {
 }
 
 export function adviceText({ advice, subject }: MemberEvent): string | undefined {
-  return advice?.says && phraseOf(advice.says, subject)
+  return advice?.phrase && phraseOf(advice.phrase, subject)
 }

@@ -50,7 +50,7 @@ export function exits({ members }: History): readonly Problem[] {
           code: exit.code!,
           variant: exit.advice?.variant ?? 'exit',
           severity: recovery === undefined ? 'error' : 'warning',
-          message: `${name} ${exit.advice?.says ?? `exited with code ${code}${reason}`}`,
+          message: `${name} ${exit.advice?.phrase ?? `exited with code ${code}${reason}`}`,
           remedy:
             exit.advice?.remedy ??
             (lastError === undefined && reason === '' ? EXIT_REMEDIES.silent : EXIT_REMEDIES.explained),

@@ -21,7 +21,7 @@ export async function writeRateOf(
   const counts = new Array<number>(Math.floor((to - from) / bucketMs) + 1).fill(0)
   try {
     for await (const batch of (
-      await openLogs({ places: [logs], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
+      await openLogs({ logPaths: [logs], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, ...context })
     ).read()) {
       for (let i = 0; batch.kind === 'records' && i < batch.count; i++) {
         const at = batch.table[2 * i]! + FIELD.timeMs

@@ -79,7 +79,7 @@ export interface TreeRequest {
   readonly path?: string | undefined
   readonly rate?: number | undefined
   readonly progress: Progress
-  readonly ask: SecretPrompt
+  readonly prompt: SecretPrompt
 }
 
 /** Throws `usage` and `input.*`. Members that do not respond are part of the result. */
@@ -90,7 +90,7 @@ export async function findDivergence(
 ): Promise<Divergence> {
   const found = await findTarget(options)
   const { target } = found
-  const auth = request && (await authOf(target, request.ask))
+  const auth = request && (await authOf(target, request.prompt))
   const { overview } = await assessEnsemble(found, { signal })
   const path = request?.path === undefined ? '/' : prefixChroot(target.chroot, request.path)
   const depth = request === undefined ? 'small-trees' : { ...request, path }
@@ -140,12 +140,12 @@ function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparis
 }
 
 function memberOf(member: ObservedMember, { digests }: MemberEvidence): DivergenceMember {
-  const { place, answer } = member
+  const { address, answer } = member
   const zxids = [...(digests?.keys() ?? [])].sort(ascending)
   return {
     id: idOf(member),
-    host: place.host,
-    clientPort: place.clientPort ?? place.securePort,
+    host: address.host,
+    clientPort: address.clientPort ?? address.securePort,
     state: stateOf(member),
     version: answer?.version ?? null,
     zxid: answer?.zxid ?? null,

@@ -65,7 +65,7 @@ function measureMember(member: ObservedMember, before: ObservedMember | undefine
   const previous = before?.answer?.metrics ?? new Map()
   const stages = stagesBetween(previous, now)
   const longest = bottleneckOf(stages)
-  const { host, clientPort, securePort } = member.place
+  const { host, clientPort, securePort } = member.address
   const reportsTimings = now.has('cnt_updatelatency')
   return {
     key: memberKey(member),

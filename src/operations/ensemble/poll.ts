@@ -15,10 +15,10 @@ export interface PollOptions extends LiveOptions {
   readonly everyMs: number
   /** Stop after this many samples. */
   readonly count?: number | undefined
-  readonly ask?: ObserveOptions['ask']
+  readonly query?: ObserveOptions['query']
 }
 
-const MEMBERSHIP_HOLDS_MS = 60_000
+const MEMBERSHIP_TTL_MS = 60_000
 
 /** Without a count, runs until the signal aborts it with an error. Throws `usage.*` and `input.*`. */
 export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): AsyncGenerator<ObservedTarget> {
@@ -27,9 +27,9 @@ export async function* pollEnsemble(options: PollOptions, signal: AbortSignal): 
   let knownAt = 0
   for (let samples = 1; ; samples++) {
     const started = performance.now()
-    if (started - knownAt > MEMBERSHIP_HOLDS_MS) known = undefined
+    if (started - knownAt > MEMBERSHIP_TTL_MS) known = undefined
     const sample = await assessEnsemble(found, {
-      ask: options.ask,
+      query: options.query,
       known,
       polling: true,
       keeper: true,

@@ -36,7 +36,7 @@ export interface PreflightRequest {
   /** The ids that the whole change restarts, removes or demotes. */
   readonly leaving: readonly number[]
   /** The ids of the joiners and of the observers that get a vote. */
-  readonly gaining: readonly number[]
+  readonly newVoters: readonly number[]
   readonly auth: SessionAuth | null
   readonly signal: AbortSignal
 }
@@ -64,7 +64,7 @@ function tlsMember(member: PreflightMember): TlsMember {
   )
   const config = typeof next === 'string' ? null : next.config
   if (answer === null || address?.electionPort == null) return { id, votes, executor, config, election: null }
-  const host = hostKind(address.host) === 'wildcard' ? observed.place.host : address.host
+  const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
   return { id, votes, executor, config, election: { host, port: address.electionPort } }
 }
 
@@ -74,11 +74,19 @@ export function mustStayUnwritten(members: readonly Pick<ObservedMember, 'answer
   return !written && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
-async function sameData({ target, members, auth, leaving, gaining, signal }: PreflightRequest): Promise<Answer> {
+async function sameData({ target, members, auth, leaving, newVoters, signal }: PreflightRequest): Promise<Answer> {
   const about = { question: 'data', server: null } as const
   if (mustStayUnwritten(members)) return { ...about, ...unknown('3.4 has no transaction in this epoch to compare at') }
   const observed = members.map((member) => member.observed)
-  const { answer, detail, cures } = await checkMemberData({ target, members: observed, auth, leaving, gaining, signal })
-  if (answer === 'no') return { ...about, ...no('data-differs', detail, 'Follow its advice first'), tolerated: cures }
+  const { answer, detail, resolvesDivergence } = await checkMemberData({
+    target,
+    members: observed,
+    auth,
+    leaving,
+    newVoters,
+    signal,
+  })
+  if (answer === 'no')
+    return { ...about, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
   return { ...about, ...noFaultIn([need(`all running members, ${detail}`, answer === 'yes', detail)]) }
 }

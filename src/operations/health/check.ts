@@ -127,13 +127,18 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     overview: initialOverview,
     tookMs,
     name,
-  } = await observeConfirmed(found, { ...options, met: before?.places, keeper: true })
+  } = await observeConfirmed(found, { ...options, knownMembers: before?.places, keeper: true })
   const applied = applicableRules(rules, initialOverview)
-  const { overview, looked } = await collectDetails(initialOverview, target, { ...options, rules: applied })
-  const alone = options.server !== undefined
-  const sampled = healthView(overview, { ...expectationsOf(target), alone, stateless: file === null }, before, looked)
+  const { overview, details } = await collectDetails(initialOverview, target, { ...options, rules: applied })
+  const singleMember = options.server !== undefined
+  const sampled = healthView(
+    overview,
+    { ...expectationsOf(target), singleMember, stateless: file === null },
+    before,
+    details,
+  )
   const view = { ...sampled, measured: await measureLatency(sampled, applied, limits, { ...options, target }) }
-  const discovered = initialOverview.members.map(({ place }) => place)
+  const discovered = initialOverview.members.map(({ address }) => address)
   const { silence, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
   const judged = withTargetFlags(judge(view, rules, limits, silence), target, options.state)
   const { checks, isUnanswered } = checksOf(view, rules, limits, judged)
@@ -154,18 +159,21 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     status: status === 'ok' && isUnanswered(options.only) ? 'unknown' : status,
     at: overview.at.toISOString(),
     tookMs: Math.round(tookMs),
-    leader: overview.leader?.place.id ?? overview.leader?.answer?.id ?? null,
+    leader: overview.leader?.address.id ?? overview.leader?.answer?.id ?? null,
     leaderUptimeMs: overview.leader?.answer?.metrics.get('leader_uptime') ?? null,
-    quorum: alone ? null : overview.quorum,
-    unseenVoters: alone ? 0 : overview.unseenVoters,
-    moreVoters: !alone && overview.moreVoters,
-    majorityAssumed: !alone && overview.majorityAssumed === true,
-    hasQuorum: alone || isCutOff(overview) || isSingleServerUnresponsive(overview) ? null : overview.hasQuorum,
+    quorum: singleMember ? null : overview.quorum,
+    unseenVoters: singleMember ? 0 : overview.unseenVoters,
+    moreVoters: !singleMember && overview.moreVoters,
+    majorityAssumed: !singleMember && overview.majorityAssumed === true,
+    hasQuorum: singleMember || isCutOff(overview) || isSingleServerUnresponsive(overview) ? null : overview.hasQuorum,
     standalone: isStandalone(overview),
     members: overview.members.map((member) => memberHealth(member, overview)),
     findings,
     checks,
-    metrics: [...metricsOf(overview, limits, alone), ...backupMetrics(looked.backup, overview, limits(backupAge))],
+    metrics: [
+      ...metricsOf(overview, limits, singleMember),
+      ...backupMetrics(details.backup, overview, limits(backupAge)),
+    ],
     silence,
     state: file,
   }

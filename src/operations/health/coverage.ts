@@ -69,7 +69,7 @@ const leaderNeed = (has: (leader: ObservedMember) => boolean): Need =>
 const stateful = ensembleNeed('stateless', ({ expected, before }) => !expected.stateless || before !== null)
 const earlier = all(
   stateful,
-  memberNeed('history', (member, view) => member.answer !== null && view.remembered(member) !== null),
+  memberNeed('history', (member, view) => member.answer !== null && view.lastSample(member) !== null),
 )
 
 const counter = (name: string): Need =>
@@ -103,7 +103,7 @@ const answers = memberNeed('silent', ({ answer }) => answer !== null)
 const roles = memberNeed('metrics', (member) => !['unknown', 'serving'].includes(stateOf(member)))
 const zxids = memberNeed('metrics', ({ answer }) => answer?.zxid != null)
 const ids = inEnsemble(memberNeed('metrics', ({ answer }) => answer?.id != null))
-const voters = ensembleNeed('membership', ({ moreVoters, expected }) => !moreVoters || expected.alone)
+const voters = ensembleNeed('membership', ({ moreVoters, expected }) => !moreVoters || expected.singleMember)
 const versions = memberNeed('metrics', ({ answer }) => answer?.version != null)
 const tree = reports('heap_max', 'approximate_data_size', 'znode_count')
 const started = onHost(({ config, startedAtMs }) => config !== null && startedAtMs !== null)
@@ -137,7 +137,7 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'role-differs': inEnsemble(
     all(
       roles,
-      memberNeed('metrics', ({ place }) => place.role !== null),
+      memberNeed('metrics', ({ address }) => address.role !== null),
     ),
   ),
   'config-differs': inEnsemble(memberNeed('metrics', ({ answer }) => answer?.membership != null)),
@@ -168,7 +168,7 @@ const NEEDS: Readonly<Record<string, Need>> = {
     all(
       leaderNeed(({ answer }) => answer!.zxid !== null),
       stateful,
-      ensembleNeed('history', ({ leader, remembered }) => leader === null || remembered(leader) !== null),
+      ensembleNeed('history', ({ leader, lastSample }) => leader === null || lastSample(leader) !== null),
     ),
   ),
   'znodes-differ': inEnsemble(all(voters, reports('znode_count'))),
@@ -262,8 +262,8 @@ const nameOf = (code: string): string => code.slice('health.'.length)
 export function gapOf({ code }: Rule, view: HealthView, limits: Limits): Gap | undefined {
   const need = NEEDS[nameOf(code)]
   if (need === undefined) throw new Error(`${code} does not declare the data that it needs`)
-  const isBlind = view.members.every((member) => ['down', 'unknown'].includes(stateOf(member)))
-  return need(view, limits) ?? (isBlind ? { reason: 'silent' } : undefined)
+  const noneResponds = view.members.every((member) => ['down', 'unknown'].includes(stateOf(member)))
+  return need(view, limits) ?? (noneResponds ? { reason: 'silent' } : undefined)
 }
 
 /** Whether the rule checked no member, and the next run would not either. */

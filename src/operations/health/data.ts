@@ -1,12 +1,12 @@
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
-import type { Sameness } from '../../tree/verdict/verdict.ts'
+import type { EqualityVerdict } from '../../tree/verdict/verdict.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
 
 /** The verdict on the members' data, with the findings of `ensemble divergence`. */
 export interface DataFacts {
-  readonly verdict: Sameness
+  readonly verdict: EqualityVerdict
   readonly findings: readonly Finding[]
 }
 

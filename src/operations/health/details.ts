@@ -45,7 +45,7 @@ export interface DetailOptions {
 export interface CollectedDetails {
   /** Includes the host metrics that members do not report themselves. */
   readonly overview: Overview
-  readonly looked: HealthDetails
+  readonly details: HealthDetails
 }
 
 export async function collectDetails(
@@ -53,22 +53,26 @@ export async function collectDetails(
   target: Target,
   options: DetailOptions,
 ): Promise<CollectedDetails> {
-  const wants = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
-  const machines = HOST_RULES.some(wants) ? await locally(seen, target, options) : null
+  const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
+  const machines = HOST_RULES.some(isSelected) ? await locally(seen, target, options) : null
   const overview = machines === null ? seen : { ...seen, members: seen.members.map((one) => completed(one, machines)) }
   const [certificates, clients, data, backup] = await Promise.all([
-    wants('health.certificate-expiry') ? certificatesOf(target, overview, machines?.configs ?? [], options.signal) : [],
-    wants('health.client-connections') ? clientsOf(overview, target, options.signal) : NO_DETAILS.clients,
-    wants('health.digest-mismatches') || wants('health.znodes-differ')
+    isSelected('health.certificate-expiry')
+      ? certificatesOf(target, overview, machines?.configs ?? [], options.signal)
+      : [],
+    isSelected('health.client-connections') ? clientsOf(overview, target, options.signal) : NO_DETAILS.clients,
+    isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
       ? dataFacts(overview.members, target, options.signal)
       : null,
-    wants('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, options.signal) : null,
+    isSelected('health.backup-age') && options.backup
+      ? backupFacts(options.backup, target.timeoutMs, options.signal)
+      : null,
   ])
   const nextStarts =
     machines === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, machines.surveys)
   return {
     overview,
-    looked: { nextStarts, local: machines?.facts ?? NO_DETAILS.local, certificates, clients, data, backup },
+    details: { nextStarts, local: machines?.facts ?? NO_DETAILS.local, certificates, clients, data, backup },
   }
 }
 
@@ -85,7 +89,7 @@ async function locally({ members }: Overview, target: Target, options: DetailOpt
   const { local, signal } = options
   if (local === false || (local === undefined && target.servers.every(({ exec }) => exec === null))) return null
   const { surveyHosts } = await import('./local.ts')
-  return surveyHosts(members, target, { here: local === true, signal })
+  return surveyHosts(members, target, { includeLocal: local === true, signal })
 }
 
 function completed(member: ObservedMember, { metrics, unseen }: HostDetails): ObservedMember {
@@ -99,7 +103,7 @@ function completed(member: ObservedMember, { metrics, unseen }: HostDetails): Ob
     answer: {
       ...answer,
       metrics: new Map([...(metrics.get(key) ?? []), ...answer.metrics]),
-      blind: [...answer.blind, ...missingData],
+      missingData: [...answer.missingData, ...missingData],
     },
   }
 }
@@ -134,7 +138,7 @@ async function certificatesOf(
 ): Promise<readonly CertificateValidity[]> {
   // A check of one server ignores the others. A member that did not respond is skipped too, unless the failure was
   // a TLS error, which its certificate may have caused.
-  const addresses = members.flatMap(({ place: address, answer, failures }) =>
+  const addresses = members.flatMap(({ address, answer, failures }) =>
     answer === null && !failures.some(({ code }) => code === 'server.tls') ? [] : [address],
   )
   const answering: Target = {

@@ -14,12 +14,12 @@ export function purgeRemedy(advice: string, member: ObservedMember, { local }: H
   const source = config === null ? directories : `--config ${quoted(config.file)}`
   if (!source) return advice
   const command = `zkops data purge ${source} --keep ${config?.purge?.keep ?? 3} --dry-run`
-  return `${advice} To see what can be deleted, run on ${member.place.host}: ${command}`
+  return `${advice} To see what can be deleted, run on ${member.address.host}: ${command}`
 }
 
 /** Adds a comparison with the running server if that reports its settings on a plaintext port. */
-export function diffRemedy(advice: string, { place, answer }: ObservedMember, file: string): string {
-  if (place.clientPort === null || !answer?.settings.has('dataDirSize')) return advice
-  const live = hostPort({ host: place.host, port: place.clientPort })
-  return `${advice} To see the changes, run on ${place.host}: zkops config diff ${quoted(file)} --live ${quoted(live)}`
+export function diffRemedy(advice: string, { address, answer }: ObservedMember, file: string): string {
+  if (address.clientPort === null || !answer?.settings.has('dataDirSize')) return advice
+  const live = hostPort({ host: address.host, port: address.clientPort })
+  return `${advice} To see the changes, run on ${address.host}: zkops config diff ${quoted(file)} --live ${quoted(live)}`
 }

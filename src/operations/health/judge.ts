@@ -4,7 +4,7 @@ import { lagOf } from '../../ensemble/member-status.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Silence } from '../../ensemble/state/silence.ts'
-import type { Growth, HealthState, MemberMemory, StoredIdentity } from '../../ensemble/state/state.ts'
+import type { Growth, HealthState, StoredIdentity, StoredSample } from '../../ensemble/state/state.ts'
 import { nextTrend } from '../../ensemble/state/trend.ts'
 import { counterOf, epochOf } from '../../formats/zxid.ts'
 import { addressKey, idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
@@ -47,7 +47,7 @@ function findingOf(rule: Rule, issue: Issue, silence: Silence | null): Finding {
 }
 
 export function statusOf(view: HealthView, findings: readonly Finding[]): HealthStatus {
-  const cutOff = !view.expected.alone && isCutOff(view)
+  const cutOff = !view.expected.singleMember && isCutOff(view)
   if (hasError(findings.filter(({ code }) => !cutOff || code !== 'health.no-answer'))) return 'critical'
   if (cutOff) return 'unknown'
   // Members that allow no query are neither healthy nor faulty.
@@ -73,7 +73,7 @@ export function nextState(view: HealthView, target: string, findings: readonly F
   const changed = before !== null && before.leader !== null && seen !== null && seen !== before.leader
   const hourAgo = at.getTime() - HOUR_MS
   const earlier = (before?.leaderChanges ?? []).filter((timestamp) => Date.parse(timestamp) > hourAgo)
-  const members = view.members.flatMap((member): [string, MemberMemory][] => {
+  const members = view.members.flatMap((member): [string, StoredSample][] => {
     const memory = memoryOf(member, view)
     return memory === null ? [] : [[memberKey(member), memory]]
   })
@@ -98,9 +98,9 @@ export function nextState(view: HealthView, target: string, findings: readonly F
 
 /** The next run falls back on these addresses, so those that are no longer in the membership are dropped. */
 function storedIdentities({ before, members, membership, expected }: HealthView): HealthState['places'] {
-  const current = new Set(members.map(({ place }) => addressKey(place)))
+  const current = new Set(members.map(({ address }) => addressKey(address)))
   const kept = Object.entries(before?.places ?? {}).filter(
-    ([key]) => membership === null || expected.alone || current.has(key),
+    ([key]) => membership === null || expected.singleMember || current.has(key),
   )
   const located = members.filter((member) => member.answer !== null || stateOf(member) === 'down')
   return Object.fromEntries([...kept, ...located.flatMap(storedIdentity)])
@@ -109,19 +109,19 @@ function storedIdentities({ before, members, membership, expected }: HealthView)
 function storedIdentity(member: ObservedMember): readonly (readonly [string, StoredIdentity])[] {
   const id = idOf(member)
   // On 3.4, the reported configuration does not identify observers.
-  const role = stateOf(member) === 'observing' ? 'observer' : member.place.role
-  return id === null ? [] : [[addressKey(member.place), { id, role }]]
+  const role = stateOf(member) === 'observing' ? 'observer' : member.address.role
+  return id === null ? [] : [[addressKey(member.address), { id, role }]]
 }
 
-function memoryOf(member: ObservedMember, view: HealthView): MemberMemory | null {
+function memoryOf(member: ObservedMember, view: HealthView): StoredSample | null {
   const { answer } = member
   if (answer === null) return null
-  const known = view.remembered(member)
+  const known = view.lastSample(member)
   const highest = known?.highestZxid == null ? 0n : BigInt(known.highestZxid)
   // The first zxid of an epoch is not a transaction, so a member may report a lower one after a restart.
   const shown = answer.zxid !== null && counterOf(answer.zxid) > 0n ? maxOf(answer.zxid, highest) : highest
-  const remembered = new Set(RULES.flatMap(({ remembers }) => remembers))
-  const metrics = Object.fromEntries([...answer.metrics].filter(([name]) => remembered.has(name)))
+  const storedNames = new Set(RULES.flatMap(({ storedMetrics }) => storedMetrics))
+  const metrics = Object.fromEntries([...answer.metrics].filter(([name]) => storedNames.has(name)))
   const counted = RULES.flatMap(({ counts }) => counts).map((name) => [name, growthOf(member, name, view)] as const)
   const lag = lagOf(member, view)
   const swappedBytes = view.local.get(memberKey(member))?.swappedBytes ?? null
@@ -145,6 +145,6 @@ const MAX_GROWTH = 60
 
 function growthOf(member: ObservedMember, name: string, view: HealthView): readonly Growth[] {
   const by = view.delta(member, name) ?? 0
-  const last = by === 0 ? [] : [{ since: view.remembered(member)!.at, by }]
-  return [...view.grownBefore(member, name, HOUR_MS), ...last].slice(-MAX_GROWTH)
+  const last = by === 0 ? [] : [{ since: view.lastSample(member)!.at, by }]
+  return [...view.pastGrowth(member, name, HOUR_MS), ...last].slice(-MAX_GROWTH)
 }

@@ -46,8 +46,8 @@ export const lowestLimit = ({ warn, critical }: Limits): number => Math.min(warn
 export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer, limits: Limits): Latency {
   const limit = lowestLimit(limits)
   const now: Metrics = member.answer?.metrics ?? new Map()
-  const remembered = hasRecentRun(member, view) ? view.remembered(member)!.metrics : {}
-  const sinceRun = periodOf(new Map(Object.entries(remembered)), now, timer)
+  const storedMetrics = hasRecentRun(member, view) ? view.lastSample(member)!.metrics : {}
+  const sinceRun = periodOf(new Map(Object.entries(storedMetrics)), now, timer)
   const samples = [now, ...(view.measured?.samples.get(memberKey(member)) ?? [])]
   const own = samples.slice(1).flatMap((sample, i) => periodOf(samples[i]!, sample, timer) ?? [])
   const periods = sinceRun === undefined ? own : [sinceRun, ...own]

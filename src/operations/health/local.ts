@@ -65,7 +65,7 @@ type HostFailure = Omit<MissingData, 'what'>
 
 export interface LocalOptions {
   /** Members on this machine are surveyed too. */
-  readonly here: boolean
+  readonly includeLocal: boolean
   readonly signal: AbortSignal
 }
 
@@ -74,17 +74,17 @@ const DYNAMIC = /^\s*dynamicConfigFile\s*[=:]/
 export async function surveyHosts(
   members: readonly ObservedMember[],
   target: Target,
-  { here, signal }: LocalOptions,
+  { includeLocal, signal }: LocalOptions,
 ): Promise<HostDetails> {
   const results = await Promise.all(
     members.map(async (member) => {
       const key = memberKey(member)
       const server = target.servers.find(({ id }) => String(id) === key)
-      const isHere = here && server?.exec == null && (await isThisMachine(member.place.host))
-      if (!isHere && server?.exec == null) return []
+      const isLocal = includeLocal && server?.exec == null && (await isThisMachine(member.address.host))
+      if (!isLocal && server?.exec == null) return []
       const survey = await surveyMember(member, server, target.timeoutMs, signal)
       if ('why' in survey) return [{ key, unseen: survey }]
-      return [{ key, survey, ...factsOf(member, server, survey), isHere }]
+      return [{ key, survey, ...factsOf(member, server, survey), isLocal }]
     }),
   )
   const all = results.flat()
@@ -93,7 +93,9 @@ export async function surveyHosts(
     surveys: new Map(seen.map(({ key, survey }) => [key, survey])),
     facts: new Map(seen.map(({ key, facts }) => [key, facts])),
     metrics: new Map(seen.map(({ key, metrics }) => [key, metrics])),
-    configs: seen.flatMap(({ isHere, facts }) => (isHere && facts.config !== null ? configAt(facts.config.file) : [])),
+    configs: seen.flatMap(({ isLocal, facts }) =>
+      isLocal && facts.config !== null ? configAt(facts.config.file) : [],
+    ),
     unseen: new Map(all.flatMap((one) => ('unseen' in one ? [[one.key, one.unseen] as const] : []))),
   }
 }
@@ -105,13 +107,13 @@ async function surveyMember(
   signal: AbortSignal,
 ): Promise<Survey | HostFailure> {
   const [dataDir, dataLogDir] = directoriesOf(member, server)
-  const local = { id: member.place.id ?? 0, host: member.place.host, zone: null, config: null, exec: null }
+  const local = { id: member.address.id ?? 0, host: member.address.host, zone: null, config: null, exec: null }
   // The placeholders in exec keep the values of the inventory.
   const options = { timeoutMs, signal, name: server?.exec ?? 'the local host check', dataDir, dataLogDir }
   try {
     const { survey, failure } = await surveyHost(server ?? { ...local, dataDir, dataLogDir }, {
       ...options,
-      port: member.place.clientPort,
+      port: member.address.clientPort,
     })
     if (failure !== undefined) throw failure
     return survey ?? hostFailure('the host printed nothing', false)
@@ -181,7 +183,7 @@ function configAt(file: string): readonly Member[] {
 
 function configFacts({ files }: Survey, observed: ObservedMember): ConfigFacts | null {
   if (files.config?.status !== 'read' || files.config.modifiedMs === undefined) return null
-  const { place, answer } = observed
+  const { address, answer } = observed
   const linesOf = (file: RemoteFile | undefined): readonly string[] => file?.content.split('\n') ?? []
   const lines = [...linesOf(files.config).filter((line) => !DYNAMIC.test(line)), ...linesOf(files.dynamic)]
   const { member } = loadMember(files.config.path, Buffer.from(lines.join('\n'), 'latin1'))
@@ -189,7 +191,7 @@ function configFacts({ files }: Survey, observed: ObservedMember): ConfigFacts |
   const release = nearestRelease(answer?.version ?? '')
   const running = {
     name: memberName(observed),
-    id: place.id ?? answer?.id ?? null,
+    id: address.id ?? answer?.id ?? null,
     settings: answer?.settings ?? new Map<string, string>(),
     membership: null,
   }

@@ -74,7 +74,8 @@ export function memberToProbe(view: HealthView, limits: Limits): ObservedMember 
     (member) => (isInQuorum(member) || stateOf(member) === 'standalone') && !member.answer!.refusesClients,
   )
   const kinds = serving.map((member) => latencyOf(member, view, WRITES, limits).kind)
-  if (!(view.hasQuorum || view.expected.alone) || kinds.includes('fast') || kinds.includes('slow')) return undefined
+  if (!(view.hasQuorum || view.expected.singleMember) || kinds.includes('fast') || kinds.includes('slow'))
+    return undefined
   return serving.find((member, i) => {
     const slowest = metric(member, 'max_latency')
     if (kinds[i] !== 'idle') return kinds[i] === 'suspect' || slowest !== null
@@ -83,17 +84,17 @@ export function memberToProbe(view: HealthView, limits: Limits): ObservedMember 
 }
 
 async function fastestSession(
-  { place }: ObservedMember,
+  { address }: ObservedMember,
   limitMs: number,
   deadline: number,
   { tls, routes, signal }: ObserveOptions,
 ): Promise<number | undefined> {
-  const at = clientEndpoint({ place, tls })
+  const at = clientEndpoint({ address, tls })
   if (at === null) return undefined
   const { timeSession } = await import('../../net/client/session-probe.ts')
   const times: number[] = []
   while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && restMs({ deadline }) > limitMs) {
-    const timed = await timeSession({ host: place.host, ...at }, { timeoutMs: restMs({ deadline }), routes, signal })
+    const timed = await timeSession({ host: address.host, ...at }, { timeoutMs: restMs({ deadline }), routes, signal })
     if (timed === undefined) break
     // A session that the deadline cut short gives only a lower bound.
     if (timed.granted || (times.length === 0 && timed.ms >= limitMs)) times.push(timed.ms)

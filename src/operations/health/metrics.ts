@@ -72,7 +72,7 @@ function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
   return [
     ...ensemble,
     ...members.flatMap((member): Value[] => {
-      const { host, clientPort, securePort } = member.place
+      const { host, clientPort, securePort } = member.address
       const of = { member: idOf(member), host: hostText(host, clientPort ?? securePort) }
       return memberValues(member, overview).map((one) => ({ ...one, ...of }))
     }),

@@ -34,7 +34,7 @@ export interface Rule {
   /** The rule concerns individual members, so it also applies when only one is checked. */
   readonly perMember: boolean
   /** The metrics whose values are stored for comparison in the next run. */
-  readonly remembers: readonly string[]
+  readonly storedMetrics: readonly string[]
   /** The stored metrics whose growth is tracked over several runs. */
   readonly counts: readonly string[]
   check(view: HealthView, limits: Limits): Iterable<Issue>
@@ -46,15 +46,23 @@ interface Head extends FindingExplanation {
   /** False for faults that maintenance never explains: lost quorum, and diverged or lost data. */
   readonly expectedInMaintenance?: boolean
   readonly perMember?: boolean
-  readonly remembers?: readonly string[]
+  readonly storedMetrics?: readonly string[]
   readonly counts?: readonly string[]
 }
 
 export function rule(
-  { code, limits, expectedInMaintenance = true, perMember = false, remembers = [], counts = [], ...explanation }: Head,
+  {
+    code,
+    limits,
+    expectedInMaintenance = true,
+    perMember = false,
+    storedMetrics = [],
+    counts = [],
+    ...explanation
+  }: Head,
   check: Rule['check'],
 ): Rule {
-  return { code, explanation, limits, expectedInMaintenance, perMember, remembers, counts, check }
+  return { code, explanation, limits, expectedInMaintenance, perMember, storedMetrics, counts, check }
 }
 
 type MemberIssue = Omit<Issue, 'member'>

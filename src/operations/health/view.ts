@@ -2,7 +2,7 @@
 
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
-import type { Growth, HealthState, MemberMemory } from '../../ensemble/state/state.ts'
+import type { Growth, HealthState, StoredSample } from '../../ensemble/state/state.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { type HealthDetails, NO_DETAILS } from './details.ts'
 
@@ -14,7 +14,7 @@ export interface Expectations {
   /** More than one server was named. */
   readonly ensemble: boolean
   /** Only one server is checked, regardless of the others. */
-  readonly alone: boolean
+  readonly singleMember: boolean
   /** No state is kept, so consecutive runs cannot be counted. */
   readonly stateless?: boolean
 }
@@ -25,7 +25,7 @@ export function expectationsOf({ servers, connect, source }: Target): Expectatio
     servers: servers.length === 0 ? null : servers.map(({ id, role }) => ({ id, role })),
     zones: new Map(source.kind === 'inventory' ? zones : []),
     ensemble: servers.length > 1 || (servers.length === 0 && connect.length > 1),
-    alone: false,
+    singleMember: false,
   }
 }
 
@@ -42,7 +42,7 @@ export interface HealthView extends Overview, HealthDetails {
   readonly before: HealthState | null
   breach(code: string, member: string | null): Breach
   /** The member's last stored sample. It is from the previous run, unless the member did not respond then. */
-  remembered(member: ObservedMember): (MemberMemory & { readonly at: string }) | null
+  lastSample(member: ObservedMember): (StoredSample & { readonly at: string }) | null
   /** The age of that sample, or null if there is none. */
   elapsedMs(member: ObservedMember): number | null
   /** The time of that sample, as a phrase for messages. */
@@ -52,7 +52,7 @@ export interface HealthView extends Overview, HealthDetails {
   /** The growth within the last `ms`. It is never extrapolated, however short the time between runs was. */
   within(member: ObservedMember, name: string, ms: number): number | null
   /** The growth in earlier runs within the last `ms`. Available only for counters in a rule's `counts`. */
-  grownBefore(member: ObservedMember, name: string, ms: number): readonly Growth[]
+  pastGrowth(member: ObservedMember, name: string, ms: number): readonly Growth[]
   /** The time that members may take to sync: initLimit ticks. */
   initLimitMs(): number
   syncLimitMs(): number
@@ -65,19 +65,19 @@ export function healthView(
   details: HealthDetails = NO_DETAILS,
 ): HealthView {
   const msSince = (timestamp: string) => overview.at.getTime() - Date.parse(timestamp)
-  const remembered = (member: ObservedMember) => {
+  const lastSample = (member: ObservedMember) => {
     const memory = before?.members[memberKey(member)]
     return before === null || memory === undefined ? null : { at: before.at, ...memory }
   }
   const elapsedMs = (member: ObservedMember) => {
-    const memory = remembered(member)
+    const memory = lastSample(member)
     return memory === null ? null : msSince(memory.at)
   }
   const earlierGrowth = (member: ObservedMember, name: string, ms: number) =>
-    (remembered(member)?.grown?.[name] ?? []).filter(({ since }) => msSince(since) <= ms)
+    (lastSample(member)?.grown?.[name] ?? []).filter(({ since }) => msSince(since) <= ms)
   const delta = (member: ObservedMember, name: string) => {
     const now = member.answer?.metrics.get(name)
-    const previous = remembered(member)?.metrics[name]
+    const previous = lastSample(member)?.metrics[name]
     return now === undefined || previous === undefined || now < previous ? null : now - previous
   }
   return {
@@ -85,10 +85,10 @@ export function healthView(
     expected,
     ...details,
     before,
-    remembered,
+    lastSample,
     elapsedMs,
     since: (member) => {
-      const { at } = remembered(member) ?? {}
+      const { at } = lastSample(member) ?? {}
       return at === before?.at ? 'since the previous run' : `since ${at}`
     },
     delta,
@@ -98,7 +98,7 @@ export function healthView(
       const earlier = earlierGrowth(member, name, ms).reduce((sum, { by }) => sum + by, 0)
       return earlier + (increase * ms) / Math.max(ms, elapsedMs(member) ?? 0)
     },
-    grownBefore: earlierGrowth,
+    pastGrowth: earlierGrowth,
     breach: (code, member) => {
       const earlier = before?.breaches[breachKey(code, member)]
       if (earlier === undefined) return { runs: 1, forMs: 0 }
@@ -123,6 +123,6 @@ function ticks({ members }: Overview, setting: string, otherwise: number): numbe
 export function votersAmong({ members, membership }: Overview): readonly ObservedMember[] {
   return members.filter((member) => {
     const line = membership?.servers.get(BigInt(idOf(member) ?? -1))
-    return (line?.role ?? member.place.role ?? 'participant') === 'participant'
+    return (line?.role ?? member.address.role ?? 'participant') === 'participant'
   })
 }

@@ -40,7 +40,7 @@ export async function liveSessions(
   const connections = new Map(
     flattenConnections(replies).map(({ connection }) => [unsigned(connection.session ?? 0n), connection]),
   )
-  const unreported = replies.filter(({ untold }) => untold.length > 0)
+  const unreported = replies.filter(({ unreported: untold }) => untold.length > 0)
   if (unreported.length > 0) {
     const { message, remedy } = unavailable('client addresses', unreported, 'cons')
     report.add('clients.not-told', 'info', message, { remedy })
@@ -51,7 +51,7 @@ export async function liveSessions(
       return connection === undefined ? null : hostText(connection.address, connection.port)
     },
     timeoutMs: (session) => connections.get(unsigned(session))?.timeoutMs ?? null,
-    isDisconnected: (session) => ensemble.isWhole && unreported.length === 0 && !connections.has(unsigned(session)),
+    isDisconnected: (session) => ensemble.isComplete && unreported.length === 0 && !connections.has(unsigned(session)),
     watchers: (path) => (hasWatches ? (watchers.get(prefixChroot(chroot, path)) ?? new Set()) : null),
   }
 }
@@ -62,7 +62,7 @@ function unsigned(session: bigint): bigint {
 
 interface UnreportedMember {
   readonly member: ObservedMember
-  readonly untold: readonly Unreported[]
+  readonly unreported: readonly Unreported[]
 }
 
 /** Returns whether every member listed its watches. With a partial list, healthy waiters would look faulty. */
@@ -74,8 +74,10 @@ async function collectWatches(
 ): Promise<boolean> {
   if (!heavy) {
     const counts = await ensemble.all(
-      async (member, ask) =>
-        member.answer?.metrics.get('watch_count') ?? (await readWatchSummary(member, ask)).summary?.watches ?? 0,
+      async (member, queryOptions) =>
+        member.answer?.metrics.get('watch_count') ??
+        (await readWatchSummary(member, queryOptions)).summary?.watches ??
+        0,
     )
     const maxCount = Math.max(...counts)
     if (maxCount > MAX_WATCHES) {
@@ -84,11 +86,13 @@ async function collectWatches(
       return false
     }
   }
-  const replies = await ensemble.all(async (member, ask) => ({
+  const replies = await ensemble.all(async (member, queryOptions) => ({
     member,
-    ...(await readWatches(member, ask, (path, session) => watchers.get(path)?.add(BigInt.asIntN(64, session)))),
+    ...(await readWatches(member, queryOptions, (path, session) =>
+      watchers.get(path)?.add(BigInt.asIntN(64, session)),
+    )),
   }))
-  const unreported = replies.filter(({ untold }) => untold.length > 0)
+  const unreported = replies.filter(({ unreported: untold }) => untold.length > 0)
   if (unreported.length === 0) return true
   const { message, remedy } = unavailable('watches', unreported, 'wchp')
   report.add('inspect.no-watches', 'info', message, { remedy })
@@ -100,7 +104,7 @@ function unavailable(
   unreported: readonly UnreportedMember[],
   command: string,
 ): { message: string; remedy: string } {
-  const { why, setting } = unreported[0]!.untold[0]!
+  const { why, setting } = unreported[0]!.unreported[0]!
   const members = unreported.map(({ member }) => memberKey(member)).join(', ')
   return {
     message: `cannot list the ${subject} on ${unreported.length === 1 ? 'server' : 'servers'} ${members}: ${why}`,

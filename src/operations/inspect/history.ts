@@ -60,9 +60,9 @@ interface HistoryResult {
 
 /** Throws `input.no-logs` if the input has no transaction logs. */
 export async function readHistory(tree: DataInput, scope: HistoryScope): Promise<HistoryResult> {
-  const { place, logs: places } = tree
-  if (places.length === 0) {
-    throw new ZkopsError('input.no-logs', `cannot show a history: no transaction logs found for ${place}`, {
+  const { location, logs: logLocations } = tree
+  if (logLocations.length === 0) {
+    throw new ZkopsError('input.no-logs', `cannot show a history: no transaction logs found for ${location}`, {
       hint: 'Pass the data directory, and the log directory with --log-dir if it is separate.',
     })
   }
@@ -74,7 +74,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
   const lastZxid = scope.toZxid ?? undefined
   let segment: Segment | undefined
   let complete = true
-  for await (const part of readLogHistory({ ...tree, places }, { toZxid: lastZxid })) {
+  for await (const part of readLogHistory({ ...tree, logPaths: logLocations }, { toZxid: lastZxid })) {
     if (part.kind === 'end') {
       findings.push(...part.findings.filter(({ code }) => code !== 'story.repeated'))
       complete &&= part.readable
@@ -128,12 +128,12 @@ async function startSegment(start: Start, first: bigint, replay: Replay, report:
 async function startingTree(tree: DataInput, first: bigint, last = NEVER): Promise<Start> {
   if (follows(null, first)) return 'empty'
   const options = { ...tree, progress: noProgress }
-  const usable = (await findSnapshots(tree.place).catch(ignoreInputError)) ?? []
+  const usable = (await findSnapshots(tree.location).catch(ignoreInputError)) ?? []
   const snapshots = usable
     .filter(({ nameZxid }) => nameZxid !== null && follows(nameZxid, first) && nameZxid <= last)
     .sort((a, b) => Number(a.nameZxid! - b.nameZxid!))
   for (const { file } of snapshots) {
-    const only = { kind: 'file', place: file, logDir: undefined, at: undefined } as const
+    const only = { kind: 'file', location: file, logDir: undefined, at: undefined } as const
     const snapshotTree = await openOfflineTree({ ...options, ...only }).catch(ignoreInputError)
     if (snapshotTree === undefined) continue
     // A fuzzy snapshot is consistent only once the transactions that it overlaps have been replayed.

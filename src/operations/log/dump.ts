@@ -54,7 +54,7 @@ export interface DumpEnd {
 
 /** Throws `input.*` if a path is missing or has no logs, and `environment.program` if a decoder cannot be run. */
 export async function* dumpLogs(options: DumpLogOptions): AsyncGenerator<DumpBatch | DumpEnd> {
-  const { logs, folders: directories, read } = await openLogs(options)
+  const { logs, logNamedDirectories: directories, read } = await openLogs(options)
   const [logDirectory] = directories
   if (logDirectory !== undefined)
     throw new ZkopsError('input.unreadable', `${logDirectory} is a directory`, { file: logDirectory })

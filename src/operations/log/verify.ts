@@ -54,7 +54,7 @@ export async function verifyLogs(
   options: ReadLogsOptions & Pick<DataInput, 'findings'>,
   startAhead: StartAhead = VerifyAhead.start,
 ): Promise<VerifyLogResult> {
-  const { logs, snapshots, folders: directories, read } = await openLogs(options)
+  const { logs, snapshots, logNamedDirectories: directories, read } = await openLogs(options)
   const files: VerifiedLog[] = []
   const headers: { file: string; header: LogHeader }[] = []
   const findings = [...(options.findings ?? [])]

@@ -13,7 +13,7 @@
 import { unescapeEntry } from '../../config/entries.ts'
 import type { QuorumPlan, Step } from '../../quorum/check-plan.ts'
 import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
-import { PLAN_FORM } from '../../quorum/plan-format.ts'
+import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readTextInput } from '../../support/read-file.ts'
@@ -153,9 +153,9 @@ function addJson(parts: Parts, text: string, method: Method): void {
     for (const list of json) addMembership(parts, listText(list), method)
     return
   }
-  const { zkopsPlan = PLAN_FORM } = json as { zkopsPlan?: unknown }
-  if (zkopsPlan !== PLAN_FORM) {
-    const message = `the saved plan has version ${JSON.stringify(zkopsPlan)}, but this zkops reads only version ${PLAN_FORM}`
+  const { zkopsPlan = PLAN_FORMAT } = json as { zkopsPlan?: unknown }
+  if (zkopsPlan !== PLAN_FORMAT) {
+    const message = `the saved plan has version ${JSON.stringify(zkopsPlan)}, but this zkops reads only version ${PLAN_FORMAT}`
     throw new ZkopsError('usage', message, { hint: 'Use the zkops release that saved the plan, or save it again.' })
   }
   const { base } = ((json as { plan?: unknown }).plan ?? json) as { base?: Record<string, unknown> }

@@ -101,10 +101,10 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
     example: verdict.counterexample === null ? null : exampleOf(verdict.counterexample),
     failures: verdict.failures,
     names: namesOf(plan.memberships, names),
-    steps: verdict.rests.map((rest, i) => stepOf(rest, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
+    steps: verdict.outcomes.map((rest, i) => stepOf(rest, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
     method: plan.open ? options.method : null,
     methods,
-    instead: verdict.counterexample?.kind === 'two-leaders' ? insteadOf(plan) : null,
+    instead: verdict.counterexample?.kind === 'two-leaders' ? stepwiseAlternative(plan) : null,
   }
 }
 
@@ -148,7 +148,7 @@ function stepOf({ step, membership, down, survives }: StepOutcome, action: Simul
 }
 
 /** The same change with one server at a time, or null if that is unsafe too. */
-function insteadOf(plan: GivenPlan): readonly string[] | null {
+function stepwiseAlternative(plan: GivenPlan): readonly string[] | null {
   if (plan.memberships.some(({ groups }) => groups.size > 0)) return null
   const last = plan.memberships.at(-1)!
   const lists = [plan.from.servers, ...oneByOne(plan.from, last)].map((servers) =>

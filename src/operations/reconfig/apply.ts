@@ -46,7 +46,7 @@ import { verifyReconfig } from './verify.ts'
 export interface ReconfigWork {
   readonly plan: Plan
   readonly requests: readonly ReconfigStep[]
-  readonly agreed: CommittedConfig
+  readonly committed: CommittedConfig
   readonly seen: EnsembleObservation
   /** The accepted risks, which the journal records for a resume. */
   readonly accept: readonly Acceptable[]
@@ -60,7 +60,7 @@ export interface ReconfigWork {
 
 /** Throws `refused.*` if nothing was changed, and `stopped.*` if the change is incomplete. */
 export function applyReconfig(work: ReconfigWork): Promise<Applied> {
-  const { seen, plan, requests, agreed: committed, accept, stops, resumed, signal } = work
+  const { seen, plan, requests, committed, accept, stops, resumed, signal } = work
   const steps = requests.map(({ to, ...parts }) => ({ ...parts, to: entriesOf(to) }))
   const data = { accept, steps, stop: stops.length > 0 }
   const done = Array.from({ length: resumed?.done ?? 0 }, (_, i) => i + 1)
@@ -97,7 +97,7 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
   const { journal, lock } = run
   const { flags } = seen.target
   const before = resumed?.done ?? 0
-  let committed = work.agreed
+  let committed = work.committed
   const joined: JoinerObservation[] = []
   const observe = () => observeAgain(seen, signal)
   const steps = requests.map((step, i): ChangeStep => {
@@ -108,7 +108,7 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
     }
     const gate = async () => {
       const joiners = await joinersReady(work, step, committed, lock.session)
-      await requirePreflight(work, { agreed: committed, path: [step.to], joiners }, joined)
+      await requirePreflight(work, { committed, path: [step.to], joiners }, joined)
       joined.push(...joiners)
       return { n, detail: plan.steps[i]!.detail, evidence: { version: committed.version }, atomic: true, run: send }
     }
@@ -180,13 +180,13 @@ const REOPEN_MS = 10_000
 /** Repeats the preflight and the path probes for one step. Earlier steps added `joined`. Throws `refused.*`. */
 async function requirePreflight(
   { seen, requests, accept, signal }: ReconfigWork,
-  step: Pick<PlannedChange, 'agreed' | 'path' | 'joiners'>,
+  step: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
   joined: readonly JoinerObservation[],
 ): Promise<void> {
-  const memberAddresses = addressesAfter(step.agreed, seen, joined)
+  const memberAddresses = addressesAfter(step.committed, seen, joined)
   const until = clock.now() + (step.path[0] === requests[0]!.to ? 0 : REOPEN_MS)
   // A member removed by an earlier step may not listen until it is added again. Its paths were probed for the plan.
-  const returns = step.joiners.some(({ id }) => seen.access.agreed!.membership.servers.has(id))
+  const returns = step.joiners.some(({ id }) => seen.access.committed!.membership.servers.has(id))
   for (;;) {
     const overview = overviewOf(
       await observeEnsemble(memberAddresses, { ...seen.sessions.access, discover: false, signal }),
@@ -239,7 +239,7 @@ function verifyAfter(
   return verifyReconfig(committed, {
     target,
     sessions,
-    places: addressesAfter(committed, seen, joined),
+    addresses: addressesAfter(committed, seen, joined),
     signal,
     removed: work.leaving,
     stopping: work.stops.length > 0,

@@ -58,7 +58,7 @@ export const prepared = (change: Change, checks: readonly PreCheck[] = []): Prep
 /** Throws `usage`, `input.*`, `server.*`. */
 export async function prepareReconfig(options: ReconfigOptions, context: LiveContext): Promise<PreparedReconfig> {
   const seen = await observeForChange(options.live, context)
-  const { agreed: committed } = seen.access
+  const { committed } = seen.access
   const { request } = options
   if (committed === null) return prepared(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen))
   const access = authorised(seen)
@@ -89,12 +89,15 @@ export async function workOf(
 ): Promise<ReconfigWork & Pick<ReconfigPlan, 'plan'>> {
   const stops = stop && requests.length > 0 ? await stopsOf(leaving, seen, signal) : []
   const fullPlan = stops.length === 0 ? plan : withStops(plan, stops)
-  return { plan: fullPlan, requests, agreed: committed, seen, accept, leaving, stops, resumed: null, signal }
+  return { plan: fullPlan, requests, committed, seen, accept, leaving, stops, resumed: null, signal }
 }
 
-export async function observeForChange(live: LiveOptions, { ask, signal }: LiveContext): Promise<EnsembleObservation> {
+export async function observeForChange(
+  live: LiveOptions,
+  { prompt, signal }: LiveContext,
+): Promise<EnsembleObservation> {
   const found = await findTargetToChange(live)
-  return observeReconfig(found, await sessionsFor(found.target, ask, signal), signal)
+  return observeReconfig(found, await sessionsFor(found.target, prompt, signal), signal)
 }
 
 export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: readonly Finding[]): Change {
@@ -129,7 +132,7 @@ export async function planOn(
   const path = plan.requests.map(({ to }) => to)
   const final = path.at(-1) ?? pathsOf(wanted, present)[0]?.at(-1) ?? committed.membership
   const leaving = new Set([...committed.membership.servers.keys()].filter((id) => !final.servers.has(id)))
-  const change = { agreed: committed, path, leaving, joiners }
+  const change = { committed, path, leaving, joiners }
   const [joining, network, preflight] = await Promise.all([
     Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, present))),
     pathChecks(seen, change, accepted.has('blocked-path'), signal),

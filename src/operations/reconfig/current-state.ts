@@ -8,7 +8,7 @@ export interface MemberObservation {
   /** In the broadcast phase, and close to the leader's zxid. */
   readonly synced: boolean
   /** The role in which the server is currently connected. */
-  readonly as: 'leader' | 'follower' | 'observer' | null
+  readonly connectedAs: 'leader' | 'follower' | 'observer' | null
 }
 
 export interface CurrentState {
@@ -47,7 +47,7 @@ export function entriesOf(membership: GivenMembership): readonly string[] {
 }
 
 export const leaderOf = ({ seen }: CurrentState): number | undefined =>
-  [...seen].find(([, { as }]) => as === 'leader')?.[0]
+  [...seen].find(([, { connectedAs }]) => connectedAs === 'leader')?.[0]
 
 export const isHierarchical = ({ groups }: GivenMembership): boolean => groups.size > 0
 

@@ -29,7 +29,7 @@ export interface PreOptions {
 }
 
 export interface PlannedChange {
-  readonly agreed: CommittedConfig
+  readonly committed: CommittedConfig
   /** The membership after each step; empty if there is no plan. */
   readonly path: readonly GivenMembership[]
   /** The ids that the change removes. */
@@ -48,7 +48,7 @@ export function prechecks(seen: EnsembleObservation, change: PlannedChange, opti
     pre1(seen, change, options),
     pre2(seen),
     downgrade(pre3(seen, change)),
-    pre4(seen, change.agreed),
+    pre4(seen, change.committed),
     authorised(seen),
     strict(pre6(seen)),
     change.disk ?? notChecked('PRE7', QUESTIONS.disk, 'there is no plan'),
@@ -62,7 +62,7 @@ export function prechecks(seen: EnsembleObservation, change: PlannedChange, opti
   ]
 }
 
-const nameOf = (member: ObservedMember): string => `server ${idOf(member) ?? member.place.host}`
+const nameOf = (member: ObservedMember): string => `server ${idOf(member) ?? member.address.host}`
 
 const list = (members: readonly ObservedMember[]): string => members.map(nameOf).join(', ')
 
@@ -122,7 +122,7 @@ function pre2({ overview }: EnsembleObservation): PreCheck {
 
 function pre3(seen: EnsembleObservation, change: PlannedChange): PreCheck {
   const about = 'all voters in sync'
-  const voters = new Set(votersOf(change.agreed.membership))
+  const voters = new Set(votersOf(change.committed.membership))
   const members = staying(seen, change).filter((member) => voters.has(idOf(member)!))
   const behind = members.filter((member) => stateOf(member) !== 'serving' && !isSynced(member))
   if (behind.length > 0) {
@@ -174,13 +174,13 @@ const QUIET_REQUESTS = 10
 
 function pre6({ overview }: EnsembleObservation): PreCheck {
   const about = 'quiet'
-  const leads = overview.leader?.answer?.metrics.get('leader_uptime')
+  const leaderUptime = overview.leader?.answer?.metrics.get('leader_uptime')
   const waiting = overview.members.map(({ answer }) => answer?.metrics.get('outstanding_requests') ?? 0)
   const max = Math.max(0, ...waiting)
   if (max > QUIET_REQUESTS) return warned('PRE6', about, `${max} requests queued on a member`, 'reconfig.not-quiet')
-  if (leads === undefined) return notChecked('PRE6', about, 'the leader uptime requires mntr and 3.6 or later')
-  const seconds = Math.round(leads / 1000)
-  if (leads < QUIET_MS) {
+  if (leaderUptime === undefined) return notChecked('PRE6', about, 'the leader uptime requires mntr and 3.6 or later')
+  const seconds = Math.round(leaderUptime / 1000)
+  if (leaderUptime < QUIET_MS) {
     const why = `the leader uptime is ${seconds} s: there was an election in the last 5 minutes`
     return warned('PRE6', about, why, 'reconfig.not-quiet')
   }
@@ -194,12 +194,12 @@ function pre9({ access: { lock } }: EnsembleObservation): PreCheck {
   return refused('PRE9', about, `the ensemble is locked by ${holderText(lock)}`, 'refused.locked')
 }
 
-function pre10({ overview }: EnsembleObservation, { agreed: committed, path }: PlannedChange): PreCheck {
+function pre10({ overview }: EnsembleObservation, { committed, path }: PlannedChange): PreCheck {
   const about = 'version and quorums'
   const version = `conditional on version ${hex64(committed.version)}`
   if (path.length === 0) return passed('PRE10', about, version)
   const down = overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)
-  const { rests } = checkPlan({
+  const { outcomes } = checkPlan({
     from: committed.membership,
     steps: path.map((to) => ({ kind: 'reconfig', to })),
     down,
@@ -208,7 +208,7 @@ function pre10({ overview }: EnsembleObservation, { agreed: committed, path }: P
     emptyReturns: false,
   })
   const names = memberNames([committed.membership, ...path])
-  const details = rests.map(({ membership, survives, down: downIds }) => {
+  const details = outcomes.map(({ membership, survives, down: downIds }) => {
     const without = downIds.length === 0 ? '' : ` without ${downIds.map(names).join(', ')}`
     return `${neededText(membership)}${without}, ${survives < 0 ? 'no quorum' : `fault tolerance ${survives}`}`
   })

@@ -38,30 +38,30 @@ type ObservedParts = Pick<EnsembleObservation, 'target' | 'overview' | 'sessions
 
 /** Undefined for a member that is down or out of reach. */
 function executorFor(member: ObservedMember, line: ServerLine | undefined, target: Target): Executor | undefined {
-  const { place, answer } = member
+  const { address, answer } = member
   const id = idOf(member)
   if (id === null || answer === null) return undefined
   const listed = listedExecutor(id, line, target)
-  if (listed?.exec == null && !isLocalHost(place.host)) return undefined
-  return listed ?? { id, host: place.host, exec: null, zone: null, config: null, dataDir: null, dataLogDir: null }
+  if (listed?.exec == null && !isLocalHost(address.host)) return undefined
+  return listed ?? { id, host: address.host, exec: null, zone: null, config: null, dataDir: null, dataLogDir: null }
 }
 
 /** The port and the directories that a member reports identify it on a shared host. */
 async function surveyOf(
-  { place, answer }: ObservedMember,
+  { address, answer }: ObservedMember,
   executor: Executor | undefined,
   signal: AbortSignal,
 ): Promise<Survey | undefined> {
   if (executor === undefined) return undefined
   const directory = (key: 'dataDir' | 'dataLogDir'): string | null => executor[key] ?? answer?.settings.get(key) ?? null
-  const hints = { port: place.clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
+  const hints = { port: address.clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
   return (await surveyHost(executor, { ...hints, signal })).survey
 }
 
 /** `path` ends with the membership to check. `last` is the final one of the whole change. No checks without a path. */
 export async function preflightChecks(
   { target, overview, sessions }: ObservedParts,
-  { agreed: committed, path, joiners }: Pick<PlannedChange, 'agreed' | 'path' | 'joiners'>,
+  { committed, path, joiners }: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
   last: GivenMembership | undefined,
   accept: readonly string[],
   signal: AbortSignal,
@@ -104,17 +104,17 @@ export async function preflightChecks(
     signal,
     judged: members.flatMap(({ id, answer }) => (answer && after.servers.has(id) && last.servers.has(id) ? [id] : [])),
     leaving: ids.filter((id) => rank(last, id) < rank(before, id)),
-    gaining: ids.filter((id) => rank(last, id) > rank(before, id)),
+    newVoters: ids.filter((id) => rank(last, id) > rank(before, id)),
     auth: credentials === null ? null : { scheme: target.auth!.scheme, credentials },
   })
   // The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning.
-  const weighed = answers.map((one): Answer => {
+  const adjusted = answers.map((one): Answer => {
     const harmless =
       one.answer === 'no' && CHECKS['next start'].includes(one.question) && before.servers.has(one.server!)
     return harmless ? { ...one, tolerated: true } : one
   })
   return Object.entries(CHECKS).flatMap(([check, questions]) => {
-    const own = weighed.filter(({ question }) => questions.includes(question))
+    const own = adjusted.filter(({ question }) => questions.includes(question))
     return own.length === 0 ? [] : [preCheck(check, questions, own, accept)]
   })
 }

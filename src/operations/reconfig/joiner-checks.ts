@@ -85,7 +85,7 @@ function inSync(check: string, { id, member }: JoinerObservation, { seen }: Curr
   if (answer === null || one === undefined) return refused(check, about, 'no response', 'refused.joiner-down')
   const zab = answer.zabState === null ? stateOf(member) : `${stateOf(member)}, ${answer.zabState}`
   const zxid = answer.zxid === null ? '' : `, zxid ${hex64(answer.zxid)}`
-  if (one.as === null) {
+  if (one.connectedAs === null) {
     const why = `server ${id} has not found the leader: it is ${zab}`
     return refused(check, about, why, 'refused.joiner-behind')
   }
@@ -106,12 +106,12 @@ function loopback(check: string, { id, line }: Pick<JoinerObservation, 'id' | 'l
 /** Reads only this system property, because others may contain secrets. */
 async function autocreateOff(check: string, { member }: JoinerObservation, access: Access): Promise<PreCheck> {
   const about = 'db.autocreate=false'
-  const { answer, place } = member
+  const { answer, address } = member
   if (answer?.version?.startsWith('3.5.') === true) return notChecked(check, about, 'the setting requires 3.6 or later')
   // A guessed port may belong to another server, unless this server has already answered on it.
-  if (place.admin === null || (answer?.via !== 'admin' && place.admin.port === GUESSED_ADMIN_PORT))
+  if (address.admin === null || (answer?.via !== 'admin' && address.admin.port === GUESSED_ADMIN_PORT))
     return notChecked(check, about, 'only the AdminServer reports it, and none was found')
-  const reply = await queryAdmin(place.admin, 'system_properties', access).catch(() => null)
+  const reply = await queryAdmin(address.admin, 'system_properties', access).catch(() => null)
   if (reply === null || reply.error !== null) return notChecked(check, about, 'not reported by the AdminServer')
   const value = reply.body['zookeeper.db.autocreate']
   if (value === 'false') return passed(check, about, 'reported by the AdminServer')

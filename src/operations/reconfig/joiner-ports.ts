@@ -33,12 +33,12 @@ export async function joinerPortsFromHere(
 
 /** A server that answers at an address outside its entry may be in a network that this machine cannot see. */
 function isForwarded(
-  { place, answer }: JoinerObservation['member'],
+  { address, answer }: JoinerObservation['member'],
   { addresses, client }: JoinerObservation['line'],
 ): boolean {
   if (answer === null) return false
-  const otherPort = client !== null && place.clientPort !== null && client.port !== place.clientPort
-  return otherPort || addresses.every(({ host }) => normalizeHost(host) !== normalizeHost(place.host))
+  const otherPort = client !== null && address.clientPort !== null && client.port !== address.clientPort
+  return otherPort || addresses.every(({ host }) => normalizeHost(host) !== normalizeHost(address.host))
 }
 
 export function electionPorts(links: readonly Pick<Link, 'host' | 'number'>[]): string {

@@ -47,7 +47,7 @@ function candidates(id: number, line: ServerLine, { target, overview }: Known): 
   })
   const host = line.addresses[0]?.host ?? written.host
   const others = overview.members.filter((member) => member.answer !== null && idOf(member) !== id)
-  const claimed = new Set(others.map(({ place: endpoint }) => addressKey(endpoint)))
+  const claimed = new Set(others.map(({ address: endpoint }) => addressKey(endpoint)))
   const guesses = [
     ...(line.client === null || target.tls !== null ? target.connect.map(({ port }) => at(host, port)) : []),
     ...(target.servers.length === 0 ? target.connect.map((address) => at(address.host, address.port)) : []),
@@ -70,7 +70,7 @@ export function addressFromEntry(
 /** Uses the secureClientPort that the member reports. */
 function withOwnPort(member: ObservedMember): ObservedMember {
   const port = Number(member.answer?.settings.get('secureClientPort') ?? -1)
-  return port > 0 ? { ...member, place: { ...member.place, securePort: port } } : member
+  return port > 0 ? { ...member, address: { ...member.address, securePort: port } } : member
 }
 
 /** The addresses of all members after a change. An entry has no AdminServer, so known addresses are preferred. */
@@ -81,14 +81,14 @@ export function addressesAfter(
 ): readonly MemberAddress[] {
   const known = new Map([
     ...memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint] as const),
-    ...overview.members.map((member) => [idOf(member), member.place] as const),
-    ...joined.map(({ id, member }) => [id, member.place] as const),
+    ...overview.members.map((member) => [idOf(member), member.address] as const),
+    ...joined.map(({ id, member }) => [id, member.address] as const),
   ])
   return [...membership.lines].map(([id, line]) => {
     const endpoint = addressFromEntry(id, line, target)
     const old = known.get(id)
     if (old === undefined) return endpoint
-    if (!isMoved(access.agreed?.membership.lines.get(id), line)) return old
+    if (!isMoved(access.committed?.membership.lines.get(id), line)) return old
     const hasClientAddress = line.client !== null && (target.tls === null || old.clientPort !== null)
     const stays = old.host === endpoint.host && (!hasClientAddress || old.clientPort === endpoint.clientPort)
     return stays

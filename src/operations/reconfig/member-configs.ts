@@ -18,17 +18,17 @@ export async function configOf(member: ObservedMember, access: Access, signal: A
   const id = idOf(member) ?? -1
   const seen = member.answer?.membership ?? null
   if (seen?.version != null || member.answer === null) return { id, member, membership: seen }
-  const { place } = member
+  const { address } = member
   // With TLS, the port of a member that was reached in plaintext is a guess and may lead to another server.
-  const port = access.tls === null ? place.clientPort : place.clientPort === null ? place.securePort : null
+  const port = access.tls === null ? address.clientPort : address.clientPort === null ? address.securePort : null
   if (port === null || member.answer.version?.startsWith('3.4.') === true) return { id, member, membership: null }
   const deadline = performance.now() + access.timeoutMs
-  const read = await configZnode({ ...access, place, deadline, signal }).catch(() => null)
+  const read = await configZnode({ ...access, address, deadline, signal }).catch(() => null)
   signal.throwIfAborted()
   const stored = read?.membership ?? null
   // Without reconfig, only followers update the znode. A leader since startup still has the value from its snapshot.
-  const isOutranked = stored?.version === 0n && seen !== null && member.answer.state === 'leading'
-  return { id, member, membership: isOutranked ? { ...seen, version: 0n } : stored }
+  const isZnodeStale = stored?.version === 0n && seen !== null && member.answer.state === 'leading'
+  return { id, member, membership: isZnodeStale ? { ...seen, version: 0n } : stored }
 }
 
 export function newestOf(configs: readonly MemberConfig[]): Membership | null {

@@ -41,7 +41,7 @@ export interface CommittedConfig {
 
 export interface Access {
   /** Null if there is no dynamic configuration. */
-  readonly agreed: CommittedConfig | null
+  readonly committed: CommittedConfig | null
   /** The ACL of /zookeeper/config, or null if it may not be read. */
   readonly acl: readonly Acl[] | null
   /** Null before 3.7, where servers do not report them. */
@@ -78,17 +78,17 @@ export async function observeReconfig(
   const options = { ...sessions.access, signal }
   const observed = await observeEnsemble(memberAddressesOf(target), options)
   const access = await sessions
-    .knowing(observed.members)
+    .restrictedTo(observed.members)
     .with(readAccess)
     .catch((error) => {
       throw withOutage(error, observed, target)
     })
-  const members = await membersOf(observed.members, access.agreed, target, options)
+  const members = await membersOf(observed.members, access.committed, target, options)
   const overview = overviewOf({ ...observed, members })
   const configs = await Promise.all(members.map((member) => configOf(member, sessions.access, signal)))
-  const known = sessions.knowing(members)
+  const known = sessions.restrictedTo(members)
   const identities = await identitiesOf(known, members)
-  const { agreed: committed } = access
+  const { committed } = access
   const probed = committed === null || identities?.some(isSuper) ? {} : await probe(known, members, committed)
   const fullAccess = { ...access, identities, ...probed }
   return { name: targetName(target), target, sessions: known, overview, access: fullAccess, configs, findings }
@@ -114,7 +114,7 @@ export function observeAgain(
   { overview, sessions }: Pick<EnsembleObservation, 'overview' | 'sessions'>,
   signal: AbortSignal,
 ): Promise<ObservedEnsemble> {
-  const memberAddresses = overview.members.map(({ place }) => place)
+  const memberAddresses = overview.members.map(({ address }) => address)
   return observeEnsemble(memberAddresses, { ...sessions.access, discover: false, signal })
 }
 
@@ -161,7 +161,7 @@ async function readAccess(session: Session): Promise<Access> {
             throw error
           },
         )
-  return { agreed: committed, acl, identities: null, lock: await lockHolder(session) }
+  return { committed, acl, identities: null, lock: await lockHolder(session) }
 }
 
 const CONFIG = '/zookeeper/config'
@@ -210,8 +210,8 @@ export async function currentStateOf(
     const seen = seenMember(member)
     const zxid = member.answer?.zxid ?? null
     const behind = leader !== null && zxid !== null && leader - zxid > NEAR_TXNS
-    const ours = member.answer?.membership?.text === text || member.answer?.membership == null
-    return [id, { ...seen, synced: seen.synced && ours && !behind }]
+    const hasSameConfig = member.answer?.membership?.text === text || member.answer?.membership == null
+    return [id, { ...seen, synced: seen.synced && hasSameConfig && !behind }]
   })
   return {
     ensemble: name,
@@ -229,8 +229,12 @@ export async function currentStateOf(
 function seenMember(member: ObservedMember): MemberObservation {
   const state = stateOf(member)
   const follower = state === 'following' || state === 'serving'
-  const as = state === 'leading' ? 'leader' : follower ? 'follower' : state === 'observing' ? 'observer' : null
-  return { runs: state !== 'down', synced: as !== null && (isSynced(member) || state === 'serving'), as }
+  const connectedAs = state === 'leading' ? 'leader' : follower ? 'follower' : state === 'observing' ? 'observer' : null
+  return {
+    runs: state !== 'down',
+    synced: connectedAs !== null && (isSynced(member) || state === 'serving'),
+    connectedAs,
+  }
 }
 
 /** Which joiners were members before, according to the journals on this machine. */

@@ -23,16 +23,16 @@ import type { PlannedChange } from './ensemble-checks.ts'
 import { electionPorts, JOINER_PORTS, joinerPortsFromHere } from './joiner-ports.ts'
 import type { EnsembleObservation, JoinerObservation } from './observe.ts'
 
-type Change = Pick<PlannedChange, 'agreed' | 'path' | 'joiners'>
+type Change = Pick<PlannedChange, 'committed' | 'path' | 'joiners'>
 
 /** Returns one check for each joiner, and one for the paths between the other members. None without a plan. */
 export async function pathChecks(
   seen: Pick<EnsembleObservation, 'target' | 'overview'>,
-  { agreed, path, joiners }: Change,
+  { committed, path, joiners }: Change,
   accepted: boolean,
   signal: AbortSignal,
 ): Promise<readonly PreCheck[]> {
-  const [before, after] = [agreed.membership, path.at(-1)]
+  const [before, after] = [committed.membership, path.at(-1)]
   if (after === undefined) return []
   const { target, overview } = seen
   const observed = [...joiners.map(({ member }) => member), ...overview.members]

@@ -83,7 +83,7 @@ function undoOf(
 ): string {
   // The leader after a handover is unknown.
   const stays = (member: MemberObservation): MemberObservation =>
-    accepted.has('leader') && member.as === 'leader' ? { ...member, as: 'follower' } : member
+    accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
   const seen = new Map([...present.seen].map(([id, member]) => [id, stays(member)]))
   const stateAfter: CurrentState = { ...present, membership: path.at(-1)!, seen }
   const accept = new Set<Acceptable>()

@@ -114,7 +114,7 @@ function refusedJoiner(id: number, { seen }: CurrentState): Refusal | undefined 
       `server ${id} ${why}: ZooKeeper would add it anyway, and it would count as a failed member`,
     )
   }
-  if (member.as === null) {
+  if (member.connectedAs === null) {
     return refuse('joiner-behind', `server ${id} has not found the leader: ${LOOKING_ADVICE}`)
   }
   if (!member.synced) {

@@ -53,7 +53,7 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
   for (;;) {
     signal.throwIfAborted()
     try {
-      await sessions.withRights(
+      await sessions.withAuthorizedMember(
         (session) => session.reconfig({ joining, leaving, members, version }),
         RESPONSE_TIMEOUT_MS,
       )
@@ -67,7 +67,8 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
     }
     const now = await readBack(sessions, signal, until)
     if (now !== null && sameMembership(now.membership, step.to)) return now
-    if (now !== null && now.version !== version) throw mayBeApplied ? alsoMoved(now, flags) : moved(now, version)
+    if (now !== null && now.version !== version)
+      throw mayBeApplied ? concurrentChangeError(now, flags) : moved(now, version)
     if (clock.now() > until) throw now === null ? await unreadable(context) : undecided(version, flags)
     await clock.sleep(RETRY_MS, signal)
   }
@@ -95,7 +96,7 @@ export function moved({ version, membership }: CommittedConfig, planned: bigint)
   })
 }
 
-function alsoMoved({ version, membership }: CommittedConfig, flags: string): ZkopsError {
+function concurrentChangeError({ version, membership }: CommittedConfig, flags: string): ZkopsError {
   const now = `another client is changing the membership: the committed version ${hex64(version)} is not the requested membership`
   return new ZkopsError('stopped.moved', now, {
     hint: `Abort this change (zkops reconfig abort${flags}), and plan again from the current membership: ${entriesOf(membership).join(' ')}`,

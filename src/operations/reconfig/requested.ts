@@ -110,7 +110,7 @@ function withClient(entry: string, { lines }: GivenMembership): string {
 const ID_OF_ENTRY = /^(?:server\.)?(\d+)=/
 
 /** Throws `usage` for an invalid number of voters. */
-export function votersGiven(text: string): number {
+export function parseVoterCount(text: string): number {
   const voters = /^\d{1,3}$/.test(text) ? Number(text) : 0
   if (voters >= 1 && voters <= 255) return voters
   throw new ZkopsError('usage', `invalid number of voters "${text}": expected 1 to 255`)

@@ -39,9 +39,9 @@ const KIND = 'reconfig resume'
 export async function prepareResume(options: ResumeOptions, context: LiveContext): Promise<PreparedReconfig> {
   const seen = await observeForChange(options.live, context)
   const { name: ensemble, findings, sessions } = seen
-  const { agreed } = seen.access
-  if (agreed === null) return prepared(noDynamicConfigRefusal(KIND, seen))
-  const { version } = agreed
+  const { committed } = seen.access
+  if (committed === null) return prepared(noDynamicConfigRefusal(KIND, seen))
+  const { version } = committed
   const name = { ensemble, members: sessions.addresses }
   const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, options.journal)
   if (journal === undefined)
@@ -52,9 +52,9 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const running = runningRefusal(journal)
   if (running !== null) return refusedResume(running)
   const memberships = journal.plan.base.memberships.map(parseMembership)
-  const done = memberships.findLastIndex((one) => sameMembership(one, agreed.membership))
+  const done = memberships.findLastIndex((one) => sameMembership(one, committed.membership))
   if (done < 0) {
-    const why = `version ${hex64(agreed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
+    const why = `version ${hex64(committed.version)} matches no membership in ${journal.id}: another client changed the membership. Run "zkops reconfig abort${seen.target.flags}" and plan again`
     return refusedResume(refusal('moved', why))
   }
   const { accept: saved, stop = false } = journal.data
@@ -62,13 +62,13 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const leaving = await leavingOf(memberships, seen, context.signal)
   const stops = stop ? await stopsOf(leaving, seen, context.signal) : []
   const resumed = { journal, done }
-  const base = { agreed, seen, accept, leaving, stops, resumed, signal: context.signal }
+  const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (done === memberships.length - 1) {
     const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
     return prepared(changeOf({ ...base, plan, requests: [] }, null, findings))
   }
   const wanted = { kind: 'resume', memberships: memberships.slice(done + 1).map(entriesOf) } as const
-  const planned = await planOn(seen, agreed, wanted, { ...options, accept }, context.signal)
+  const planned = await planOn(seen, committed, wanted, { ...options, accept }, context.signal)
   const plan = withStops({ ...planned.plan.plan, kind: KIND, undo }, stops)
   const work = { ...base, plan, requests: planned.plan.requests }
   return prepared(changeOf(work, planned.refused, planned.findings), planned.prechecks)

@@ -1,7 +1,7 @@
 /* Writes a plan to a file, to be reviewed and applied later (saved-plan.ts). */
 
 import { putOwnFile } from '../../io/replace-file.ts'
-import { PLAN_FORM } from '../../quorum/plan-format.ts'
+import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import type { Plan } from '../../support/change.ts'
 import { bigintAsHex } from '../../support/hex.ts'
 import { sha256 } from '../../support/sha256.ts'
@@ -10,7 +10,7 @@ import type { Acceptable } from './refusals.ts'
 import type { Wanted } from './wanted.ts'
 
 export interface SavedPlan {
-  readonly zkopsPlan: typeof PLAN_FORM
+  readonly zkopsPlan: typeof PLAN_FORMAT
   readonly wanted: Wanted
   readonly accept: readonly Acceptable[]
   /** Also stop the removed servers. */
@@ -25,7 +25,7 @@ type Content = Omit<SavedPlan, 'sha256'>
 
 /** Throws `stopped.output`. */
 export async function savePlan(file: string, saved: Omit<Content, 'zkopsPlan'>): Promise<void> {
-  const content = { zkopsPlan: PLAN_FORM, ...saved } as const
+  const content = { zkopsPlan: PLAN_FORMAT, ...saved } as const
   await putOwnFile(file, Buffer.from(`${plainText({ ...content, sha256: hashOf(content) }, 2)}\n`), 0o644)
 }
 

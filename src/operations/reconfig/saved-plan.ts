@@ -1,7 +1,7 @@
 /* Reads and prepares a saved plan, and refuses it if the state that it was computed from has changed. */
 
 import type { LiveContext } from '../../ensemble/session.ts'
-import { PLAN_FORM } from '../../quorum/plan-format.ts'
+import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
@@ -22,14 +22,14 @@ import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */
 export async function readSavedPlan(file: string): Promise<SavedPlan> {
   const saved = parsed(await readTextInput(file, LIMITS.savedPlan))
-  if (typeof saved?.zkopsPlan === 'number' && saved.zkopsPlan !== PLAN_FORM) {
-    const why = `${file} is a saved plan of version ${saved.zkopsPlan}, but this zkops reads only version ${PLAN_FORM}`
+  if (typeof saved?.zkopsPlan === 'number' && saved.zkopsPlan !== PLAN_FORMAT) {
+    const why = `${file} is a saved plan of version ${saved.zkopsPlan}, but this zkops reads only version ${PLAN_FORMAT}`
     throw new ZkopsError('input.plan', why, {
       file,
       hint: 'Use the zkops release that saved it, or plan again with -o.',
     })
   }
-  if (saved?.zkopsPlan !== PLAN_FORM || saved.wanted === undefined || !Array.isArray(saved.plan?.steps)) {
+  if (saved?.zkopsPlan !== PLAN_FORMAT || saved.wanted === undefined || !Array.isArray(saved.plan?.steps)) {
     throw new ZkopsError('input.plan', `${file} is not a plan saved by zkops reconfig -o`, { file })
   }
   const { sha256, ...content } = saved
@@ -58,15 +58,15 @@ export async function prepareSaved(
 ): Promise<PreparedReconfig> {
   const { wanted, accept, stop, plan: reviewed } = saved
   const seen = await observeForChange(options.live, context)
-  const { agreed } = seen.access
-  if (agreed === null) return prepared(noDynamicConfigRefusal(reviewed.kind, seen))
-  const planned = await planOn(seen, agreed, wanted, { ...options, accept }, context.signal)
+  const { committed } = seen.access
+  if (committed === null) return prepared(noDynamicConfigRefusal(reviewed.kind, seen))
+  const planned = await planOn(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
   const changed = changesIn(reviewed.base, plan.base)
   const why = `the ensemble has changed since the plan was saved: ${changed.join('; ')}. Plan again`
   const moved = { code: 'refused.base-changed', why, counterexample: null }
   const refused = changed.length > 0 ? moved : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
-  const work = await workOf(seen, agreed, planned, { accept, stop }, context.signal)
+  const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
   return prepared(changeOf(work, refused, planned.findings), planned.prechecks)
 }
 
@@ -85,7 +85,7 @@ function changesIn(before: Base, after: Base): readonly string[] {
   const ids = (base: Base, key: 'down' | 'behind') => base[key].join(', ') || 'nobody'
   return [
     ...(differ('version') ? [`the version was ${plain(before.version)} and is now ${plain(after.version)}`] : []),
-    ...(differ('memberships') ? [membersMoved(before.memberships[0]!, after.memberships[0]!)] : []),
+    ...(differ('memberships') ? [membershipDiffText(before.memberships[0]!, after.memberships[0]!)] : []),
     ...(['down', 'behind'] as const)
       .filter(differ)
       .map((key) => `${key}: was ${ids(before, key)}, now ${ids(after, key)}`),
@@ -94,7 +94,7 @@ function changesIn(before: Base, after: Base): readonly string[] {
 
 const plain = (version: unknown): string => JSON.parse(plainText(version))
 
-function membersMoved(before: readonly string[], after: readonly string[]): string {
+function membershipDiffText(before: readonly string[], after: readonly string[]): string {
   const [added, removed] = [
     after.filter((entry) => !before.includes(entry)),
     before.filter((entry) => !after.includes(entry)),

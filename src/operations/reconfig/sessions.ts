@@ -21,13 +21,13 @@ export interface Sessions {
    * Like `with`, but tries the other members if one denies access. Each member has its own superuser setting, and one
    * that joined without superDigest has no superuser.
    */
-  withRights<T>(work: (session: Session) => Promise<T>, timeoutMs?: number): Promise<T>
+  withAuthorizedMember<T>(work: (session: Session) => Promise<T>, timeoutMs?: number): Promise<T>
   /** Uses only this member. Throws `server.no-port` if its client port is unknown. */
   at<T>(member: ObservedMember, work: (session: Session) => Promise<T>): Promise<T>
   /** The client addresses as `host:port`, including those that do not respond. */
   readonly addresses: readonly string[]
   /** Restricts sessions to the members that responded, because a hung member would delay the connection. */
-  knowing(members: readonly ObservedMember[]): Sessions
+  restrictedTo(members: readonly ObservedMember[]): Sessions
 }
 
 /** Throws `usage` or `input.*` if a password or key cannot be read. */
@@ -62,7 +62,7 @@ function sessionsAt(parts: SessionParts, usable: readonly string[]): Sessions {
     credentials,
     addresses,
     with: (work, timeoutMs = target.timeoutMs) => open(usable.join(','), timeoutMs, work),
-    withRights: async (work, timeoutMs = target.timeoutMs) => {
+    withAuthorizedMember: async (work, timeoutMs = target.timeoutMs) => {
       const all = [usable.join(','), ...(!hasLogin || usable.length === 1 ? [] : usable)]
       let denied: unknown
       for (const connect of all) {
@@ -77,13 +77,13 @@ function sessionsAt(parts: SessionParts, usable: readonly string[]): Sessions {
       }
       throw denied
     },
-    at: async ({ place }, work) => {
+    at: async ({ address: place }, work) => {
       const address = clientAddress(place, tls !== null)
       if (address !== null) return open(address, target.timeoutMs, work)
       const name = place.id === null ? place.host : `server ${place.id}`
       throw new ZkopsError('server.no-port', `the client address of ${name} is unknown`)
     },
-    knowing: (members) => {
+    restrictedTo: (members) => {
       const answering = answeringAddresses(members, tls !== null)
       const all = [...new Set([...addresses, ...answering])]
       return sessionsAt({ ...parts, addresses: all }, answering.length > 0 ? answering : usable)

@@ -104,7 +104,9 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
       null,
     ),
     findings: [
-      ...(version === null ? [notKept(overview)] : configs.flatMap((one) => memberFindings(one, newest!))),
+      ...(version === null
+        ? [noDynamicConfigFinding(overview)]
+        : configs.flatMap((one) => memberFindings(one, newest!))),
       ...(newest === null ? [] : unqueriedFindings(newest, overview.members)),
       ...proposals.map((proposal) => pendingFinding(proposal, version)),
       ...findings,
@@ -210,7 +212,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
 const versionText = ({ version }: Membership): string => (version === null ? 'unknown' : hex64(version))
 
 /** The absence of a dynamic configuration can be confirmed only by a member that is serving. */
-function notKept(overview: Overview): Finding {
+function noDynamicConfigFinding(overview: Overview): Finding {
   const { members } = overview
   const states = members.map((member) => `${memberKey(member)}: ${isUnreached(member) ? 'unknown' : stateOf(member)}`)
   const finding = (message: string, remedy?: string): Finding =>

@@ -52,14 +52,14 @@ export async function stopsOf(
 }
 
 function actionMember(member: ObservedMember): ActionMember {
-  const { host, clientPort, securePort } = member.place
+  const { host, clientPort, securePort } = member.address
   const dataDir = member.answer?.settings.get('dataDir')?.replace(/\/version-2\/?$/, '') ?? null
   return { id: idOf(member)!, host, clientPort: clientPort ?? securePort, dataDir, dataLogDir: null }
 }
 
 export function withStops<Base extends PlanBase>(plan: Plan<Base>, stops: readonly Stop[]): Plan<Base> {
   const own = stops.map(({ member, action }) => ({
-    action: action.does,
+    action: action.verb,
     target: `server ${idOf(member)}`,
     detail: action.text,
     reversible: true,
@@ -94,7 +94,7 @@ export async function stopRemoved(
       })
     }
     const after = async () =>
-      void checks.push(action.does === 'stop' ? await verifyStopped(member, context) : disabled(id))
+      void checks.push(action.verb === 'stop' ? await verifyStopped(member, context) : disabled(id))
     return {
       // The membership is final, and the lock's session may be connected to the server that is being stopped.
       unlocked: true,
@@ -125,11 +125,11 @@ const disabled = (id: number): Check => ({
 })
 
 /** Waits until the server's client port no longer responds. */
-async function verifyStopped({ place }: ObservedMember, { seen: { sessions }, signal }: StopContext): Promise<Check> {
-  const check = `POST7 server ${place.id} is stopped`
+async function verifyStopped({ address }: ObservedMember, { seen: { sessions }, signal }: StopContext): Promise<Check> {
+  const check = `POST7 server ${address.id} is stopped`
   const until = clock.now() + STOP_TIMEOUT_MS
   for (;;) {
-    const member = await observeMember(place, { ...sessions.access, signal })
+    const member = await observeMember(address, { ...sessions.access, signal })
     if (isUnreached(member))
       return { check, ok: null, detail: 'the command succeeded; the host is not reachable from here' }
     if (member.answer === null) return { check, ok: true, detail: 'the server no longer answers' }

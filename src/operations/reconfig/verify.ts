@@ -23,7 +23,7 @@ export interface VerifyContext {
   readonly target: Target
   readonly sessions: Sessions
   /** The addresses of the remaining and the new members. */
-  readonly places: readonly MemberAddress[]
+  readonly addresses: readonly MemberAddress[]
   /** The members that were removed. */
   readonly removed: readonly ObservedMember[]
   /** The plan stops the removed servers. */
@@ -48,8 +48,12 @@ export async function verifyReconfig(committed: CommittedConfig, context: Verify
   requireContact(settled.overview, committed, context)
   const write = await quorumWrite(settled, context)
   if (write.ok === false) {
-    const { places, sessions, signal } = context
-    requireContact(await observeEnsemble(places, { ...sessions.access, discover: false, signal }), committed, context)
+    const { addresses, sessions, signal } = context
+    requireContact(
+      await observeEnsemble(addresses, { ...sessions.access, discover: false, signal }),
+      committed,
+      context,
+    )
   }
   const checks = [
     post1(settled, committed, context),
@@ -84,11 +88,11 @@ function requireContact(
 
 /** Polls until all members have the configuration, are serving and are in sync, or until the timeout. */
 async function settle(committed: CommittedConfig, context: VerifyContext): Promise<Settled> {
-  const { sessions, places, down, signal } = context
+  const { sessions, addresses, down, signal } = context
   const until = clock.now() + SETTLE_MS
   for (;;) {
     const options = { ...sessions.access, discover: true, signal }
-    const observed = overviewOf(await observeEnsemble(places, options))
+    const observed = overviewOf(await observeEnsemble(addresses, options))
     const isMember = (member: ObservedMember) => committed.membership.servers.has(idOf(member) ?? -1)
     const overview = { ...observed, members: observed.members.filter(isMember) }
     const configs = await Promise.all(overview.members.map((member) => configOf(member, sessions.access, signal)))

@@ -27,20 +27,25 @@ import { type MemberDirectory, readMemberDirectories } from './member-directorie
 export async function checkEnsemble(
   directory: string | undefined,
   live: LiveOptions,
-  { ask, signal }: LiveContext,
+  { prompt, signal }: LiveContext,
 ): Promise<VerifyRecovery> {
   const generated = directory === undefined ? [] : await readMemberDirectories(directory)
   const found = await findTarget(live)
-  const seen = await observeReconfig(found, await sessionsFor(found.target, ask, signal), signal)
-  const committed = seen.access.agreed ?? generatedMembership(generated)
+  const seen = await observeReconfig(found, await sessionsFor(found.target, prompt, signal), signal)
+  const committed = seen.access.committed ?? generatedMembership(generated)
   const { target, sessions, overview } = seen
-  const memberAddresses = overview.members.map(({ place }) => place)
-  const context = { target, sessions, places: memberAddresses, removed: [], down: new Set<number>(), signal }
+  const memberAddresses = overview.members.map(({ address }) => address)
+  const context = { target, sessions, addresses: memberAddresses, removed: [], down: new Set<number>(), signal }
   const verified = await verifyReconfig(committed, context)
   await sessions.with((session) => removeParent(session, parentOn(overview.members, LOCK_PARENT)))
   const divergence = await findDivergence(live, signal)
   return {
-    verified: [onlyNew(seen.access.agreed, generated), raised(divergence, generated), ...verified, same(divergence)],
+    verified: [
+      checkOnlyNewMembers(seen.access.committed, generated),
+      raised(divergence, generated),
+      ...verified,
+      same(divergence),
+    ],
     findings: [...seen.findings, ...divergence.findings],
   }
 }
@@ -56,7 +61,7 @@ function generatedMembership(generated: readonly MemberDirectory[]): CommittedCo
   })
 }
 
-function onlyNew(committed: CommittedConfig | null, generated: readonly MemberDirectory[]): Check {
+function checkOnlyNewMembers(committed: CommittedConfig | null, generated: readonly MemberDirectory[]): Check {
   const check = 'new members only'
   const running = committed && membershipOf(committed.text.split('\n'), 'config-znode')
   if (running === null) return { check, ok: null, detail: 'the servers do not report their membership' }

@@ -10,7 +10,7 @@ import type { Check } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Progress } from '../../support/progress.ts'
-import { launcherOf, refusedByServer } from '../config/joiner/member-files.ts'
+import { launcherOf, parserRefusal } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
 import { diagnose } from '../data/doctor/doctor.ts'
 import { type MemberDirectory, readMemberDirectories } from './member-directories.ts'
@@ -50,15 +50,16 @@ function checkSameMembership(memberDirectories: readonly MemberDirectory[]): Che
   const check = 'one membership'
   const [first] = memberDirectories
   const members = first!.membership
-  if (members === null) return { check, ok: false, detail: `${first!.folder} lists no members` }
+  if (members === null) return { check, ok: false, detail: `${first!.directory} lists no members` }
   const other = memberDirectories.find(({ membership }) => membership?.text !== members.text)
-  if (other !== undefined) return { check, ok: false, detail: `members differ: ${other.folder}, ${first!.folder}` }
+  if (other !== undefined)
+    return { check, ok: false, detail: `members differ: ${other.directory}, ${first!.directory}` }
   const versioned = memberDirectories.find(({ membership }) => membership?.version != null)
   if (versioned !== undefined) {
     return {
       check,
       ok: false,
-      detail: `${versioned.folder} has a version= line: members would treat the configuration as committed`,
+      detail: `${versioned.directory} has a version= line: members would treat the configuration as committed`,
     }
   }
   const ids = [...members.servers.keys()].map(Number).sort((a, b) => a - b)
@@ -88,13 +89,15 @@ function checkSameEpoch(memberDirectories: readonly MemberDirectory[]): Check {
 
 function checkSameTree(memberDirectories: readonly MemberDirectory[]): Check {
   const check = 'one tree'
-  const snapshots = memberDirectories.map(({ folder: memberDirectory }) => filesOf(join(memberDirectory, 'version-2')))
+  const snapshots = memberDirectories.map(({ directory: memberDirectory }) =>
+    filesOf(join(memberDirectory, 'version-2')),
+  )
   const irregular = memberDirectories.find(
     (_, i) => snapshots[i]!.length !== 1 || !snapshots[i]![0]!.startsWith('snapshot.'),
   )
   if (irregular !== undefined)
-    return { check, ok: false, detail: `${irregular.folder}/version-2 must have only one snapshot` }
-  const paths = memberDirectories.map(({ folder: memberDirectory }, i) =>
+    return { check, ok: false, detail: `${irregular.directory}/version-2 must have only one snapshot` }
+  const paths = memberDirectories.map(({ directory: memberDirectory }, i) =>
     join(memberDirectory, 'version-2', snapshots[i]![0]!),
   )
   const other = paths.find((path) => !sameBytes(paths[0]!, path))
@@ -108,7 +111,7 @@ function filesOf(memberDirectory: string): readonly string[] {
 }
 
 async function predict(
-  { id, folder: memberDirectory, files, confDir, membership }: MemberDirectory,
+  { id, directory: memberDirectory, files, confDir, membership }: MemberDirectory,
   { zookeeper, signal, progress }: CheckFilesOptions,
 ): Promise<{ readonly check: Check; readonly findings: readonly Finding[] }> {
   const check = `start of server ${id}`
@@ -117,8 +120,8 @@ async function predict(
   const own = membership?.servers.get(BigInt(id))
   if (own === undefined)
     return { check: { check, ok: false, detail: `${memberDirectory} does not list it` }, findings: [] }
-  const rejected = refusedByServer([{ own: { id: own.id, line: own, value: own.setting.value }, files }], {
-    places: memberPaths,
+  const rejected = parserRefusal([{ own: { id: own.id, line: own, value: own.setting.value }, files }], {
+    paths: memberPaths,
     release,
   })
   if (rejected !== undefined) return { check: { check, ok: false, detail: rejected.why }, findings: [] }

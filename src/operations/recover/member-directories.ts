@@ -11,7 +11,7 @@ import { fileError, ZkopsError } from '../../support/errors.ts'
 
 export interface MemberDirectory extends MemberFiles {
   readonly id: number
-  readonly folder: string
+  readonly directory: string
   readonly files: readonly JoinerFile[]
   /** The membership in its files, or null if they list no members. */
   readonly membership: Membership | null
@@ -55,7 +55,7 @@ async function readMemberDirectory(id: number, dir: string): Promise<MemberDirec
   const dynamic = lines.find(([key]) => key === 'dynamicConfigFile')?.[1]
   return {
     id,
-    folder: dir,
+    directory: dir,
     files,
     ...(await readMemberFiles(dir)),
     membership: membershipOf(

@@ -11,7 +11,7 @@ import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { inventoryMembers } from '../config/generate/from-inventory.ts'
-import { companionsOf, refusedByServer } from '../config/joiner/member-files.ts'
+import { companionsOf, parserRefusal } from '../config/joiner/member-files.ts'
 import { withRequired } from '../snapshot/build/server-settings.ts'
 
 export interface MembersOptions {
@@ -89,7 +89,7 @@ export function generateMembers(
   release: Release,
   given: MembersOptions,
   required: readonly RequiredProperty[],
-): { readonly made: readonly GeneratedMember[]; readonly refused: Refusal | null } {
+): { readonly generated: readonly GeneratedMember[]; readonly refused: Refusal | null } {
   const companions = plain ? [] : companionsOf(base)
   // Keep the survivor's layout: a static list or a dynamic file.
   const layout = release.minor === 4 || (!plain && base.dynamic === null) ? 'static' : 'dynamic'
@@ -106,11 +106,11 @@ export function generateMembers(
     const admin = adminPort ?? (namesPort ? Number(adminPortOf(base)) + (onHost ?? 0) : undefined)
     const inputs = { base, release, present: groups, joiners, companions, layout } as const
     const at = { confDir, dataDir, logDir, adminPort: release.minor === 4 ? undefined : admin }
-    const files = withRequired(joinerFiles(own, { ...inputs, places: at }), required, base)
-    refused ??= refusedByServer([{ own, files }], { places: at, release }) ?? null
+    const files = withRequired(joinerFiles(own, { ...inputs, paths: at }), required, base)
+    refused ??= parserRefusal([{ own, files }], { paths: at, release }) ?? null
     return { own, dataDir, logDir: logDir ?? null, confDir, files }
   })
-  return { made: generated, refused }
+  return { generated, refused }
 }
 
 function adminPortOf(base: Member): string {

@@ -18,7 +18,7 @@ import { epochTexts } from '../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
-import { serverPlaces } from '../../input/directories.ts'
+import { resolveAllServerDirectories } from '../../input/directories.ts'
 import { openInput } from '../../input/open.ts'
 import {
   type Change,
@@ -64,7 +64,7 @@ export interface PlannedRecovery {
 
 /** Throws `usage`, `input.*`. */
 export async function planRecover(options: RecoverOptions): Promise<PlannedRecovery> {
-  const dataPaths = await serverPlaces(options.directories, options)
+  const dataPaths = await resolveAllServerDirectories(options.directories, options)
   const wanted = wantedMembers(options)
   const running = await survivorRuns(dataPaths)
   if (running !== null) return refusedBefore(options, running)
@@ -73,16 +73,16 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
   if (truth === null || survivors.refused !== null) return refusedBefore(options, survivors.refused!, survivors)
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
-  const { snapshots, logs } = truth.place
+  const { snapshots, logs } = truth.location
   const input = await openInput(
-    { ...options, place: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
+    { ...options, location: snapshots, logDir: logs, config: undefined, mayLackLogs: true },
     'tree',
   )
   const tree = await draftTree({ ...options, ...input, zookeeper, until: {}, compression: 'none' })
   const old = await oldMembers(tree.content, wanted.base.ensemble, survivors, options.signal)
   // That znode exists since 3.5.
   const release = releaseFor(zookeeper ?? (tree.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
-  const { made: generated, refused: rejected } = generateMembers(wanted, release, options, tree.required)
+  const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required)
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)
   const plan = makePlan({
     kind: 'recover apply',
@@ -105,15 +105,15 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
     const mode = modeLike(wanted.base) ?? 0o666
     const epochs = epochTexts(tree.content.zxid, epoch.accepted)
     const directories = generated.map(({ own, files }) => ({
-      folder: String(own.id),
+      subdirectory: String(own.id),
       files: [...files.map((file) => (file.name === 'myid' ? file : { ...file, mode })), ...epochs],
     }))
     const written = await writeRestored(tree, directories, options)
     const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
     return [tree.check, ...written, ...verified]
   }
-  const noted = withNotes(plan, requirementNotes(tree.required))
-  return { change: outputChange(noted, findings, write), next: nextSteps(generated, old, wanted.base, options) }
+  const planWithNotes = withNotes(plan, requirementNotes(tree.required))
+  return { change: outputChange(planWithNotes, findings, write), next: nextSteps(generated, old, wanted.base, options) }
 }
 
 function refusedBefore({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
@@ -129,7 +129,7 @@ function baseOf(
   zookeeper: string,
 ): Readonly<Record<string, unknown>> {
   return {
-    truth: truth!.place.directory,
+    truth: truth!.location.directory,
     why,
     zxid: content.zxid,
     timeMs: source.timeMs,
@@ -172,11 +172,11 @@ function stepsOf(
 /** The known loss. Unless a majority survived, an unknown number of transactions after the last zxid is lost too. */
 function lossOf(
   { loses, content }: TreeDraft,
-  { leftOut }: Survivors,
+  { droppedRanges }: Survivors,
   { majority }: OldMembers,
 ): Change['plan']['loses'] {
   // Two survivors may have the same range.
-  const runs = new Map(leftOut.map((run) => [`${run.fromZxid} ${run.toZxid}`, run]))
+  const runs = new Map(droppedRanges.map((run) => [`${run.fromZxid} ${run.toZxid}`, run]))
   const txns = [...runs.values()].reduce((sum, { records }) => sum + records, loses.txns)
   const firstZxids = [...runs.values()].map(({ fromZxid }) => fromZxid)
   const lastZxids = [...runs.values()].map(({ toZxid }) => toZxid)

@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import { serverOn } from '../../change/files/guard.ts'
-import type { DataPlace } from '../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -25,14 +25,14 @@ export interface SurvivorOptions extends EpochOptions {
 
 type DroppedRange = Pick<CompareDataResult['only'][number], 'where' | 'fromZxid' | 'toZxid' | 'records'> & {
   /** This directory continues past the end of the authoritative one, and is damaged later. */
-  readonly further: boolean
+  readonly extendsFurther: boolean
 }
 
 export interface Survivors {
   readonly directories: CompareDataResult['directories']
   readonly truth: MemberEpochs | null
   readonly why: string
-  readonly leftOut: readonly DroppedRange[]
+  readonly droppedRanges: readonly DroppedRange[]
   /** The highest current or accepted epoch of any survivor. */
   readonly knownEpoch: bigint
   readonly refused: Refusal | null
@@ -44,18 +44,21 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
   const members = await readMembers(options, 'whole')
   const compared = await compareMembers(members, { ...options, trees: false, survivors: true })
   // Damage in a sole survivor is assessed when its tree is restored.
-  const found = compared.truth ?? (members.length === 1 ? members[0]!.place.directory : null)
+  const found = compared.truth ?? (members.length === 1 ? members[0]!.location.directory : null)
   const authoritative = options.truth === undefined ? byName(members, found) : named(members, options.truth)
   const why = options.truth === undefined ? compared.why : `selected with --truth (automatic choice: ${compared.why})`
-  const leftOut = authoritative === null ? [] : droppedRangesOf(compared, authoritative.place.directory)
+  const droppedRanges = authoritative === null ? [] : droppedRangesOf(compared, authoritative.location.directory)
   return {
     directories: compared.directories,
     truth: authoritative,
     why,
-    leftOut,
+    droppedRanges,
     knownEpoch: members.map(highestEpochOf).reduce(maxOf),
     refused: authoritative === null ? undecided(compared) : options.acceptLoss ? null : withoutLogs(authoritative),
-    findings: [...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)), ...leftOut.map(leftOutFinding)],
+    findings: [
+      ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
+      ...droppedRanges.map(leftOutFinding),
+    ],
   }
 }
 
@@ -63,7 +66,7 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
 const ELECTION_FINDINGS: ReadonlySet<string> = new Set(['compare.tail', 'compare.wrong-winner'])
 
 /** Refuses if a survivor is running, because it may still be part of a quorum. */
-export async function survivorRuns(dataPaths: readonly DataPlace[]): Promise<Refusal | null> {
+export async function survivorRuns(dataPaths: readonly DataLocation[]): Promise<Refusal | null> {
   for (const { directory, snapshots, logs } of dataPaths) {
     const refused = await serverOn(directory, [snapshots, logs])
     if (refused !== undefined) return { ...refused, why: `${refused.why}; stop all survivors first` }
@@ -72,11 +75,11 @@ export async function survivorRuns(dataPaths: readonly DataPlace[]): Promise<Ref
 }
 
 function byName(members: readonly MemberEpochs[], directory: string | null): MemberEpochs | null {
-  return members.find(({ place }) => place.directory === directory) ?? null
+  return members.find(({ location }) => location.directory === directory) ?? null
 }
 
 function named(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
-  const found = members.find(({ place }) => resolve(place.directory) === resolve(authoritative))
+  const found = members.find(({ location }) => resolve(location.directory) === resolve(authoritative))
   if (found !== undefined) return found
   throw new ZkopsError('usage', `--truth ${authoritative} is not one of the specified directories`)
 }
@@ -93,17 +96,19 @@ function droppedRangesOf({ only, directories }: CompareDataResult, authoritative
   )
   const isDamaged = (where: string) => directories.some(({ directory, sound }) => directory === where && !sound)
   return missing.map(({ where, kind, fromZxid, toZxid, records }) => {
-    return { where, fromZxid, toZxid, records, further: kind === 'behind' && isDamaged(where) }
+    return { where, fromZxid, toZxid, records, extendsFurther: kind === 'behind' && isDamaged(where) }
   })
 }
 
-function leftOutFinding({ where, fromZxid, toZxid, records, further }: DroppedRange): Finding {
+function leftOutFinding({ where, fromZxid, toZxid, records, extendsFurther }: DroppedRange): Finding {
   const code = 'recover.left-out'
   const range = fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
   const message = `not recovered from this survivor: ${range} (${records} ${records === 1 ? 'transaction' : 'transactions'})`
   const evidence = { fromZxid, toZxid, records }
   const { remedy: defaultRemedy } = RECOVER_FINDINGS[code]
-  const remedy = further ? `To recover them up to the damage, pass --truth ${where} --accept-loss.` : defaultRemedy
+  const remedy = extendsFurther
+    ? `To recover them up to the damage, pass --truth ${where} --accept-loss.`
+    : defaultRemedy
   return { code, severity: 'warning', message, file: where, zxid: fromZxid, evidence, remedy }
 }
 
@@ -119,9 +124,9 @@ function undecided({ why, directories }: CompareDataResult): Refusal {
 }
 
 /** A forgotten separate log directory would silently lose everything since the last snapshot. */
-function withoutLogs({ place, reach }: MemberEpochs): Refusal | null {
+function withoutLogs({ location, reach }: MemberEpochs): Refusal | null {
   if (reach.logs.length > 0) return null
   const since = `everything since ${reach.snapshot?.file ?? 'the first transaction'} may be missing`
-  const why = `${place.logs} has no transaction logs that continue from the snapshot, so ${since}. Pass their directory with --log-dir, or --accept-loss to proceed without them`
+  const why = `${location.logs} has no transaction logs that continue from the snapshot, so ${since}. Pass their directory with --log-dir, or --accept-loss to proceed without them`
   return { code: 'refused.no-logs', why, counterexample: null }
 }

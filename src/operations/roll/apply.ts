@@ -157,7 +157,7 @@ async function untilOpen(work: RollWork, due: readonly RollStep[]): Promise<Next
     work.outage ? blockedInOutage(view, id) : blockedBy(view, id, plan.base.configuration, kind.downtime)
   const started = clock.now()
   for (;;) {
-    const view = await observer.look(true)
+    const view = await observer.poll(true)
     const member = nextOf(view, ids)
     const why =
       member === undefined ? 'no remaining member was found' : (blocked(view, member.id) ?? (await gate?.(view)))

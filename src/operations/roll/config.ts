@@ -23,7 +23,7 @@ import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, runsWith } from './draft.ts'
 import { DYNAMIC_FILE, isMembershipKey, keysOf, membershipText, withCurrentMembership } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
-import { keepFiles, keptDrafts, savedFilesDirectory } from './kept-files.ts'
+import { readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { notInEffectYet } from './not-in-effect.ts'
@@ -34,7 +34,7 @@ import type { KindData, RollEnv, RollKindOf } from './work.ts'
 
 export interface ConfigOptions {
   /** One zoo.cfg for all members, or a directory with one per member. */
-  readonly place: string | undefined
+  readonly path: string | undefined
   /** `key=value` sets a key, and `key=` removes it. */
   readonly set: readonly string[]
 }
@@ -50,16 +50,16 @@ interface ConfigKindOptions {
 type Wanted = (member: RollMember, before: Uint8Array) => Uint8Array | undefined
 
 /** Validates the options before any server is queried. Throws `usage`, `input.*`. */
-export function wantedFiles({ place, set }: ConfigOptions): Wanted {
-  if ((place === undefined) === (set.length === 0)) {
+export function wantedFiles({ path, set }: ConfigOptions): Wanted {
+  if ((path === undefined) === (set.length === 0)) {
     throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value')
   }
-  if (place === undefined) {
+  if (path === undefined) {
     const changes = new Map(set.map(setting))
     return (_, before) => rewriteProperties(parseProperties(before), changes)
   }
-  const loaded = configsAt(place).map((one) => ({ ...one, member: readable(loadMember(one.file)).member }))
-  if (loaded.length === 1 && loaded[0]!.file === place) {
+  const loaded = configsAt(path).map((one) => ({ ...one, member: readable(loadMember(one.file)).member }))
+  if (loaded.length === 1 && loaded[0]!.file === path) {
     return (_, before) => sameMembers(loaded[0]!.member.properties, before)
   }
   const byId = new Map(loaded.map(({ member }) => [idOf(member), member.properties]))
@@ -104,10 +104,10 @@ export function configKind(
     shown(changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env))))
     const kept = savedFilesDirectory(changed)
     const forbidden =
-      (options.membership === true ? null : movesMembers(changed)) ??
+      (options.membership === true ? null : membershipChangeRefusal(changed)) ??
       publishesWildcard(changed) ??
       switchesTls(changed, env) ??
-      movesData(changed, env)
+      dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable = (forbidden ?? linted.refused) === null ? await checkReplaceable(changed, env) : undefined
     const accepted = new Set([...linted.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
@@ -120,7 +120,7 @@ export function configKind(
       undo: `zkops roll config ${quoted(`${kept}/old`)}${env.flags}${acceptFlags([...accepted])}`,
       findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
       repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
-      begin: () => keepFiles(kept, changed),
+      begin: () => saveFiles(kept, changed),
       checks: async (members) => checksOf(members, changed),
     }
   }
@@ -129,7 +129,7 @@ export function configKind(
 /** Rebuilds the roll from its journal and the saved files. */
 export function resumedConfig({ folder }: KindData['roll config']): RollKindOf<'roll config'> {
   return async (env) => {
-    const drafts = await keptDrafts(folder, env)
+    const drafts = await readSavedDrafts(folder, env)
     return {
       kind: 'roll config',
       phases: [draftPhase(drafts, folder, env)],
@@ -148,7 +148,7 @@ function rewriteFindings(drafts: readonly MemberDraft[]): readonly Finding[] {
   return rewritten ? [rollFinding('roll.config-rewritten', 'info', message)] : []
 }
 
-function movesMembers(drafts: readonly MemberDraft[]): Refusal | null {
+function membershipChangeRefusal(drafts: readonly MemberDraft[]): Refusal | null {
   const draft = drafts.find((one) => changedKeys(one).some(isMembershipKey))
   if (draft === undefined) return null
   const why = `${changedKeys(draft).filter(isMembershipKey).join(', ')} of server ${draft.id} would change, and a rolling restart cannot safely change the membership. See: zkops help reconfig`
@@ -182,7 +182,7 @@ function switchesTls(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusa
 }
 
 /** Refuses to change a voter's data directories: the new ones would lack transactions that it has acknowledged. */
-function movesData(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
+function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
   const directories = (bytes: Uint8Array) => {
     const keys = keysOf(bytes)
     const data = keys.get('dataDir') ?? ''

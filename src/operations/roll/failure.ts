@@ -32,7 +32,7 @@ export async function handleFailure(
   const cause = hintOf(error)
   const resume = `Once the cause is fixed, resume with: zkops roll resume${work.found.target.flags}`
   const file = attempt && work.kind.phases[work.steps[attempt.n - 1]!.phase]!.replaced?.(attempt.member)
-  const view = await work.observer.look()
+  const view = await work.observer.poll()
   // With downtime, a single server or container may be unreachable simply because it failed to start.
   if (isCutOff(view.overview) && view.members.length > 1) {
     const why = isCode(error, 'stopped.command', 'server.timeout') ? `${error.message}; ${CUT_OFF}` : CUT_OFF
@@ -86,14 +86,14 @@ function failedToStart({ member, view: before }: Attempt, view: RollView, { resu
 }
 
 export async function checksAfterStop({ observer }: RollWork): Promise<readonly Check[]> {
-  const { overview, members } = await observer.look()
+  const { overview, members } = await observer.poll()
   const check = 'the ensemble has a quorum'
   if (isCutOff(overview)) return [{ check, ok: null, detail: CUT_OFF }]
-  const away = members.filter(({ ready }) => !ready)
-  const states = away.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`)
-  const detail = [`${members.length - away.length} of ${members.length} members are serving`, ...states].join('; ')
+  const notReady = members.filter(({ ready }) => !ready)
+  const states = notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`)
+  const detail = [`${members.length - notReady.length} of ${members.length} members are serving`, ...states].join('; ')
   if (overview.hasQuorum) return [{ check, ok: true, detail }]
   if (unreachedVoters(overview).length > 0) return [{ check, ok: null, detail }]
-  const down = away.some(({ answer }) => answer === null)
+  const down = notReady.some(({ answer }) => answer === null)
   return [{ check, ok: false, detail: `no, it is lost: ${detail}${down ? `. ${RECOVER_HINT}` : ''}` }]
 }

@@ -69,7 +69,8 @@ export function noLeaderHint({ members, overview }: RollView): string {
 }
 
 /** The lists differ temporarily in a rollout, and permanently if the user has accepted that. */
-const needsOneList = ({ rollout, anyLists }: RollView): boolean => rollout === undefined && anyLists !== true
+const needsOneList = ({ rollout, allowDifferentLists }: RollView): boolean =>
+  rollout === undefined && allowDifferentLists !== true
 
 /** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */
 export function refusalOf(view: RollView, ids: readonly number[], downtime = false): Refusal | null {
@@ -92,7 +93,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   }
   const unidentified = overview.members.filter((member) => idOf(member) === null)
   if (unidentified.length > 0) {
-    const where = unidentified.map(({ place }) => addressKey(place)).join(', ')
+    const where = unidentified.map(({ address }) => addressKey(address)).join(', ')
     return refuse('not-seen', `the server id of ${where} is unknown: list the servers with --config or in zkops.yaml`)
   }
   const alias = members.find(({ id, answer }) => Boolean(answer?.id) && answer!.id !== id)
@@ -174,7 +175,7 @@ function learnersUnknown({ members, membership, overview }: RollView): string | 
   if (learners !== undefined && learners > seen) {
     return `the leader has ${learners} learners, but only ${seen} are known: list all members with --config or in zkops.yaml`
   }
-  const named = overview.members.every(({ place }) => place.role !== null)
+  const named = overview.members.every(({ address }) => address.role !== null)
   if (membership !== null || named) return undefined
   return 'no member reports the membership, so the quorum size is unknown: list all members with --config or in zkops.yaml'
 }

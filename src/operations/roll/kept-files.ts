@@ -27,7 +27,7 @@ export function savedFilesDirectory(drafts: readonly MemberDraft[]): string {
 }
 
 /** Throws `stopped.output`. */
-export async function keepFiles(directory: string, drafts: readonly MemberDraft[]): Promise<void> {
+export async function saveFiles(directory: string, drafts: readonly MemberDraft[]): Promise<void> {
   for (const { id, before, after } of drafts) {
     for (const [kind, bytes] of [
       ['old', before],
@@ -41,7 +41,7 @@ export async function keepFiles(directory: string, drafts: readonly MemberDraft[
 }
 
 /** Reads the saved files of the members that have any. Throws `input.*`. */
-export async function keptDrafts(directory: string, env: RollEnv): Promise<readonly MemberDraft[]> {
+export async function readSavedDrafts(directory: string, env: RollEnv): Promise<readonly MemberDraft[]> {
   const ids = (await readdir(join(directory, 'new')).catch(failed(directory))).map(Number)
   const read = async (kind: string, id: number) =>
     readBounded(join(directory, kind, String(id), 'zoo.cfg'), LIMITS.configuration)

@@ -24,8 +24,8 @@ export async function loadDraft(
 ): Promise<{ readonly before: Loaded; readonly after: Loaded }> {
   const { file, id } = draft
   const host = hostOf(member, env)
-  const { here } = configOf(member, env)
-  const jvm = here ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
+  const { isLocal } = configOf(member, env)
+  const jvm = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
   const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
   const read = dynamicFile !== undefined && isAbsolute(dynamicFile) ? await host.read(dynamicFile) : 'denied'
   // The live membership stands in for a dynamic file that only the server can locate or read.
@@ -34,7 +34,7 @@ export async function loadDraft(
   const entries = dynamicFile === undefined || dynamic === 'missing' ? [] : settingsOf(dynamicFile, dynamic)
   // Names that a remote member already uses need not resolve on this machine.
   const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
-  const usedNames = new Set(here ? [] : values.flatMap((value) => value.split(/[:;|]/)))
+  const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
 
   const load = (bytes: Uint8Array): Loaded => {
     const loaded = loadMember(file, withoutInstalledClass(bytes, draft.before), undefined, jvm)

@@ -63,7 +63,7 @@ async function tryLogin(member: RollMember, env: RollEnv): Promise<ZkopsError | 
     const access = await rollAccess(env)
     const at = sessionEndpoint(member, access.tls)
     if (at === null) return new ZkopsError('server.no-port', `the client port of ${member.name} is unknown`)
-    const connect = hostPort({ host: member.place.host, port: at.port })
+    const connect = hostPort({ host: member.address.host, port: at.port })
     // A server that requires a login grants the session, and closes it at the first request.
     await withSession({ connect, ...access, signal: env.signal }, (session) => session.exists('/'))
     return undefined

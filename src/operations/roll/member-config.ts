@@ -18,7 +18,7 @@ import type { RollEnv } from './work.ts'
 export interface MemberConfig {
   readonly file: string
   /** The file is on this machine, so the files around it can be read too. */
-  readonly here: boolean
+  readonly isLocal: boolean
 }
 
 /** Throws `usage` if the path of the file is unknown. */
@@ -26,7 +26,7 @@ export function configOf({ id }: RollMember, { found, actions }: RollEnv): Membe
   const server = found.target.servers.find((one) => one.id === id)
   const spec = actions.sandbox?.servers.find((one) => one.id === id)
   const file = server?.config ?? (spec === undefined ? null : serverFiles(actions.sandbox!, spec).config)
-  if (file !== null) return { file, here: server?.exec == null }
+  if (file !== null) return { file, isLocal: server?.exec == null }
   throw new ZkopsError('usage', `the path of the zoo.cfg of server ${id} is unknown`, {
     hint: `Add these lines, with your values, to the ensemble in zkops.yaml: "config: /etc/zookeeper/zoo.cfg", "${SUDO_EXEC}" and "restart: systemctl restart zookeeper".`,
   })
@@ -39,8 +39,8 @@ export function hostOf(member: RollMember, { actions, signal }: Pick<RollEnv, 'a
 
 /** Throws `input.*`, `stopped.command`, `refused.executor`. */
 export async function readConfig(member: RollMember, env: RollEnv): Promise<Buffer> {
-  const { file, here } = configOf(member, env)
-  return here ? readBounded(file, LIMITS.configuration) : readMemberFile(member, file, env)
+  const { file, isLocal } = configOf(member, env)
+  return isLocal ? readBounded(file, LIMITS.configuration) : readMemberFile(member, file, env)
 }
 
 /** Reads any file of a member. Throws `stopped.command`, `refused.executor`. */
@@ -77,12 +77,12 @@ const replaceBy = (file: string, { length }: Uint8Array) =>
 
 /** Throws `stopped.*`, `refused.*`. */
 export async function writeConfig(member: RollMember, bytes: Uint8Array, env: RollEnv): Promise<void> {
-  const { file, here } = configOf(member, env)
+  const { file, isLocal } = configOf(member, env)
   const failed = `cannot replace ${file} of ${member.name}`
   if (!keysOf(bytes).has('dataDir')) {
     throw new ZkopsError('refused.config', `${failed}: the new file has no dataDir`, { file })
   }
-  if (!here) {
+  if (!isLocal) {
     const { exitCode, problem } = await hostOf(member, env).run(replaceBy(file, bytes), bytes)
     if (exitCode === 0) return
     throw new ZkopsError('stopped.command', `${failed}: ${problem}`, { file })

@@ -9,13 +9,13 @@
 import { journalName, journalsOf } from '../../change/ensemble/find.ts'
 import { filterByKind } from '../../change/ensemble/journal.ts'
 import type { MemberDraft } from './draft.ts'
-import { keptDrafts } from './kept-files.ts'
+import { readSavedDrafts } from './kept-files.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import type { RollEnv, RollJournal } from './work.ts'
 
 interface IncompleteStep {
   /** The directory with that roll's saved files. */
-  readonly folder: string
+  readonly directory: string
   readonly trace: Trace
 }
 
@@ -30,7 +30,7 @@ export async function notInEffectYet(env: RollEnv): Promise<readonly MemberDraft
       const { id } = steps[entry.step - 1]!
       if (entry.event === 'done') begun.delete(id)
       else if (own != null && 'folder' in own) {
-        begun.set(id, { folder: own.folder, trace: entry.evidence!.trace as Trace })
+        begun.set(id, { directory: own.folder, trace: entry.evidence!.trace as Trace })
       }
     }
   }
@@ -38,7 +38,7 @@ export async function notInEffectYet(env: RollEnv): Promise<readonly MemberDraft
     const last = begun.get(member.id)
     if (last === undefined || hasRestarted(last.trace, await traceOf(member), member, false) === true) return []
     // Without the saved files, the pending settings are unknown.
-    return keptDrafts(last.folder, { ...env, members: [member] }).catch(() => [])
+    return readSavedDrafts(last.directory, { ...env, members: [member] }).catch(() => [])
   })
   return (await Promise.all(left)).flat()
 }

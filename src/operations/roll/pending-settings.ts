@@ -71,7 +71,7 @@ function reportedSettings({ id, name, answer }: RollMember, config: Member, rele
 
 /** A server turns each key that its parser does not consume into a system property, which the AdminServer reports. */
 async function systemSettings(
-  { place, answer }: RollMember,
+  { address, answer }: RollMember,
   config: Member,
   release: Release,
   { found, signal }: RollEnv,
@@ -80,9 +80,9 @@ async function systemSettings(
     ({ key }) => consumedAs(key, release) === undefined && !isMembershipKey(key) && isPublicSetting(key),
   )
   // An AdminServer is queried only if it has already answered as this member.
-  if (place.admin === null || answer?.via !== 'admin' || passed.length === 0) return []
+  if (address.admin === null || answer?.via !== 'admin' || passed.length === 0) return []
   const access = { ...(await accessOf(found.target)), signal }
-  const reply = await queryAdmin(place.admin, 'system_properties', access).catch((error) => {
+  const reply = await queryAdmin(address.admin, 'system_properties', access).catch((error) => {
     if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
     return null
   })

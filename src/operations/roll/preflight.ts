@@ -99,7 +99,7 @@ export async function rollPreflight(
   const isCounted = (id: number): boolean =>
     rollout === undefined || view.members.some((one) => one.ready && votesIn(runningList(one, rollout), id))
   const members = view.members.map((member): PreflightMember => {
-    const { id, place, answer } = member
+    const { id, address, answer } = member
     const survey = surveys.get(id)
     const step = steps.find((one) => one.id === id)
     const draft = step && kind.phases[step.phase]!.newConfig?.(member)
@@ -108,7 +108,7 @@ export async function rollPreflight(
       id,
       answer,
       survey,
-      observed: view.overview.members.find((one) => one.place === place)!,
+      observed: view.overview.members.find((one) => one.address === address)!,
       executor: executorOf(member, roll),
       votes: member.role === 'participant' && isCounted(id),
       release: kind.release ?? releaseFor(member, roll),
@@ -122,7 +122,8 @@ export async function rollPreflight(
     return { id, leads: state === 'leading', serving: ready }
   })
   const leaving = roll.members.filter((member) => kind.phases.some((one) => !one.isDone?.(member))).map(({ id }) => id)
-  const gaining = rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
+  const newVoters =
+    rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
   // With reconfig, every member must be able to store the membership, whether or not it is restarted.
   const allIds = members.map(({ id }) => id)
   // In the election after the leader's restart, every voter has to write the new epoch to its disk.
@@ -137,7 +138,7 @@ export async function rollPreflight(
     judged,
     restarts,
     leaving,
-    gaining,
+    newVoters,
     auth,
     signal,
   })

@@ -191,9 +191,11 @@ export function planStep(
   const member = members.find((one) => one.id === id)!
   const commands = (own?.(member) ?? actions.restart(actionMember(member))).map(({ text }) => text)
   // The leader in a later phase is not known yet.
-  const as = phase > 0 ? [] : [member.ready ? roleText(member, observer.first) : `${member.state}, so first`]
-  const what = [...as, ...(detail === undefined ? [] : [detail(member)]), `runs: ${commands.join(' ; ')}`].join('; ')
-  return { action: verb, target: `${member.name} (${member.place.host})`, detail: what, reversible: true }
+  const roleNotes = phase > 0 ? [] : [member.ready ? roleText(member, observer.first) : `${member.state}, so first`]
+  const what = [...roleNotes, ...(detail === undefined ? [] : [detail(member)]), `runs: ${commands.join(' ; ')}`].join(
+    '; ',
+  )
+  return { action: verb, target: `${member.name} (${member.address.host})`, detail: what, reversible: true }
 }
 
 function roleText({ id, state, role }: RollMember, { rollout }: RollView): string {

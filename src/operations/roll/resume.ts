@@ -71,7 +71,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const { members } = roll
   const view = roll.observer.first
   const done = await doneSteps(journal, steps, members, roll)
-  const left = leftOf(steps, done, inOrder(members, view.rollout))
+  const left = remainingSteps(steps, done, inOrder(members, view.rollout))
   const reached = deployed !== undefined && sameConfig(configText(view.membership), deployed)
   const configuration = reached ? configText(view.membership) : journal.plan.base.configuration
   const base = {
@@ -118,9 +118,9 @@ async function afterElection(
   for (;;) {
     const observer = await observerOf(found, signal, accept)
     const { leaders, members, overview } = observer.first
-    const away = members.filter(({ ready, role }) => !ready && role === 'participant')
+    const notReady = members.filter(({ ready, role }) => !ready && role === 'participant')
     // One voter may have been left stopped. A voter that responds is still rejoining.
-    const isOver = leaders.length === 1 && away.length <= 1 && away.every(({ answer }) => answer === null)
+    const isOver = leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
     if (isOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until) return observer
     await clock.sleep(POLL_MS, signal)
   }
@@ -165,7 +165,7 @@ function loginsOf({ entries }: Journal): ReadonlyMap<number, LoginBaseline> {
 }
 
 /** The remaining steps, in execution order. */
-function leftOf(
+function remainingSteps(
   steps: readonly RollStep[],
   done: ReadonlySet<number>,
   ordered: readonly RollMember[],
@@ -177,7 +177,7 @@ function leftOf(
 
 function movedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
   const now = configText(view.membership)
-  const moved = !sameConfig(now, planned) && !(view.anyLists && !view.membership?.version)
+  const moved = !sameConfig(now, planned) && !(view.allowDifferentLists && !view.membership?.version)
   if (!moved && missing.length === 0 && !isCutOff(view.overview)) return null
   if (!moved && view.leaders.length === 0) {
     const why = `${noLeaderText(view)}. ${noLeaderHint(view)} Then resume`

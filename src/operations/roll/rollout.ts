@@ -33,7 +33,7 @@ export function rolloutObserver(observer: Observer, rollout: Rollout): Observer 
     const leaders = members.flatMap(({ id, state }) => (state === 'leading' ? [id] : []))
     return { ...view, members, leaders, rollout }
   }
-  return { first: widened(observer.first), look: async (lists) => widened(await observer.look(lists)) }
+  return { first: widened(observer.first), poll: async (lists) => widened(await observer.poll(lists)) }
 }
 
 /** The list that a member will start with. A leaving leader is restarted with its old list, to force an election. */

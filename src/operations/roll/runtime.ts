@@ -44,7 +44,7 @@ export async function surveyOf(
 ): Promise<Survey | undefined> {
   const reported = actionMember(member)
   const { exec, values } = actions.executor(reported, 'restart')
-  if (exec === null && !isLocalHost(member.place.host)) return undefined
+  if (exec === null && !isLocalHost(member.address.host)) return undefined
   const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
   const sandbox = spec && serverFiles(actions.sandbox!, spec)
   const config = values.config ?? sandbox?.config ?? null
@@ -53,7 +53,7 @@ export async function surveyOf(
   return (
     await surveyHost(
       { ...values, exec, config },
-      { ...options, signal, port: member.place.clientPort, dataDir, dataLogDir },
+      { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
     )
   ).survey
 }
@@ -61,14 +61,14 @@ export async function surveyOf(
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {
   const access = { ...(await accessOf(env.found.target)), signal: env.signal }
   const runtimeOf = async (member: RollMember): Promise<MemberRuntime> => {
-    const { place, answer } = member
+    const { address, answer } = member
     const [host, reported, environment] = await Promise.all([
       surveyOf(member, env).catch(unavailable),
       // An AdminServer is queried only if it has already answered as this member.
-      place.admin === null || answer?.via !== 'admin'
+      address.admin === null || answer?.via !== 'admin'
         ? null
-        : queryAdmin(place.admin, 'system_properties', access).catch(unavailable),
-      queryMember({ command: 'environment', word: 'envi' }, { place, answer, failures: [] }, access),
+        : queryAdmin(address.admin, 'system_properties', access).catch(unavailable),
+      queryMember({ command: 'environment', fourLetterWord: 'envi' }, { address, answer, failures: [] }, access),
     ])
     const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
     const live = reported?.error === null ? Object.entries(reported.body) : null

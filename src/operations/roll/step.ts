@@ -62,7 +62,7 @@ export async function restartMember(
   try {
     for (const action of steps) {
       await runAction(action, member.answer === null, signal)
-      if (action.does === 'stop') {
+      if (action.verb === 'stop') {
         await waitForExit(member, trace, work)
         wasDown = trace.process === null || wasDown
       }
@@ -87,7 +87,7 @@ export async function restartMember(
 /** A stop command may fail for a server that is already down. */
 async function runAction(action: MemberAction, down: boolean, signal: AbortSignal): Promise<void> {
   await action.run(signal).catch((error) => {
-    if (!(down && action.does === 'stop' && isCode(error, 'stopped.command'))) throw error
+    if (!(down && action.verb === 'stop' && isCode(error, 'stopped.command'))) throw error
   })
 }
 
@@ -99,22 +99,22 @@ export async function restartAgain(member: RollMember, before: RollView, work: R
   const watch = watchStart(member, undefined, work)
   for (const action of actions.restart(own)) {
     await runAction(action, true, signal).catch((error) => {
-      const start = action.does === 'restart' && isCode(error, 'stopped.command') ? actions.start(own) : null
+      const start = action.verb === 'restart' && isCode(error, 'stopped.command') ? actions.start(own) : null
       if (start === null) throw error
       return start.run(signal)
     })
-    if (action.does === 'stop') await waitForExit(member, trace, work)
+    if (action.verb === 'stop') await waitForExit(member, trace, work)
   }
   await waitForRejoin(member, before, work, watch, false, async () => undefined)
 }
 
 /** Polls the client port, for a member whose restart cannot be detected from its process. */
-function watchPort({ place, answer }: RollMember, trace: Trace, { found }: RollWork) {
+function watchPort({ address, answer }: RollMember, trace: Trace, { found }: RollWork) {
   const routes = routesOf(found.target)
-  const port = place.clientPort ?? place.securePort
+  const port = address.clientPort ?? address.securePort
   const watch = { seenAway: false, over: port === null || answer === null || trace.process !== null }
   void clock.repeat(PORT_MS, async () => {
-    if (!watch.over) watch.seenAway = (await isListening(place.host, port!, PORT_MS * 10, routes)) === false
+    if (!watch.over) watch.seenAway = (await isListening(address.host, port!, PORT_MS * 10, routes)) === false
     return !watch.over && !watch.seenAway
   })
   return watch
@@ -123,11 +123,11 @@ function watchPort({ place, answer }: RollMember, trace: Trace, { found }: RollW
 async function waitForExit(member: RollMember, trace: Trace, { waitMs, signal, found }: RollWork): Promise<void> {
   const routes = routesOf(found.target)
   const deadline = clock.now() + waitMs
-  const port = member.place.clientPort ?? member.place.securePort
+  const port = member.address.clientPort ?? member.address.securePort
   const [pid, ...startedAt] = trace.process?.split(' ') ?? []
   const hasExited = async () => {
     if (pid !== undefined) return !isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
-    return port === null || (await isListening(member.place.host, port, PORT_MS * 10, routes)) !== true
+    return port === null || (await isListening(member.address.host, port, PORT_MS * 10, routes)) !== true
   }
   while (!(await hasExited())) {
     if (clock.now() > deadline) {
@@ -151,21 +151,21 @@ async function waitForRejoin(
   const started = clock.now()
   progress.start(`waiting for ${name}`)
   for (;;) {
-    const view = await observer.look()
+    const view = await observer.poll()
     const now = view.members.find((member) => member.id === id)
     const waited = clock.now() - started
     if (now?.state === 'standalone' && !now.ready) throw standaloneError(now, work)
     const mayStayOut = !last && waited > Math.min(REJOIN_MS, waitMs / 2)
     const isSufficient = work.outage && now?.answer != null && (now.ready || mayStayOut)
-    const away = isSufficient ? undefined : notRejoined(view, id, before)
-    const why = away ?? (await unverified(now!))
+    const rejoinProblem = isSufficient ? undefined : notRejoined(view, id, before)
+    const why = rejoinProblem ?? (await unverified(now!))
     if (why === undefined) {
       progress.finish()
       return view
     }
     const isSilent = waited > APPEAR_MS && now?.answer === null && !now.unreached
     const ended = isSilent && (await (actions.sandbox ? actions.hasEnded(actionMember(now)) : start.hasExited()))
-    if (away === undefined && waited > waitMs) throw notRestarted(name, why)
+    if (rejoinProblem === undefined && waited > waitMs) throw notRestarted(name, why)
     const lost = lostSince(before, view, id)
     if (waited > waitMs && now?.ready === true && lost.length > 0) {
       throw othersLost(name, lost, (await unverified(now)) === undefined, work)
@@ -212,7 +212,7 @@ function othersLost(name: string, lost: readonly RollMember[], restarted: boolea
 
 /** Reported immediately, because waiting would give clients more time to write to the standalone server. */
 function standaloneError(member: RollMember, { actions }: RollWork): ZkopsError {
-  const [stop] = actions.restart(actionMember(member)).filter(({ does }) => does === 'stop')
+  const [stop] = actions.restart(actionMember(member)).filter(({ verb }) => verb === 'stop')
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
   return new ZkopsError('stopped.standalone', message, {
     hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}, and restore the server.N entries in its zoo.cfg. If any client has connected to it, its data has diverged and must be replaced: zkops help replace-a-dead-disk.`,

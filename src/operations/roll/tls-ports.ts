@@ -19,7 +19,7 @@ export interface PortProbeOptions {
   readonly signal: AbortSignal
   readonly routes: Routes | null
   /** Whether the member's file enables TLS on the port. */
-  readonly takesTls: (member: RollMember) => boolean
+  readonly acceptsTls: (member: RollMember) => boolean
   /** A port that keeps the connection open for this long accepts plaintext. If null, only TLS is probed. */
   readonly silenceMs: number | null
 }
@@ -33,15 +33,15 @@ export function memberPorts(
     members.map(async (member): Promise<MemberPort> => {
       const address = membership?.servers.get(BigInt(member.id))?.addresses[0]
       if (address?.electionPort == null) {
-        return { member, host: null, port: null, speaks: 'unseen', served: null }
+        return { member, host: null, port: null, protocol: 'unseen', served: null }
       }
       // The member's own entry may have a wildcard address.
-      const host = /^(0\.0\.0\.0|\[?::\]?)$/.test(address.host) ? member.place.host : address.host
+      const host = /^(0\.0\.0\.0|\[?::\]?)$/.test(address.host) ? member.address.host : address.host
       const endpoint = { host, port: address.electionPort }
       return {
         member,
         ...endpoint,
-        ...(await probeElectionPort(endpoint, { ...options, expectsTls: options.takesTls(member) })),
+        ...(await probeElectionPort(endpoint, { ...options, expectsTls: options.acceptsTls(member) })),
       }
     }),
   )

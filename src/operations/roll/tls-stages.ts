@@ -32,7 +32,7 @@ export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
 
 export const goal = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
 
-export function takesTls(file: Uint8Array): boolean {
+export function acceptsTls(file: Uint8Array): boolean {
   const keys = keysOf(file)
   return ['sslQuorum', 'portUnification'].some((key) => keys.get(key)?.toLowerCase() === 'true')
 }
@@ -45,7 +45,7 @@ function fileStage(file: Uint8Array): Stage {
 }
 
 /** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
-export function currentStage({ speaks: usesTls }: MemberPort, file: Uint8Array, off: boolean): Stage {
+export function currentStage({ protocol: usesTls }: MemberPort, file: Uint8Array, off: boolean): Stage {
   if (usesTls === 'plain') return 0
   if (usesTls === 'tls') return 3
   if (usesTls === 'both') return off ? 2 : 1

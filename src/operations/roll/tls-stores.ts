@@ -35,8 +35,8 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
   const [stores, members]: [OwnStore[], TlsMember[]] = [[], []]
   for (const { id, file, after } of drafts) {
     const member = env.members.find((one) => one.id === id)!
-    const { here } = configOf(member, env)
-    const config = { ...loadMember(file, after).member, ...(here && { flags: loadMember(file).member.flags }) }
+    const { isLocal } = configOf(member, env)
+    const config = { ...loadMember(file, after).member, ...(isLocal && { flags: loadMember(file).member.flags }) }
     const missing = STORES.find((key) => settingOf(config, key) === undefined)
     if (missing) return refuse(`${file} of ${member.name} lacks ${missing}: pass --key-store and --trust-store`, id)
     const paths = STORES.map((key) => settingOf(config, key)!.value)
@@ -44,13 +44,13 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     // An incomplete survey has no paths at all.
     const absent = paths.find((path) => path.startsWith('/') && survey?.paths.size && !survey.paths.has(path))
     if (absent !== undefined) return refuse(`cannot find ${absent} on ${member.name}`, id)
-    const own = here ? ownStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.') : []
+    const own = isLocal ? ownStores(config).filter(({ prefix }) => prefix === 'ssl.quorum.') : []
     const problem = (survey && unreadable(id, survey, paths)) ?? (await hostnameMismatch(member, config, own))
     if (problem !== undefined) return refuse(problem, id)
     stores.push(...own)
     // A password may be a JVM flag, which only the survey shows.
     const next = nextStartFor({ id, survey, newConfig: after })
-    const known = typeof next === 'string' ? (here ? config : null) : next.config
+    const known = typeof next === 'string' ? (isLocal ? config : null) : next.config
     const executor = executorOf(member, env)
     members.push({ id, votes: member.role === 'participant', config: known, election: null, executor })
   }
@@ -62,7 +62,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     criticalMs: 0,
     trusted: null,
     servername: null,
-    unasked: [],
+    unchecked: [],
   }).filter(({ code }) => code !== 'certs.host' && code !== 'certs.none')
   const fatal = findings.find(({ code, severity }) => FATAL.includes(code) && severity !== 'info')
   if (fatal !== undefined) return refuse(fatal.message, Number(fatal.member))

@@ -23,13 +23,22 @@ import type { Check, Refusal } from '../../support/change.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
 import { draftPhase, type MemberDraft, memberOf } from './draft.ts'
-import { keepFiles, keptDrafts, savedFilesDirectory } from './kept-files.ts'
+import { readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import { checkReplaceable } from './replaceable.ts'
 import { type MemberPort, memberPorts } from './tls-ports.ts'
-import { currentStage, goal, isBefore, SETTINGS, STAGE_NAMES, type Stage, stagesFrom, takesTls } from './tls-stages.ts'
+import {
+  acceptsTls,
+  currentStage,
+  goal,
+  isBefore,
+  SETTINGS,
+  STAGE_NAMES,
+  type Stage,
+  stagesFrom,
+} from './tls-stages.ts'
 import { judgeStores } from './tls-stores.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf, RollPhase } from './work.ts'
@@ -53,7 +62,7 @@ export interface PhaseDiff extends ConfigDiff {
 interface Phase {
   readonly to: Stage
   /** The directory with the phase's saved files. */
-  readonly folder: string
+  readonly directory: string
   readonly drafts: readonly MemberDraft[]
 }
 
@@ -64,7 +73,7 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
     const files = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
     )
-    const ports = await portsOf(observer.first, env, SILENCE_MS, (id) => takesTls(files.get(id)!))
+    const ports = await portsOf(observer.first, env, SILENCE_MS, (id) => acceptsTls(files.get(id)!))
     const from = new Map(
       ports.map((port) => [port.member.id, currentStage(port, files.get(port.member.id)!, options.off)]),
     )
@@ -90,7 +99,7 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
         notReady(members, env) ?? tooOld(members) ?? replaceable.refused ?? stores?.refused ?? failed?.refused ?? null,
       findings: [...replaceable.findings, ...(stores?.findings ?? []), ...shownFindings],
       begin: async () => {
-        for (const { folder, drafts } of phases) await keepFiles(folder, drafts)
+        for (const { directory, drafts } of phases) await saveFiles(directory, drafts)
       },
     }
   }
@@ -99,7 +108,11 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
 /** Rebuilds the roll from its journal and the saved files. */
 export function resumedTls({ off, phases }: KindData['roll tls']): RollKindOf {
   return async (env) => {
-    const kept = phases.map(async ({ to, folder }) => ({ to, folder, drafts: await keptDrafts(folder, env) }))
+    const kept = phases.map(async ({ to, folder: directory }) => ({
+      to,
+      directory,
+      drafts: await readSavedDrafts(directory, env),
+    }))
     return kindOf(await Promise.all(kept), off, env)
   }
 }
@@ -109,16 +122,16 @@ const PHASE_TEXT = ['plaintext only', 'send plaintext, accept both', 'send TLS, 
 function kindOf(phases: readonly Phase[], off: boolean, env: RollEnv): RollKind<'roll tls'> {
   return {
     kind: 'roll tls',
-    phases: phases.map(({ to, folder, drafts }, i): RollPhase => {
+    phases: phases.map(({ to, directory, drafts }, i): RollPhase => {
       const what = `phase ${i + 1} of ${phases.length}: ${PHASE_TEXT[to]}; `
-      return { ...draftPhase(drafts, folder, env, what), gate: (view) => stageBlocker(view, to, off, env) }
+      return { ...draftPhase(drafts, directory, env, what), gate: (view) => stageBlocker(view, to, off, env) }
     }),
-    data: { off, phases: phases.map(({ to, folder }) => ({ to, folder })) },
+    data: { off, phases: phases.map(({ to, directory }) => ({ to, folder: directory })) },
     undo: `zkops roll tls${off ? '' : ' --off'}${env.flags}`,
     checks: async () => {
       // A port rejects plaintext immediately, unless the member is busy.
       const silenceMs = off ? SILENCE_MS : env.found.target.timeoutMs
-      return checksOf(await portsOf(await env.observer.look(), env, silenceMs, () => !off), off)
+      return checksOf(await portsOf(await env.observer.poll(), env, silenceMs, () => !off), off)
     },
   }
 }
@@ -129,11 +142,17 @@ function portsOf(
   view: RollView,
   { found, signal }: RollEnv,
   silenceMs: number | null,
-  takesTls: (id: number) => boolean,
+  acceptsTls: (id: number) => boolean,
 ): Promise<readonly MemberPort[]> {
   const { timeoutMs } = found.target
   const routes = routesOf(found.target)
-  return memberPorts(view, view.members, { timeoutMs, routes, signal, silenceMs, takesTls: ({ id }) => takesTls(id) })
+  return memberPorts(view, view.members, {
+    timeoutMs,
+    routes,
+    signal,
+    silenceMs,
+    acceptsTls: ({ id }) => acceptsTls(id),
+  })
 }
 
 function phasesOf(
@@ -155,13 +174,13 @@ function phasesOf(
       present.set(member.id, after)
       return { id: member.id, file: configOf(member, env).file, before, after }
     })
-    return { to, drafts, folder: savedFilesDirectory(drafts) }
+    return { to, drafts, directory: savedFilesDirectory(drafts) }
   })
 }
 
-function storeKeys({ id, place }: RollMember, { keyStore, trustStore, storePasswordFile }: TlsOptions) {
+function storeKeys({ id, address }: RollMember, { keyStore, trustStore, storePasswordFile }: TlsOptions) {
   const password = storePasswordFile === undefined ? undefined : passwordIn(storePasswordFile)
-  const own = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', place.host)
+  const own = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
   const given = { keyStore, trustStore }
   return Object.entries(given).flatMap(([store, file]): [string, string][] => [
     ...(file === undefined ? [] : [[`ssl.quorum.${store}.location`, own(file)] as [string, string]]),
@@ -179,14 +198,14 @@ async function stageBlocker(view: RollView, to: Stage, off: boolean, env: RollEn
   if (to === 1 && !off) return undefined
   const wanted = off && to < 2 ? 'plain' : 'tls'
   const ports = await portsOf(view, env, wanted === 'tls' ? null : SILENCE_MS, () => wanted === 'tls')
-  const incompatible = ports.find(({ speaks }) => speaks !== 'unseen' && speaks !== 'both' && speaks !== wanted)
+  const incompatible = ports.find(({ protocol }) => protocol !== 'unseen' && protocol !== 'both' && protocol !== wanted)
   return incompatible && `${incompatible.member.name} does not accept ${wanted === 'tls' ? 'TLS' : 'plaintext'} yet`
 }
 
 function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] {
   const wanted = off ? 'plain' : 'tls'
-  const others = ports.filter(({ speaks }) => speaks !== wanted && speaks !== 'unseen')
-  const unseen = ports.filter(({ speaks }) => speaks === 'unseen')
+  const others = ports.filter(({ protocol }) => protocol !== wanted && protocol !== 'unseen')
+  const unseen = ports.filter(({ protocol }) => protocol === 'unseen')
   const names = (all: readonly MemberPort[]) => all.map(({ member }) => member.name).join(', ')
   const detail =
     others.length > 0
@@ -199,10 +218,10 @@ function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] 
 }
 
 function notReady(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {
-  const away = members.find(({ ready }) => !ready)
-  if (away === undefined) return null
-  const why = `${away.name} is ${away.state}, and could not rejoin the others after the change. Start it first: zkops roll restart --servers ${away.id}${flags}`
-  return { code: 'refused.degraded', why, counterexample: { server: away.id, state: away.state } }
+  const notReadyMember = members.find(({ ready }) => !ready)
+  if (notReadyMember === undefined) return null
+  const why = `${notReadyMember.name} is ${notReadyMember.state}, and could not rejoin the others after the change. Start it first: zkops roll restart --servers ${notReadyMember.id}${flags}`
+  return { code: 'refused.degraded', why, counterexample: { server: notReadyMember.id, state: notReadyMember.state } }
 }
 
 function tooOld(members: readonly RollMember[]): Refusal | null {

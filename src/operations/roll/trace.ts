@@ -22,9 +22,9 @@ export interface Trace {
 /** These counters survive a change of role, because ServerMetrics is created once per process. */
 const COUNTERS = ['looking_count', 'connection_request_count', 'cnt_fsynctime', 'cnt_snapshottime']
 
-export async function traceOf({ place, answer }: RollMember): Promise<Trace> {
-  const port = place.clientPort ?? place.securePort
-  const isLocal = port !== null && ownNames().has(place.host)
+export async function traceOf({ address, answer }: RollMember): Promise<Trace> {
+  const port = address.clientPort ?? address.securePort
+  const isLocal = port !== null && ownNames().has(address.host)
   const found = isLocal ? await serverListening(port) : undefined
   return {
     at: new Date().toISOString(),

@@ -55,7 +55,8 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
       base: { to },
       data: { to },
       release,
-      refused: backwards(members, version) ?? stopping(traps) ?? unknown.refused ?? required.refused ?? data.refused,
+      refused:
+        downgradeRefusal(members, version) ?? stopping(traps) ?? unknown.refused ?? required.refused ?? data.refused,
       findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings],
       undo: 'a downgrade is not supported: the older release may be unable to read the new files. If a member fails, stop the upgrade and restore that member',
       ...(sandbox === null ? {} : { begin: install }),
@@ -93,7 +94,7 @@ function releaseCheck(members: readonly RollMember[], to: Version): Check {
   return { check: 'the release', ok: members.every((member) => runs(member, to)), detail: reported }
 }
 
-function backwards(members: readonly RollMember[], to: Version): Refusal | null {
+function downgradeRefusal(members: readonly RollMember[], to: Version): Refusal | null {
   const newer = members.find(({ version }) => compareVersions(versionOf(version ?? '') ?? to, to) > 0)
   if (newer === undefined) return null
   const why = `${newer.name} runs ${newer.version}: ${to.name} is older, and may be unable to read its files`
@@ -213,7 +214,7 @@ function localDataPaths(member: RollMember, { found, actions }: RollEnv) {
     return { dir: dataDir, logDir, config }
   }
   const server = found.target.servers.find(({ id }) => id === member.id)
-  if (server?.exec != null || !actions.isHere(actionMember(member))) return undefined
+  if (server?.exec != null || !actions.isLocal(actionMember(member))) return undefined
   const reported = actionMember(member)
   const dir = server?.dataDir ?? reported.dataDir
   const logDir = server?.dataLogDir ?? reported.dataLogDir ?? undefined
@@ -243,7 +244,7 @@ function sandboxActions(
     begin(await upgradeServer(name, id, { zookeeper: version, location, classPath }), id)
   }
   const text = `zkops sandbox start ${name} ${id} --zookeeper ${version}`
-  return [actions.stop(actionMember(member)), { does: 'start', text, run: start }]
+  return [actions.stop(actionMember(member)), { verb: 'start', text, run: start }]
 }
 
 /** Rebuilds the roll from its journal. Throws `usage` for an unknown release. */

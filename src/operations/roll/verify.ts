@@ -9,11 +9,11 @@ import type { RolledMember, RollWork } from './work.ts'
 
 export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]): Promise<readonly Check[]> {
   const { observer, steps, kind, plan } = work
-  const view = await observer.look(true)
+  const view = await observer.poll(true)
   const ids = [...new Set(steps.map(({ id }) => id))].filter((id) => !isLeaving(view, id))
   if (isCutOff(view.overview)) return [{ check: 'every member serves', ok: null, detail: CUT_OFF }]
   const own = view.members.filter(({ id }) => ids.includes(id))
-  const away = view.members.filter(({ ready }) => !ready)
+  const notReady = view.members.filter(({ ready }) => !ready)
   const counted = uncounted(view)
   const configs = [...new Set(view.members.flatMap(({ config }) => config ?? []))]
   const versions = [...new Set(view.members.flatMap(({ configVersion }) => configVersion ?? []))]
@@ -23,10 +23,10 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
   return [
     check(
       'every member serves',
-      away.length === 0,
-      away.length === 0
+      notReady.length === 0,
+      notReady.length === 0
         ? `${view.members.length} members`
-        : away.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`).join(', '),
+        : notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`).join(', '),
     ),
     check(
       'one leader, and it counts all voters in sync',

@@ -24,7 +24,7 @@ export interface RollMember {
   readonly id: number
   /** `server 2`. */
   readonly name: string
-  readonly place: MemberAddress
+  readonly address: MemberAddress
   readonly role: 'participant' | 'observer'
   readonly state: MemberState
   /** Leading, following or observing, and in the broadcast phase if it reports a phase. */
@@ -54,13 +54,13 @@ export interface RollView {
   /** Present while a deployed static server list is being brought into use. */
   readonly rollout?: Rollout
   /** The user has accepted that members run with different server lists. */
-  readonly anyLists?: boolean
+  readonly allowDifferentLists?: boolean
 }
 
 export interface Observer {
   readonly first: RollView
   /** `lists` also opens sessions to read the static server lists that members do not report otherwise. */
-  look(lists?: boolean): Promise<RollView>
+  poll(lists?: boolean): Promise<RollView>
 }
 
 /** Throws the errors of `observeFound`. */
@@ -72,18 +72,18 @@ export async function observerOf(
   const { target } = found
   const access = await accessOf(target)
   const { overview } = await observeFound(found, { access, observers: true, ownLists: true, signal })
-  const memberAddresses = overview.members.map(({ place }) => place)
-  const anyLists = accept.includes('membership')
-  const first = { ...viewOf(overview), anyLists }
+  const memberAddresses = overview.members.map(({ address }) => address)
+  const allowDifferentLists = accept.includes('membership')
+  const first = { ...viewOf(overview), allowDifferentLists }
   // A discovered member stays known, even while the member that reported it is down.
   const poll = async (lists = false) => {
     const options = { ...access, discover: false, signal }
     const observed = await observeEnsemble(memberAddresses, options)
     const isStatic = first.membership !== null && !first.membership.version
     const members = lists && isStatic ? await withOwnLists(observed.members, options) : observed.members
-    return { ...viewOf(overviewOf({ ...observed, members }), first), anyLists }
+    return { ...viewOf(overviewOf({ ...observed, members }), first), allowDifferentLists }
   }
-  return { first, look: poll }
+  return { first, poll }
 }
 
 /** Later polls open no session, so data that requires a session is copied from the `first` view. */
@@ -127,14 +127,14 @@ function isMemberOf(membership: Membership | null): (member: RollMember) => bool
 
 function memberOf(member: ObservedMember, membership: Membership | null): RollMember | undefined {
   const id = idOf(member)
-  const { place, answer } = member
+  const { address, answer } = member
   if (id === null) return undefined
   const state = stateOf(member)
-  const declaredRole = membership?.servers.get(BigInt(id))?.role ?? place.role
+  const declaredRole = membership?.servers.get(BigInt(id))?.role ?? address.role
   return {
     id,
     name: `server ${id}`,
-    place,
+    address,
     state,
     answer,
     role: state === 'observing' ? 'observer' : (declaredRole ?? 'participant'),
@@ -167,7 +167,7 @@ export function configText(membership: Membership | null): string | null {
 
 /** Describes how the server lists of the members differ; undefined if those that are reported agree. */
 export function listsDiffer({ members }: RollView): string | undefined {
-  return differingLists(members.map(({ place, answer }) => ({ place, answer, failures: [] })))
+  return differingLists(members.map(({ address, answer }) => ({ address, answer, failures: [] })))
 }
 
 const withoutHosts = (config: string): string =>
@@ -183,10 +183,10 @@ function isReady(state: MemberState, answer: MemberResponse | null): boolean {
   return inBroadcast && ['leading', 'following', 'observing'].includes(state)
 }
 
-export function actionMember({ id, place, answer }: RollMember): ActionMember {
+export function actionMember({ id, address, answer }: RollMember): ActionMember {
   const directory = (name: string) => answer?.settings.get(name)?.replace(/\/version-2\/?$/, '') ?? null
-  const clientPort = place.clientPort ?? place.securePort
-  return { id, host: place.host, clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
+  const clientPort = address.clientPort ?? address.securePort
+  return { id, host: address.host, clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
 }
 
 export const votersIn = ({ members }: RollView): readonly RollMember[] =>

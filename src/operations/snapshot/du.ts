@@ -28,7 +28,7 @@ export interface UsageOfTree {
 export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTree> {
   const { path, ncdu } = options
   const input = await openInput(options, 'tree')
-  const { kind, place: inputPath, at = {}, logDir } = input
+  const { kind, location: inputPath, at = {}, logDir } = input
   if (kind === 'file' && inputPath !== '-' && logDir === undefined && isLatest(at)) {
     const found = await streamedUsage(inputPath, options)
     if (found !== undefined) return found

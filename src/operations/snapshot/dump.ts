@@ -12,7 +12,7 @@ import { ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { NODE_KINDS, type NodeKind } from '../../formats/snapshot/owner.ts'
 import type { NodeBatch, SnapshotPart } from '../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
-import { openInput, type TreePlace } from '../../input/open.ts'
+import { openInput, type TreeLocation } from '../../input/open.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { checkReading } from '../../support/id64.ts'
 import { pathGlob } from '../../support/path-glob.ts'
@@ -33,7 +33,7 @@ export interface SnapshotSelection {
 }
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
-export interface DumpSnapshotOptions extends ReadSnapshotOptions, SnapshotSelection, TreePlace {
+export interface DumpSnapshotOptions extends ReadSnapshotOptions, SnapshotSelection, TreeLocation {
   /** The maximum number of znodes. */
   readonly limit?: number | undefined
   /** Decodes znode values. */

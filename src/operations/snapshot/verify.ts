@@ -7,17 +7,17 @@ import { examineSnapshot, type VerifySnapshotResult } from '../../datadir/read/e
 import type { ReadSnapshotOptions } from '../../datadir/read/read-snapshot.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { findSnapshots, type SnapshotFile, snapshotFile } from '../../datadir/snapshot-files.ts'
-import { openInput, type TreePlace } from '../../input/open.ts'
+import { openInput, type TreeLocation } from '../../input/open.ts'
 import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import { hasError } from '../../support/finding.ts'
 
 /** The path is a file, `-` or a directory. In a directory, the newest snapshot by name is used. */
-export interface VerifySnapshotOptions extends ReadSnapshotOptions, TreePlace {}
+export interface VerifySnapshotOptions extends ReadSnapshotOptions, TreeLocation {}
 
 /** Throws `input.*` only when there is no snapshot, or it cannot be opened or read. */
 export async function verifySnapshot(options: VerifySnapshotOptions): Promise<VerifySnapshotResult> {
   const input = await openInput(options, 'tree')
-  const { place: inputPath, replayed } = input
+  const { location: inputPath, replayed } = input
   if (replayed) return verifyAtPoint(input, options)
   const [newest] = await findSnapshots(inputPath)
   const { result } = await examineSnapshot(newest!, options)

@@ -37,7 +37,7 @@ export async function planCreate(connection: Connection, options: CreateOptions)
   else if (isFound(live) && earlier.isProvisional(live)) await planner.update(live, content)
   else {
     const isSame = isFound(live) && sameData(live.data, data) && isStoredAs(acl, live.acl)
-    if (planning.resumed === undefined || !(isSame || earlier.isSealed(path))) {
+    if (planning.resumed === undefined || !(isSame || earlier.hasRestrictiveAcl(path))) {
       record(planner.observed.conflicts, { path, reason: 'already exists' })
       return prepare(planning, {
         refused: refusal('conflict', `${path} already exists. To change its value, run "zkops znode set"`),

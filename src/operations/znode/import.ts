@@ -76,7 +76,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
       await planner.create(live.path, content)
       continue
     }
-    const reason = live.unreadable && earlier.isSealed(live.path) ? undefined : differenceOf(content, live)
+    const reason = live.unreadable && earlier.hasRestrictiveAcl(live.path) ? undefined : differenceOf(content, live)
     const writable = isFound(live) && !live.unreadable && !isEphemeral(live)
     if (writable && (earlier.isProvisional(live) || (reason !== undefined && onConflict === 'overwrite'))) {
       await planner.update(live, content)

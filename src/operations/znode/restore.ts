@@ -53,7 +53,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   if (refused !== undefined) return prepare(planning, { refused, findings: tree.findings })
   const newer = tally<string>()
   const sessions = tally<string>()
-  let sealed: string | undefined
+  let restrictedPath: string | undefined
 
   async function createdSince(live: LiveZnode): Promise<void> {
     if (live.state === 'missing') return planner.keep(live)
@@ -69,7 +69,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
     const content = contentOf(tree, wanted)
     if (live === undefined || live.state === 'missing') return planner.create(wanted.path, content)
     if (!isFound(live) || live.unreadable) {
-      if (earlier.isSealed(live.path)) sealed = live.path
+      if (earlier.hasRestrictiveAcl(live.path)) restrictedPath = live.path
       else record(observed.unreadable, live.path)
     } else if (isEphemeral(live)) record(observed.conflicts, { path: live.path, reason: 'is now an ephemeral znode' })
     else return planner.update(live, content)
@@ -91,7 +91,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   for await (const [wanted, live] of mergeByPath(offlineRecords(tree, real, path), current)) {
     planning.tick()
     // A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are already restored.
-    if (sealed !== undefined && isWithin((wanted ?? live).path, sealed)) continue
+    if (restrictedPath !== undefined && isWithin((wanted ?? live).path, restrictedPath)) continue
     if (wanted === undefined) await createdSince(live)
     else if (wanted.type !== 'ephemeral') await restoreZnode(wanted, live)
     else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, wanted.path)

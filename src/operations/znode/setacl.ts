@@ -35,7 +35,7 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
   }
   for await (const live of recursive ? walkSubtree(connection, path) : [root!]) {
     planning.tick()
-    if (live.unreadable && !earlier.isSealed(live.path)) record(planner.observed.unreadable, live.path)
+    if (live.unreadable && !earlier.hasRestrictiveAcl(live.path)) record(planner.observed.unreadable, live.path)
     await (isFound(live) ? planner.update(live, { acl }) : planner.keep(live))
   }
   return prepare(planning, {

@@ -17,7 +17,7 @@ export interface UndoOptions extends ChangeOptions {
   readonly id: string | undefined
   readonly parents: boolean
   /** Receives the message for the user if there is nothing to undo. */
-  readonly tell: (text: string) => void
+  readonly notify: (text: string) => void
 }
 
 export async function planUndo(baseConnection: Connection, options: UndoOptions): Promise<PreparedZnodes> {
@@ -40,7 +40,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   const { journals } = recorded
   const undone = undoneBy(change, journals)
   if (undone !== undefined) {
-    options.tell(
+    options.notify(
       `Change ${id} was already undone by ${undone.id}. To choose another, run: zkops znode undo --list${baseConnection.target.flags}`,
     )
     return prepare(planning, { base: { ...base, undoneBy: undone.id } })
@@ -63,7 +63,7 @@ export async function planUndo(baseConnection: Connection, options: UndoOptions)
   notEmpty.count = denied.count = 0
   const warning = `${ensemble} has none of the znodes that identified the ensemble when change ${id} was made`
   if (conflicts.first.some(({ reason }) => reason === 'the parent does not exist') && !options.parents) {
-    options.tell('A parent has been deleted since the change. Pass --parents to create it with empty data.')
+    options.notify('A parent has been deleted since the change. Pass --parents to create it with empty data.')
   }
   return prepare(planning, {
     base: { ...base, complete: conflicts.count === 0 },

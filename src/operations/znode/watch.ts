@@ -20,7 +20,7 @@ export interface WatchOptions {
   readonly children: boolean
   /** Stop after this number of events. */
   readonly count: number | undefined
-  readonly onSighting: (change: WatchReport) => void
+  readonly onChange: (change: WatchReport) => void
 }
 
 export interface WatchReport {
@@ -58,7 +58,7 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
   checkPath(watch.path)
   const { signal } = context
   const reported: Reported = { last: undefined, left: watch.count ?? Number.POSITIVE_INFINITY }
-  const ask = once(context.ask)
+  const prompt = once(context.prompt)
   let outage: Outage | undefined
   const onConnection = (event: ConnectionEvent): void => outage?.note(event)
   let limits = { sessionMs: 0, recoveryMs: 0 }
@@ -66,7 +66,7 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
     try {
       return await withLiveSession(
         options,
-        { ...context, ask, readOnly: true, onConnection },
+        { ...context, prompt, readOnly: true, onConnection },
         async (live, { connect }) => {
           limits = { sessionMs: live.session.timeoutMs, recoveryMs: RECOVERY_TIMEOUTS * live.target.timeoutMs }
           if (failedAt !== undefined) announce(`opened a new session with ${connect}; changes may have been missed`)
@@ -96,15 +96,15 @@ export async function watchZnode(options: LiveOptions, context: LiveContext, wat
 }
 
 /** Prompts for the password only once, for the first session. */
-function once(ask: LiveContext['ask']): LiveContext['ask'] {
-  let response: ReturnType<LiveContext['ask']> | undefined
-  return (...question) => (response ??= ask(...question))
+function once(prompt: LiveContext['prompt']): LiveContext['prompt'] {
+  let response: ReturnType<LiveContext['prompt']> | undefined
+  return (...question) => (response ??= prompt(...question))
 }
 
 /** Reports changes during one session. `onResponse` is called whenever the server has responded. */
 async function follow(
   { session, real }: LiveSession,
-  { path, children, onSighting: onChange }: WatchOptions,
+  { path, children, onChange }: WatchOptions,
   reported: Reported,
   outage: Outage,
   signal: AbortSignal,

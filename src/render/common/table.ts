@@ -61,7 +61,7 @@ export interface Column<T> {
   readonly keep: number
   readonly right?: boolean
   /** The minimum width, which keeps the layout stable when the values change. */
-  readonly least?: number
+  readonly minWidth?: number
   readonly text: (row: T) => string
   /** Colours the padded cell. */
   readonly paint?: (cell: string, row: T) => string
@@ -126,7 +126,10 @@ export function fittedTableText<T>(
 
 function measured<T>(rows: readonly T[], columns: readonly Column<T>[]) {
   const cells = columns.map((column) => rows.map((row) => asciiText(column.text(row))))
-  return { cells, natural: columns.map(({ head, least = 0 }, i) => Math.max(head.length, least, widest(cells[i]!))) }
+  return {
+    cells,
+    natural: columns.map(({ head, minWidth = 0 }, i) => Math.max(head.length, minWidth, widest(cells[i]!))),
+  }
 }
 
 /** Returns the indexes of the columns that fit after the least important ones are dropped. */
@@ -134,9 +137,9 @@ function chosenColumns<T>(columns: readonly Column<T>[], natural: readonly numbe
   let chosen = columns.map((_, i) => i)
   const needed = () => chosen.reduce((sum, i) => sum + natural[i]! + GAP, -GAP)
   while (needed() > width) {
-    const least = Math.max(...chosen.map((i) => columns[i]!.keep))
-    if (least === 0) break
-    chosen = chosen.filter((i) => columns[i]!.keep !== least)
+    const minWidth = Math.max(...chosen.map((i) => columns[i]!.keep))
+    if (minWidth === 0) break
+    chosen = chosen.filter((i) => columns[i]!.keep !== minWidth)
   }
   return chosen
 }

@@ -83,13 +83,13 @@ function verdictOf(result: DiagnoseResult): Page['verdict'] {
     result.cause === null
       ? {
           tone: 'plain',
-          word: noCauseText(result) === NOTHING_EXAMINED ? 'No result.' : 'No cause found.',
+          label: noCauseText(result) === NOTHING_EXAMINED ? 'No result.' : 'No cause found.',
           sentence: [noCauseText(result), unexplainedText(result), routine && `${routine}.`].filter(Boolean).join(' '),
         }
-      : { tone: TONES[first!.severity], word: `${causeHeading(result)}:`, sentence: first!.message }
+      : { tone: TONES[first!.severity], label: `${causeHeading(result)}:`, sentence: first!.message }
   return now === undefined
     ? found
-    : { tone: found.tone, word: now.verdict, sentence: `${found.word} ${found.sentence}` }
+    : { tone: found.tone, label: now.verdict, sentence: `${found.label} ${found.sentence}` }
 }
 
 function findingList(findings: readonly DiagnosisFinding[]): Content {

@@ -13,7 +13,7 @@ export function memberHead({ id, host, clientPort, state }: ClientMember): reado
 
 export const MEMBER_COLUMNS = ['id', 'host', 'state'] as const
 
-export const orNothing = (value: number | null): string => (value === null ? '-' : countText(value))
+export const countOrDash = (value: number | null): string => (value === null ? '-' : countText(value))
 
 export function tableBlock(rows: readonly (readonly string[])[], right: readonly number[]): string {
   return `${columns(rows, right).join('\n')}\n`
@@ -28,8 +28,8 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
   const { members, clients } = result
   const memberRows = members.map((member) => [
     ...memberHead(member),
-    ...[orNothing(member.connections), orNothing(member.secure)],
-    member.limit === 0 ? 'none' : orNothing(member.limit),
+    ...[countOrDash(member.connections), countOrDash(member.secure)],
+    member.limit === 0 ? 'none' : countOrDash(member.limit),
   ])
   const clientRows = clients.map((client) => [
     printable(client.address),

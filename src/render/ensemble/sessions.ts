@@ -4,12 +4,12 @@ import { countOf, countText } from '../common/amounts.ts'
 import { spanText } from '../common/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { MEMBER_COLUMNS, memberHead, omittedText, orNothing, tableBlock } from './clients.ts'
+import { countOrDash, MEMBER_COLUMNS, memberHead, omittedText, tableBlock } from './clients.ts'
 
 export function sessionsText(result: EnsembleSessions, style: Style): string {
   const { color } = style
   const { members, sessions } = result
-  const memberRows = members.map((member) => [...memberHead(member), orNothing(member.sessions)])
+  const memberRows = members.map((member) => [...memberHead(member), countOrDash(member.sessions)])
   const rows = sessions.map((session) => rowOf(session, Date.parse(result.at)))
   return [
     `${color.bold(printable(result.ensemble))}: ${sentence(result)}\n`,
@@ -43,7 +43,7 @@ function rowOf(session: SessionInfo, atMs: number): readonly string[] {
     timeoutMs === null ? '-' : spanText(timeoutMs),
     lastOperation ?? '-',
     connectedSince === null ? '-' : spanText(Math.max(0, atMs - Date.parse(connectedSince))),
-    orNothing(ephemerals),
+    countOrDash(ephemerals),
   ]
 }
 

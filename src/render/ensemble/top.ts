@@ -23,9 +23,9 @@ import { colorByState, ensembleSentence } from './status.ts'
 
 export interface TopFrame {
   readonly lines: readonly string[]
-  /** `page` counts the visible member and client lines, and `beyond` counts the hidden ones. */
+  /** `page` counts the visible member and client lines, and `hiddenLines` counts the hidden ones. */
   readonly page: number
-  readonly beyond: number
+  readonly hiddenLines: number
 }
 
 export interface FrameSize {
@@ -43,11 +43,15 @@ export function topFrame(
   const head = headLines(update, view, columns, style)
   const body = view.help ? HELP.map((line) => fitted(line, columns, style)) : bodyLines(update, view, columns, style)
   const page = Math.max(0, rows - head.length - 1)
-  const beyond = Math.max(0, body.length - page)
-  const from = Math.min(view.scroll, beyond)
+  const hiddenLines = Math.max(0, body.length - page)
+  const from = Math.min(view.scroll, hiddenLines)
   const visible = body.slice(from, from + page)
   const space = Array.from({ length: page - visible.length }, () => '')
-  return { lines: [...head, ...visible, ...space, footLine(view, beyond - from, columns, style)], page, beyond }
+  return {
+    lines: [...head, ...visible, ...space, footLine(view, hiddenLines - from, columns, style)],
+    page,
+    hiddenLines,
+  }
 }
 
 /** Renders a sample as plain text, for output that is not a full screen. */
@@ -58,13 +62,13 @@ export function topText(update: TopUpdate, view: TopView, columns: number, style
 /** The frame that is shown until the first sample arrives. */
 function waitingFrame({ columns, rows }: FrameSize, style: Style): TopFrame {
   const lines = ['zkops top', '', 'querying the members', '', '', 'q quit'].map((line) => fitted(line, columns, style))
-  return { lines: lines.slice(0, rows), page: 0, beyond: 0 }
+  return { lines: lines.slice(0, rows), page: 0, hiddenLines: 0 }
 }
 
 /** The time is omitted if it would leave fewer columns than this for the title. */
 const MIN_TITLE_WIDTH = 16
 
-function headLines({ look: sample, history, everyMs }: TopUpdate, view: TopView, columns: number, style: Style) {
+function headLines({ sample, history, everyMs }: TopUpdate, view: TopView, columns: number, style: Style) {
   const { color } = style
   const marks = [view.filter === '' ? '' : `  filter: ${view.filter}`, view.paused ? '  PAUSED' : '']
   const timeLabel = `${sample.at.slice(11, 19)}Z  every ${everyMs / 1000} s`
@@ -100,7 +104,7 @@ function worstFinding(findings: readonly Finding[], columns: number, style: Styl
 }
 
 function bodyLines(update: TopUpdate, view: TopView, columns: number, style: Style): readonly string[] {
-  const { look: sample, history } = update
+  const { sample, history } = update
   const members = shownMembers(sample.members, view)
   const table = fittedTable(members, memberColumns(update, view, style), columns, style, {
     keep: 7,
@@ -122,17 +126,17 @@ function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, styl
       text: (member) => `${member.state}${stale(member)}`,
       paint: (text, { state }) => colorByState(state, text, style),
     },
-    { head: head('req/s', 'requests'), keep: 2, right: true, least: 7, text: (one) => rateText(one.requestsPerS) },
+    { head: head('req/s', 'requests'), keep: 2, right: true, minWidth: 7, text: (one) => rateText(one.requestsPerS) },
     {
       head: head('latency', 'latency'),
       keep: 3,
       right: true,
-      least: 8,
+      minWidth: 8,
       text: (one) => latencyText(one.recentLatencyMs ?? one.latencyMs),
     },
-    { head: head('wait', 'waiting'), keep: 5, right: true, least: 5, text: (one) => number(one.outstanding) },
+    { head: head('wait', 'waiting'), keep: 5, right: true, minWidth: 5, text: (one) => number(one.outstanding) },
     { head: head('clients', 'clients'), keep: 4, right: true, text: (one) => number(one.connections) },
-    { head: head('lag', 'lag'), keep: 6, right: true, least: 5, text: (one) => number(one.lag) },
+    { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (one) => number(one.lag) },
     { head: 'version', keep: 8, text: ({ version }) => version ?? '-' },
     { head: 'zxid', keep: 9, text: ({ zxid }) => (zxid === null ? '-' : hex64(zxid)) },
     { head: 'znodes', keep: 10, right: true, text: (one) => number(one.znodes) },
@@ -150,7 +154,7 @@ function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, styl
 const CLIENT_COLUMNS: readonly Column<NonNullable<TopSample['clients']>[number]>[] = [
   { head: 'client', keep: 0, text: ({ address }) => address },
   { head: 'connections', keep: 1, right: true, text: ({ connections }) => countText(connections) },
-  { head: 'req/s', keep: 2, right: true, least: 7, text: ({ requestsPerS }) => rateText(requestsPerS) },
+  { head: 'req/s', keep: 2, right: true, minWidth: 7, text: ({ requestsPerS }) => rateText(requestsPerS) },
   { head: 'queued', keep: 3, right: true, text: ({ queued }) => countText(queued) },
   { head: 'servers', keep: 4, text: ({ members }) => members.join(' ') },
 ]

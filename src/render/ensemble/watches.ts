@@ -3,14 +3,14 @@ import { hex64 } from '../../support/hex.ts'
 import { countOf, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { MEMBER_COLUMNS, memberHead, omittedText, orNothing, tableBlock } from './clients.ts'
+import { countOrDash, MEMBER_COLUMNS, memberHead, omittedText, tableBlock } from './clients.ts'
 
 export function watchesText(result: EnsembleWatches, style: Style): string {
   const { color } = style
   const { members, paths, sessions } = result
   const memberRows = members.map((member) => [
     ...memberHead(member),
-    ...[member.all, member.data, member.children, member.sessions, member.paths].map(orNothing),
+    ...[member.all, member.data, member.children, member.sessions, member.paths].map(countOrDash),
     member.fanOut === null ? '-' : CHANGES.map((change) => countText(member.fanOut![change].most)).join('/'),
   ])
   const head = [...MEMBER_COLUMNS, 'all', 'data', 'child', 'sessions', 'paths', 'fan-out']

@@ -24,8 +24,8 @@ export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigi
     title: 'Data directory comparison',
     verdict:
       data.verdict === 'different' && VERDICTS[verdict].tone !== 'bad'
-        ? { tone: 'bad', word: 'Different.', sentence: 'The trees differ, although the logs do not conflict.' }
-        : { ...VERDICTS[verdict], word: `${verdict[0]!.toUpperCase()}${verdict.slice(1)}.` },
+        ? { tone: 'bad', label: 'Different.', sentence: 'The trees differ, although the logs do not conflict.' }
+        : { ...VERDICTS[verdict], label: `${verdict[0]!.toUpperCase()}${verdict.slice(1)}.` },
     figures: [
       [countText(directories.length), 'directories'],
       ...(common === null ? [] : [[hex64(common.toZxid), 'last common zxid'] as const]),

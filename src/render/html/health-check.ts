@@ -35,7 +35,7 @@ export function healthCheckPage(result: HealthResult, pageInfo: ReportOrigin): s
   const page: Page = {
     command: 'health check',
     title: `Health of ${ensemble}`,
-    verdict: { tone: TONES[status], word: `${status.toUpperCase()}:`, sentence: ensembleSentence(result) },
+    verdict: { tone: TONES[status], label: `${status.toUpperCase()}:`, sentence: ensembleSentence(result) },
     figures: [
       ...(standalone || quorum === null || result.hasQuorum === null
         ? []

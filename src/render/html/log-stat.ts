@@ -20,7 +20,7 @@ export function logStatPage(result: StatLogResult, pageInfo: ReportOrigin): stri
     title: 'Transaction log statistics',
     verdict: {
       tone: readable ? 'good' : 'bad',
-      word: readable ? 'Readable.' : 'Damaged: only the records that a server can read are counted.',
+      label: readable ? 'Readable.' : 'Damaged: only the records that a server can read are counted.',
       sentence: rangeText(result),
     },
     figures: figuresOf(result),

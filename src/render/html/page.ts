@@ -13,7 +13,7 @@ export interface Page {
   /** The command that generated the report. */
   readonly command: string
   readonly title: string
-  readonly verdict: { readonly tone: Tone; readonly word: string; readonly sentence: Content }
+  readonly verdict: { readonly tone: Tone; readonly label: string; readonly sentence: Content }
   /** The key figures, shown in one row. */
   readonly figures: readonly (readonly [value: string, name: string])[]
   readonly sections: readonly Content[]
@@ -40,7 +40,7 @@ export function pageText(
 <header>
 <p class="command">zkops ${command}</p>
 <h1>${title}</h1>
-<p class="verdict ${verdict.tone}"><strong>${verdict.word}</strong> <span>${verdict.sentence}</span></p>
+<p class="verdict ${verdict.tone}"><strong>${verdict.label}</strong> <span>${verdict.sentence}</span></p>
 </header>
 <main>
 <dl class="figures">${figures.map(([value, name]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>

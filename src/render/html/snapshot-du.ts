@@ -20,7 +20,7 @@ export function snapshotDuPage({ usage, zxid, timeMs, findings }: UsageOfTree, p
     title: `Space usage below ${path}`,
     verdict: {
       tone: 'plain',
-      word: zxid === null ? 'A snapshot' : `The tree at zxid ${hex64(zxid)}`,
+      label: zxid === null ? 'A snapshot' : `The tree at zxid ${hex64(zxid)}`,
       sentence: time,
     },
     figures: [

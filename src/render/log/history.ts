@@ -67,7 +67,7 @@ function eventText(event: HistoryEvent, clock: string, options: EventOptions): s
   const { color } = options.style
   const change = color[CHANGE_COLORS[event.change]](event.change.padEnd(7))
   const title = `${color.dim(`${clock} ${hex64(event.zxid).padEnd(11)}`)} ${change} ${printable(event.path)}`
-  const lines = whatChanged(event, options).map(({ sign, text }) =>
+  const lines = changeDiff(event, options).map(({ sign, text }) =>
     color[sign === '-' ? 'red' : 'green'](`${sign} ${text}`),
   )
   return [
@@ -138,7 +138,7 @@ function fromTo(before: number | null | undefined, after: number | null | undefi
   return `${known(before)} -> ${known(after)}`
 }
 
-function whatChanged(event: ZnodeEvent, options: EventOptions): readonly DiffLine[] {
+function changeDiff(event: ZnodeEvent, options: EventOptions): readonly DiffLine[] {
   const { change, before, after } = event
   const acl = change === 'acl' || (change === 'created' && !isOpen(after?.acl)) ? aclDiff(before?.acl, after!.acl!) : []
   if (change === 'acl') return acl

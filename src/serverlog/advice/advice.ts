@@ -7,7 +7,7 @@ export interface Advice {
   readonly variant: string
   readonly when: RegExp
   /** Completes a sentence that starts with the server. `{}` stands for the subject, and `[…]` is omitted without one. */
-  readonly says?: string
+  readonly phrase?: string
   /** The first capture group that participates in the match is the subject. */
   readonly subject?: RegExp
   readonly remedy: string
@@ -21,7 +21,7 @@ export function refine(codes: readonly string[], entries: readonly Entry[]): rea
   return entries.map((entry) => ({ codes, ...entry }))
 }
 
-/** Fills the subject into `says`. */
+/** Fills the subject into `phrase`. */
 export function phraseOf(template: string, subject: string | undefined): string {
   return template.replace(/\[([^\]]*)\{\}([^\]]*)\]/, (_, before, after) => (subject ? before + subject + after : ''))
 }

@@ -6,14 +6,14 @@ export const MISMATCH_ADVICE: readonly Advice[] = refine(
     {
       variant: 'protocol',
       when: /Unreasonable length/,
-      says: 'closed connections whose first request is not a ZooKeeper connect request',
+      phrase: 'closed connections whose first request is not a ZooKeeper connect request',
       remedy:
         'Find the client in the "Accepted socket connection" lines before the message, and correct its address. A Kafka client, for example, needs the port of a broker. Do not raise jute.maxbuffer.',
     },
     {
       variant: 'reconfig-disabled',
       when: /reconfig feature is disabled/,
-      says: 'rejected a membership change, because reconfig is disabled',
+      phrase: 'rejected a membership change, because reconfig is disabled',
       remedy:
         'If the change is intended, run "zkops reconfig enable" first. Otherwise find the client that requests it.',
     },
@@ -21,14 +21,14 @@ export const MISMATCH_ADVICE: readonly Advice[] = refine(
       variant: 'feature-probe',
       when: /unknown type (?:22|10[3-7])\b/,
       subject: /unknown type (\d+)/,
-      says: 'received a request type[ ({})] of ZooKeeper 3.6 or later, which it lacks',
+      phrase: 'received a request type[ ({})] of ZooKeeper 3.6 or later, which it lacks',
       remedy: 'zkops tries such a request and then uses older ones. If another client fails, upgrade the servers.',
     },
     {
       variant: 'request-type',
       when: /unknown type/,
       subject: /unknown type (-?\d+)/,
-      says: 'rejected a request type[ ({})] that its release lacks',
+      phrase: 'rejected a request type[ ({})] that its release lacks',
       remedy:
         'Upgrade the servers, or configure the client for their release, such as the 3.4 compatibility mode of Curator 4.',
     },
@@ -36,7 +36,7 @@ export const MISMATCH_ADVICE: readonly Advice[] = refine(
       variant: 'auth-scheme',
       when: /AuthenticationProvider|authentication provider/,
       subject: /(?:Provider for|for scheme:) (\S+)/,
-      says: 'has no authentication provider for a scheme[ ({})] that a client uses',
+      phrase: 'has no authentication provider for a scheme[ ({})] that a client uses',
       remedy:
         'Correct the scheme in the ACL or login of the client, or add its provider as authProvider.N on all members.',
     },

@@ -6,14 +6,14 @@ export const START_ADVICE: readonly Advice[] = refine(
     {
       variant: 'java-version',
       when: /UnsupportedClassVersion|Unsupported major\.minor|NoSuchMethodError.*java\.nio\.\w*Buffer/,
-      says: 'runs on a Java version that is too old for its classes',
+      phrase: 'runs on a Java version that is too old for its classes',
       remedy:
         'Run the server on a newer Java version: ZooKeeper 3.10 requires Java 17. Check JAVA_HOME in its environment.',
     },
     {
       variant: 'main-class',
       when: /(?:main class|ClassNotFoundException:|^\S+ ?: .*) org\.apache\.zookeeper\.server\.\S*Main\b/,
-      says: 'has no ZooKeeper classes on its class path',
+      phrase: 'has no ZooKeeper classes on its class path',
       remedy:
         'Install the binary distribution (apache-zookeeper-VERSION-bin.tar.gz); the other archive has only sources.',
     },
@@ -21,32 +21,32 @@ export const START_ADVICE: readonly Advice[] = refine(
       variant: 'class-path',
       when: /NoClassDefFoundError(?!: Could not init)|ClassNotFoundException|NoSuch(?:Method|Field)Error|AbstractMethodError/,
       subject: /(?:NoClassDefFoundError|ClassNotFoundException): ([\w./$]+)(?:\s*$|\n)/,
-      says: 'lacks a class[ ({})], or has the wrong version of a library',
+      phrase: 'lacks a class[ ({})], or has the wrong version of a library',
       remedy:
         'Compare the jars on the class path with the lib directory of this release, and check the class names in the configuration.',
     },
     {
       variant: 'cgroup',
       when: /jdk\.internal\.platform\.(?:cgroup|Cgroup)/,
-      says: 'runs on a JVM that cannot read the cgroups of this host',
+      phrase: 'runs on a JVM that cannot read the cgroups of this host',
       remedy: 'Use an image or package with a current JDK update, or add -XX:-UseContainerSupport to the JVM flags.',
     },
     {
       variant: 'jvm-options',
       when: /Unrecognized (?:VM )?option|Invalid (?:maximum|initial) heap|Improperly specified|initialization of VM|create the Java Virtual|Error opening (?:zip|log) file/,
-      says: 'has JVM options that the JVM rejects',
+      phrase: 'has JVM options that the JVM rejects',
       remedy: 'Correct the option that the message names, in JVMFLAGS, SERVER_JVMFLAGS or java.env.',
     },
     {
       variant: 'no-java',
       when: /JAVA_HOME is not set|java\W*: (?:No such file|(?:command )?not found)/,
-      says: 'found no Java',
+      phrase: 'found no Java',
       remedy: 'Install Java, or set JAVA_HOME in the environment of the service.',
     },
     {
       variant: 'script-permissions',
       when: /^\S+: .*(?:Permission denied|Read-only file system|Operation not permitted)|writable\] FAILED/,
-      says: 'is not permitted to write a file or directory that its start script needs',
+      phrase: 'is not permitted to write a file or directory that its start script needs',
       remedy: "Make the path in the message writable for the server's user. For a volume, set its owner or fsGroup.",
     },
     {
@@ -58,34 +58,34 @@ export const START_ADVICE: readonly Advice[] = refine(
     {
       variant: 'no-reason',
       when: /FAILED TO START/,
-      says: 'exited at once, and the start script does not show why',
+      phrase: 'exited at once, and the start script does not show why',
       remedy: 'Run zkops diagnose on logs/zookeeper-*.out, or run "zkServer.sh start-foreground" to see the error.',
     },
     {
       variant: 'dependency',
       when: /Dependency failed for/,
       code: 'diagnose.start-failed',
-      says: 'was not started, because a dependency of its systemd unit failed',
+      phrase: 'was not started, because a dependency of its systemd unit failed',
       remedy:
         'Run "systemctl list-dependencies" on the unit, and "journalctl -b -p err". If a mount failed, attach the disk of dataDir or dataLogDir. Do not start the server on the empty mount point.',
     },
     {
       variant: 'oom-killer',
       when: /killed by the OOM killer|oom-kill/,
-      says: 'was killed by the OOM killer',
+      phrase: 'was killed by the OOM killer',
       remedy:
         'Compare -Xmx and the direct buffers with MemoryMax of the unit and the memory of the host. "journalctl -k" shows which limit was reached.',
     },
     {
       variant: 'killed',
       when: /code=killed, status=9|status=137/,
-      says: 'was killed with SIGKILL',
+      phrase: 'was killed with SIGKILL',
       remedy: 'Look for the OOM killer in "journalctl -k". Otherwise a user or a stop timeout killed the process.',
     },
     {
       variant: 'jvm-crash',
       when: /fatal error has been detected by the Java|code=dumped/,
-      says: 'crashed inside the JVM',
+      phrase: 'crashed inside the JVM',
       remedy: 'Read the hs_err_pid file that the JVM wrote. Check native libraries and agents, and update the JDK.',
     },
   ],

@@ -7,21 +7,21 @@ export const TIMEOUT_ADVICE: readonly Advice[] = [
       {
         variant: 'joining',
         when: /registerWithLeader|syncWithLeader/,
-        says: 'timed out while joining the leader (initLimit)',
+        phrase: 'timed out while joining the leader (initLimit)',
         remedy:
           'Read the log of the leader at that time: it may have waited for a quorum, or stalled. If it was sending a large snapshot, raise initLimit.',
       },
       {
         variant: 'leader-silent',
         when: /(?:following|observing) the/,
-        says: 'timed out waiting for the leader',
+        phrase: 'timed out waiting for the leader',
         remedy:
           'Check the GC log, disk and network of the leader at that time; jvm.pause.monitor=true logs pauses. Raise syncLimit (initLimit while joining) only if stalls are expected.',
       },
       {
         variant: 'follower-silent',
         when: /^/,
-        says: 'timed out waiting for a follower',
+        phrase: 'timed out waiting for a follower',
         remedy:
           'Check the GC log, disk and network of the follower at that time; jvm.pause.monitor=true logs pauses. Raise syncLimit (initLimit while it joins) only if stalls are expected.',
       },

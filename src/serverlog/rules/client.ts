@@ -7,14 +7,14 @@ export interface ClientFault {
   readonly variant?: string
   readonly when: RegExp
   /** Completes a sentence that starts with the client. `{}` stands for the address that it dialed. */
-  readonly says: string
+  readonly phrase: string
   /** Replaces the remedy of the code. */
   readonly remedy?: string
   /**
    * `transient`: every client logs it while a server restarts. `result`: it follows from another fault of the connection.
    * `ordinary`: an answer to a request, which applications usually expect.
    */
-  readonly nature?: 'transient' | 'result' | 'ordinary'
+  readonly category?: 'transient' | 'result' | 'ordinary'
 }
 
 export const PACKET_LENGTH = /Packet len ?(-?\d{1,10}) is out of range/
@@ -24,115 +24,115 @@ const CONNECTION: readonly ClientFault[] = [
   {
     code: 'client.wrong-protocol',
     when: /Packet len ?(?:-\d+|\d{9,10}) is out of range/,
-    says: 'received a reply[ from {}] that is not the ZooKeeper protocol',
+    phrase: 'received a reply[ from {}] that is not the ZooKeeper protocol',
   },
   {
     code: 'diagnose.oversized-packet',
     variant: 'reply',
     when: PACKET_LENGTH,
-    says: 'rejected a reply[ from {}] that exceeds its own jute.maxbuffer',
+    phrase: 'rejected a reply[ from {}] that exceeds its own jute.maxbuffer',
     remedy:
       'Raise -Djute.maxbuffer on the client, or reduce the reply. It is usually the list of a znode with many children, which zkops znode du finds.',
   },
-  ...TLS_ADVICE.filter(({ variant }) => variant !== 'store').map(({ variant, when, says, remedy }) => ({
+  ...TLS_ADVICE.filter(({ variant }) => variant !== 'store').map(({ variant, when, phrase, remedy }) => ({
     code: 'client.tls',
     variant,
     when: new RegExp(
       String.raw`^(?=[\s\S]*(?:SSL|[Ss]sl|X509|[Cc]ertificate|ZKTrustManager))[\s\S]*?(?:${when.source})`,
     ),
-    says: `${says}[ (server {})]`,
+    phrase: `${phrase}[ (server {})]`,
     remedy:
       variant === 'plaintext-peer'
         ? 'Connect to the secureClientPort of the server, or disable TLS in the client.'
         : remedy,
   })),
-  { code: 'client.tls', when: /SSL\w*Exception|X509Exception/, says: 'could not set up TLS[ with {}]' },
+  { code: 'client.tls', when: /SSL\w*Exception|X509Exception/, phrase: 'could not set up TLS[ with {}]' },
   {
     code: 'client.sasl',
     variant: 'no-login',
     when: /SASL configuration failed/,
-    says: 'could not log in with its JAAS configuration, and connects[ to {}] without SASL',
+    phrase: 'could not log in with its JAAS configuration, and connects[ to {}] without SASL',
     remedy:
       'If the servers need SASL, add or correct the section "Client" in the JAAS file. Otherwise set -Dzookeeper.sasl.client=false.',
-    nature: 'transient',
+    category: 'transient',
   },
   {
     code: 'client.sasl',
     variant: 'server-principal',
     when: /Server not found in Kerberos database|UNKNOWN_SERVER|LOOKING_UP_SERVER/,
-    says: 'asked the KDC for a server principal that does not exist[ (server {})]',
+    phrase: 'asked the KDC for a server principal that does not exist[ (server {})]',
     remedy:
       'Connect by the host name that is in the principal of the server, and check reverse DNS and zookeeper.sasl.client.username.',
   },
   {
     code: 'client.sasl',
     when: /SaslException|LoginException|GSSException|SASL authentication .*failed|AuthFailed|Auth(?:entication)? failed|AUTH_FAILED|RequireAuth|failed to authenticate/,
-    says: 'failed to authenticate[ to {}]',
+    phrase: 'failed to authenticate[ to {}]',
   },
   {
     code: 'client.unresolved',
     variant: 'old-client',
     when: /Unable to canonicalize address \S+\/<unresolved>/,
-    says: 'could not resolve the address[ {}], which a client of 3.4 never can on Java 14 and later',
+    phrase: 'could not resolve the address[ {}], which a client of 3.4 never can on Java 14 and later',
     remedy:
       'If the client library is 3.4, upgrade it to 3.5.8 or later, or run it on Java 11 (ZOOKEEPER-3779). Otherwise check the name with "getent hosts NAME".',
   },
   {
     code: 'client.unresolved',
     when: /UnknownHostException|Unable to resolve address|UnresolvedAddress|because it's not resolvable|Cannot resolve |getaddrinfo/,
-    says: 'could not resolve the name of its server[ ({})]',
-    nature: 'transient',
+    phrase: 'could not resolve the name of its server[ ({})]',
+    category: 'transient',
   },
   {
     code: 'client.unreachable',
     when: /NoRouteToHost|No route to host|Network is unreachable|(?:ConnectException|ConnectTimeoutException): (?:[Cc]onnection|Operation) timed out/,
-    says: 'could not reach the server[ {}]',
-    nature: 'transient',
+    phrase: 'could not reach the server[ {}]',
+    category: 'transient',
   },
   {
     code: 'client.refused',
     when: /Connection refused|ConnectException|Socket error occurred/,
-    says: 'found nothing listening[ at {}]: the connection was refused',
-    nature: 'transient',
+    phrase: 'found nothing listening[ at {}]: the connection was refused',
+    category: 'transient',
   },
   {
     code: 'client.timeout',
     variant: 'no-session',
     when: /have not heard from server in \d+ ?ms for session ?id 0x0\b/,
-    says: 'timed out before it had a session: the server[ {}] did not answer',
+    phrase: 'timed out before it had a session: the server[ {}] did not answer',
     remedy:
       'Check that the address is a client port, that no firewall drops it, and that both sides agree on TLS. Slow DNS on the client has the same effect.',
   },
   {
     code: 'client.timeout',
     when: /have not heard from server|outstanding heartbeat ping not received|timed out \(exceeded timeout by/,
-    says: 'heard nothing from the server[ {}] for most of its session timeout',
+    phrase: 'heard nothing from the server[ {}] for most of its session timeout',
   },
   {
     code: 'server.session-expired',
     when: /session 0x\w+ has expired|(?<!except it is a )SessionExpired|Session (?:has )?expired|Session timeout has elapsed/,
-    says: 'lost its session[ on {}], and with it its ephemeral znodes and watches',
+    phrase: 'lost its session[ on {}], and with it its ephemeral znodes and watches',
     remedy: `Look for a pause of the client (GC log) or a loss of its network that outlasted the session timeout. The application must open a new session. ${SERVER_LOGS}`,
-    nature: 'result',
+    category: 'result',
   },
   {
     code: 'client.closed',
     when: /Unable to read additional data from server|Connection reset|Broken pipe|channel for sessionid \w+ is lost|socket connection broken|failed while receiving a server response/,
-    says: 'had its connection closed by the server[ {}]',
-    nature: 'transient',
+    phrase: 'had its connection closed by the server[ {}]',
+    category: 'transient',
   },
   {
     code: 'client.connect-timeout',
     when: /Timed out waiting for connection|Unable to connect to zookeeper server|Could not connect to ZooKeeper|Connection timed out for connection string|Connection attempt unsuccessful|Failed to connect within|zookeeper not connected|All connection tries failed|KazooTimeoutError/i,
-    says: 'gave up waiting for a session[ with {}]',
-    nature: 'result',
+    phrase: 'gave up waiting for a session[ with {}]',
+    category: 'result',
   },
   {
     code: 'server.connection-loss',
     when: /ConnectionLoss|Connection loss/,
-    says: 'had no connection[ to {}] during a request',
+    phrase: 'had no connection[ to {}] during a request',
     remedy: `Find the reason in the lines of ClientCnxn before this one, at the level INFO. Check the address and port in the connection string. ${SERVER_LOGS}`,
-    nature: 'result',
+    category: 'result',
   },
 ]
 
@@ -140,41 +140,41 @@ const REQUESTS: readonly ClientFault[] = [
   {
     code: 'client.broker-registered',
     when: /^(?=[\s\S]*(?:NodeExists|already (?:exists|registered)))[\s\S]*(?:registerBroker|\/brokers\/ids\/)/,
-    says: 'could not register its Kafka broker id, which another session still holds',
+    phrase: 'could not register its Kafka broker id, which another session still holds',
   },
   {
     code: 'client.not-whitelisted',
     when: /not in the whitelist/,
-    says: 'sent a four-letter command that is not enabled',
+    phrase: 'sent a four-letter command that is not enabled',
   },
   {
     code: 'client.status-failed',
     when: /Error contacting service/,
-    says: 'got no mode from the server for "zkServer.sh status"',
+    phrase: 'got no mode from the server for "zkServer.sh status"',
   },
   {
     code: 'diagnose.no-leader',
     when: /not currently serving requests/,
-    says: 'reached a member[ at {}] that is running but has no leader',
+    phrase: 'reached a member[ at {}] that is running but has no leader',
   },
   {
     code: 'server.no-auth',
     when: /NoAuth|Insufficient permission|Authentication is not valid/,
-    says: 'was denied access by an ACL',
+    phrase: 'was denied access by an ACL',
     remedy:
       "Compare the ACL of the znode (zkops znode get) with the client's identity. For create and delete, the ACL of the parent counts. A failed SASL login leaves the client anonymous.",
   },
   {
     code: 'server.invalid-acl',
     when: /InvalidACL/,
-    says: 'sent an ACL that the server rejected',
+    phrase: 'sent an ACL that the server rejected',
     remedy:
       'Check that the client has logged in: an ACL for the creator is invalid in a session without authentication. Also check the scheme and id of each entry.',
   },
   {
     code: 'server.unimplemented',
     when: /UnimplementedException|= Unimplemented/,
-    says: 'sent a request that the server does not implement',
+    phrase: 'sent a request that the server does not implement',
     remedy:
       'Use a client or Curator version that matches the servers, or enable the feature, such as extendedTypesEnabled.',
   },
@@ -186,13 +186,13 @@ const REQUESTS: readonly ClientFault[] = [
       ['server.not-empty', /NotEmpty|Directory not empty/, 'deleted a znode that has children'],
     ] as const
   ).map(
-    ([code, when, says]): ClientFault => ({
+    ([code, when, phrase]): ClientFault => ({
       code,
       when,
-      says,
+      phrase,
       remedy:
         'This is harmless if the application expects it. Otherwise check the path, the chroot in the connection string, and whether the client uses the right ensemble.',
-      nature: 'ordinary',
+      category: 'ordinary',
     }),
   ),
 ]

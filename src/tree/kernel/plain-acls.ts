@@ -20,7 +20,7 @@ export function plainAcls(): PlainAcls {
   const ids = new Map<string, bigint>()
   const uses = new Map<bigint, number>()
   let last = 0n
-  const forget = (id: bigint) => {
+  const evict = (id: bigint) => {
     ids.delete(lists.get(id)!)
     lists.delete(id)
     uses.delete(id)
@@ -56,10 +56,10 @@ export function plainAcls(): PlainAcls {
       if (!lists.has(id)) return
       const count = uses.get(id)! - 1
       uses.set(id, count)
-      if (count <= 0) forget(id)
+      if (count <= 0) evict(id)
     },
     purge() {
-      for (const [id, count] of uses) if (count <= 0) forget(id)
+      for (const [id, count] of uses) if (count <= 0) evict(id)
     },
   }
 }

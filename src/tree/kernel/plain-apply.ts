@@ -16,7 +16,7 @@ const TTL = 0xffn << 56n
 
 export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<bigint, number>, rules: number) {
   const has = (rule: number) => (rules & rule) !== 0
-  const ignored = { noNode: 0, nodeExists: 0, unreadable: 0, leftOut: 0 }
+  const ignored = { noNode: 0, nodeExists: 0, unreadable: 0, skippedOps: 0 }
   let aclMissingAt: bigint | null = null
   let header: TxnHeader = { session: 0n, cxid: 0, zxid: 0n, timeMs: 0n, type: 0 }
   let locate: Locate = () => NULL_VALUE
@@ -133,7 +133,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
       const outcome = inMulti(type) ? operation(type, body) : undefined
       if (outcome !== undefined) count(outcome)
       if (outcome !== undefined && outcome !== 'unreadable') continue
-      ignored.leftOut += ops.length - i - (outcome === undefined ? 0 : 1)
+      ignored.skippedOps += ops.length - i - (outcome === undefined ? 0 : 1)
       return
     }
   }

@@ -44,7 +44,7 @@ export interface Ignored {
   /** Invalid paths, and undecodable operations of a multi. */
   readonly unreadable: number
   /** Operations of multis that were skipped because of an earlier one. */
-  readonly leftOut: number
+  readonly skippedOps: number
 }
 
 export const REPLAY = { done: 0, mismatch: 1, recovered: 2 } as const

@@ -16,7 +16,7 @@ const ROW = {
   acl: 12,
   length: 16,
   offset: 20,
-  place: 24,
+  location: 24,
   digest: 32,
   refs: 36,
   stat: 48,
@@ -69,7 +69,7 @@ function wrap(kernel: Exports): TreeKernel {
     adler32: (at, length, start) => kernel.adler32(at, length, start) >>> 0,
     search: (from, to, limit) => kernel.search(from, to, limit) >>> 0,
     endOfNonZero: (from, to) => kernel.endOfNonZero(from, to) >>> 0,
-    oddStep: (row, count) => kernel.oddStep(TABLE_AT, row, count),
+    firstIrregularStep: (row, count) => kernel.oddStep(TABLE_AT, row, count),
     find: (from, to, needle) => findBytes(bytes, from, to, needle),
     lines: undefined,
     memory: undefined,
@@ -140,7 +140,7 @@ function wrap(kernel: Exports): TreeKernel {
         noNode: kernel.ignoredNoNode.value >>> 0,
         nodeExists: kernel.ignoredNodeExists.value >>> 0,
         unreadable: kernel.ignoredBad.value >>> 0,
-        leftOut: kernel.ignoredRest.value >>> 0,
+        skippedOps: kernel.ignoredRest.value >>> 0,
       },
       listMissingAt: kernel.listMissingAt.value === 0n ? null : kernel.listMissingAt.value,
     }),
@@ -217,9 +217,9 @@ function wrap(kernel: Exports): TreeKernel {
     },
     copyStat,
     value(row) {
-      const place = u32(row + ROW.place)
-      const offset = u32(row + ROW.offset) + (place & 0xff) * 2 ** 32
-      return { length: view.getInt32(row + ROW.length, true), source: place >>> 8, offset }
+      const location = u32(row + ROW.location)
+      const offset = u32(row + ROW.offset) + (location & 0xff) * 2 ** 32
+      return { length: view.getInt32(row + ROW.length, true), source: location >>> 8, offset }
     },
     aclId(row) {
       const entry = u32(row + ROW.acl)

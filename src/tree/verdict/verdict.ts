@@ -28,7 +28,7 @@ export interface MemberEvidence {
   readonly mismatchesLeader?: string | undefined
 }
 
-export type Sameness = 'same' | 'different' | 'unknown'
+export type EqualityVerdict = 'same' | 'different' | 'unknown'
 
 /** What the evidence shows about two members. */
 export interface PairVerdict {
@@ -59,7 +59,7 @@ export interface Examined {
 
 export interface DataVerdict {
   /** Same only if `examined` has every member, and covers the last transaction of each. */
-  readonly verdict: Sameness
+  readonly verdict: EqualityVerdict
   readonly examined: Examined
   /** Same: all members agree up to this zxid. Different: the lowest zxid among the differing pairs. Otherwise null. */
   readonly zxid: bigint | null
@@ -68,7 +68,7 @@ export interface DataVerdict {
   /** The members that agree with each other and include a majority of the voters; empty if there is no such group. */
   readonly majority: readonly string[]
   /** The members whose digests or trees differ from the majority. They may still have the only copy of a write. */
-  readonly odd: readonly string[]
+  readonly divergent: readonly string[]
   /**
    * The divergent members, and those that differ from most voters; empty unless a majority remains. Taking them offline
    * loses no data, so the others need not be shown to agree.
@@ -76,7 +76,7 @@ export interface DataVerdict {
   readonly outliers: readonly string[]
   /** The divergent members whose complete trees have no write that the majority lacks. Only these may be wiped. */
   readonly replaceable: readonly string[]
-  readonly doubts: readonly UnverifiedMember[]
+  readonly unverified: readonly UnverifiedMember[]
 }
 
 /**
@@ -112,10 +112,10 @@ export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvi
     examined,
     pairs,
     majority,
-    odd: divergent,
+    divergent,
     outliers: outliersOf(members, divergent, differing),
     replaceable,
-    doubts: unverified,
+    unverified,
   }
   if (differing.length > 0) return { verdict: 'different', zxid: differing.map(zxidOf).reduce(minOf), ...found }
   if (pairs.length === 0 || unverified.length > 0) return { verdict: 'unknown', zxid: null, ...found }

@@ -36,8 +36,8 @@ export async function liveSizes(
     for (let at = number; at !== 0; at = parents[at]!) names.push(name(at))
     return names.length === 0 ? start : childPath(start, names.reverse().join('/'))
   }
-  const weights = subtreeTotals(count, parents, dataBytes)
-  return { root: 0, firsts, path, name: (number) => Buffer.from(name(number)), dataBytes, weights: () => weights }
+  const totals = subtreeTotals(count, parents, dataBytes)
+  return { root: 0, firsts, path, name: (number) => Buffer.from(name(number)), dataBytes, totals: () => totals }
 }
 
 async function collect(walk: AsyncIterable<readonly Visited[]>): Promise<{ pages: readonly Page[]; count: number }> {

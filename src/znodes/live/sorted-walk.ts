@@ -55,17 +55,17 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
   // Both are sorted in descending order, so that the next item is the last.
   const tasks: Task[] = []
   const held: Visited[] = []
-  const flights: { readonly path: string; readonly outcome: Promise<Outcome> }[] = []
+  const inFlight: { readonly path: string; readonly outcome: Promise<Outcome> }[] = []
   // Waiting for the limiter delays delivery, so a paced walk starts fewer batches ahead.
   const window = limiter.batchSize === Number.POSITIVE_INFINITY ? IN_FLIGHT : 2
   let count = 0
   await limiter.take()
   const root = { path: start, name: baseName(start), parent: null }
-  for (let outcome = await readZnodes(parts, [root]); ; outcome = await flights.shift()!.outcome) {
+  for (let outcome = await readZnodes(parts, [root]); ; outcome = await inFlight.shift()!.outcome) {
     merge(tasks, outcome.tasks)
     merge(held, outcome.visited)
     let bound = tasks.at(-1)?.path
-    for (const { path } of flights) if (bound === undefined || path < bound) bound = path
+    for (const { path } of inFlight) if (bound === undefined || path < bound) bound = path
     const ready: Visited[] = []
     while (held.length > 0 && (bound === undefined || held[held.length - 1]!.path < bound)) {
       const visited = held.pop()!
@@ -77,14 +77,14 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
     const horizon = held.at(-LOOKAHEAD)?.path
     // Batches grow with the work done, so a search that ends early has not read much more than it needed.
     const size = Math.min(FIRST_BATCH + (count >> 1), BATCH_OPS, limiter.batchSize)
-    while (flights.length < window && isDue(tasks, horizon)) {
+    while (inFlight.length < window && isDue(tasks, horizon)) {
       const { path } = tasks.at(-1)!
       const batch = takeBatch(tasks, size, horizon)
       await limiter.take(batch.reads.length)
       const outcome = run(parts, batch)
       // An error is thrown when its batch is awaited, or ignored if the consumer has stopped.
       outcome.catch(() => {})
-      flights.push({ path, outcome })
+      inFlight.push({ path, outcome })
     }
   }
 }

@@ -28,7 +28,9 @@ export const treesCommand = ({ flags }: Target): string => `zkops ensemble diver
 export function dataFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
   const { verdict } = comparison
   const differences = verdict.verdict === 'different' ? differenceFindings(comparison, target) : []
-  const uncertainties = verdict.doubts.flatMap((uncertainty) => inconclusiveFindings(uncertainty, comparison, target))
+  const uncertainties = verdict.unverified.flatMap((uncertainty) =>
+    inconclusiveFindings(uncertainty, comparison, target),
+  )
   return [...unservableFindings(comparison), ...differences, ...unreadFindings(comparison, target), ...uncertainties]
 }
 
@@ -80,7 +82,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
     )
   }
   const divergent = members.filter(
-    (member) => verdict.odd.includes(memberKey(member)) && !isExplained(memberKey(member)),
+    (member) => verdict.divergent.includes(memberKey(member)) && !isExplained(memberKey(member)),
   )
   const named = divergent.map((member) => {
     const key = memberKey(member)
@@ -96,7 +98,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
       remedy: verdict.replaceable.includes(key) ? resync : fallbackAdvice,
     })
   })
-  const isNamed = (name: string): boolean => verdict.odd.includes(name) || isExplained(name)
+  const isNamed = (name: string): boolean => verdict.divergent.includes(name) || isExplained(name)
   const hasUnnamed = verdict.pairs.some(({ a, b, verdict }) => verdict === 'different' && !isNamed(a) && !isNamed(b))
   const { code, text, ...details } = proofOf(comparison)
   const unnamed = hasUnnamed ? [finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice })] : []
@@ -109,7 +111,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
       finding(code, 'error', text, { ...details, remedy: isFullComparison ? 'See the finding above.' : advice }),
     )
   }
-  const isSettled = !hasUnnamed && verdict.odd.every((name) => verdict.replaceable.includes(name))
+  const isSettled = !hasUnnamed && verdict.divergent.every((name) => verdict.replaceable.includes(name))
   return [...listed, ...(isSettled ? [] : exclusiveFindings(comparison, target))]
 }
 
@@ -122,7 +124,7 @@ interface Proof extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
 function proofOf(comparison: MemberComparison, name?: string): Proof {
   const { evidence, sampled, verdict, trees } = comparison
   const byDigests = sampled.pairs.some(({ by, verdict }) => by === 'digests' && verdict === 'different')
-  const digest = (name === undefined ? byDigests : sampled.odd.includes(name))
+  const digest = (name === undefined ? byDigests : sampled.divergent.includes(name))
     ? firstDigestDifference(evidence, name)
     : null
   if (digest !== null) {
@@ -180,7 +182,7 @@ function exclusiveFindings({ members, trees }: MemberComparison, target: Target)
     const subject = group.length === 1 ? `${memberName(member)} has` : `servers ${group.join(', ')} have`
     const message = `${subject} znodes that another member lacks or has in another version: ${znodesText(count, first)}`
     const file = `server-${name.replace(/[^\w.-]+/g, '-')}.jsonl`
-    const command = `zkops znode export ${quoted(own.root)} --show-secrets --output ${file}${memberFlags(target, member.place)}`
+    const command = `zkops znode export ${quoted(own.root)} --show-secrets --output ${file}${memberFlags(target, member.address)}`
     const details = { member: name, evidence: { count, paths: first }, remedy: `Save them: ${command}` }
     return [finding('divergence.exclusive', 'warning', message, details)]
   })

@@ -16,7 +16,7 @@ export interface DataRequest {
   /** The ids that the change restarts, removes or demotes. */
   readonly leaving: readonly number[]
   /** The ids of joiners and of observers that are promoted. */
-  readonly gaining: readonly number[]
+  readonly newVoters: readonly number[]
   readonly signal: AbortSignal
 }
 
@@ -27,11 +27,11 @@ export interface DataCheckResult {
   /** The ids that differ from most voters. It is empty if the evidence singles out no member. */
   readonly differing: readonly number[]
   /** True if the change only restarts, removes or demotes members in `differing`. Such a change must not be blocked. */
-  readonly cures: boolean
+  readonly resolvesDivergence: boolean
 }
 
 export async function checkMemberData(request: DataRequest): Promise<DataCheckResult> {
-  const { target, members, auth, gaining: newVoters, signal } = request
+  const { target, members, auth, newVoters, signal } = request
   const joiners = members.filter((member) => newVoters.includes(idOf(member)!))
   return checkResultFor(await compareMembers(members, { target, depth: 'small-trees', joiners, auth, signal }), request)
 }
@@ -39,11 +39,11 @@ export async function checkMemberData(request: DataRequest): Promise<DataCheckRe
 /** Interprets a comparison for a change, without sending any request. */
 export function checkResultFor(
   comparison: MemberComparison,
-  { target, leaving, gaining: newVoters }: Pick<DataRequest, 'target' | 'leaving' | 'gaining'>,
+  { target, leaving, newVoters }: Pick<DataRequest, 'target' | 'leaving' | 'newVoters'>,
 ): DataCheckResult {
   const { members } = comparison
   const { verdict, zxid, examined, outliers } = comparison.verdict
-  const noOutliers = { differing: [], cures: false }
+  const noOutliers = { differing: [], resolvesDivergence: false }
   if (verdict === 'same') {
     const detail = `equal up to ${hex64(zxid!)}${examined.acls ? '' : '; ACLs were not compared'}`
     return { answer: 'yes', detail, ...noOutliers }
@@ -57,5 +57,5 @@ export function checkResultFor(
     leaving.every((id) => differing.includes(id)) &&
     !newVoters.some((id) => differing.includes(id))
   const detail = `${first!.message}. To compare the znodes, run "${treesCommand(target)}"`
-  return { answer: 'no', detail, differing, cures: resolvesDivergence }
+  return { answer: 'no', detail, differing, resolvesDivergence }
 }

@@ -71,10 +71,10 @@ async function withMember(
   const state = stateOf(member)
   if (!SERVING.includes(state)) throw new ZkopsError('server.answer', `the server is ${state}`)
   if (member.answer?.refusesClients) throw new ZkopsError('server.answer', 'the leader serves no clients')
-  const port = target.tls === null ? member.place.clientPort : member.place.securePort
+  const port = target.tls === null ? member.address.clientPort : member.address.securePort
   if (port === null) throw new ZkopsError('server.no-port', 'its client port is unknown')
-  const pinned: Target = { ...target, connect: [{ host: member.place.host, port }], chroot: null }
-  return withConnection({ target: pinned, findings: [] }, { ask: async () => '', auth, signal, sync: false }, work)
+  const pinned: Target = { ...target, connect: [{ host: member.address.host, port }], chroot: null }
+  return withConnection({ target: pinned, findings: [] }, { prompt: async () => '', auth, signal, sync: false }, work)
 }
 
 /** The highest byte of a session id is the server's id, which exposes a load balancer in front of the members. */

@@ -16,11 +16,11 @@ export const metricOf = ({ answer }: ObservedMember, name: string): number | nul
 const mismatchesOf = (member: ObservedMember): number | null => metricOf(member, 'digest_mismatches_count')
 
 function identityOf(member: ObservedMember): MemberEvidence {
-  const { answer, place } = member
+  const { answer, address } = member
   return {
     name: memberKey(member),
     zxid: answer?.zxid ?? null,
-    observer: stateOf(member) === 'observing' || answer?.voting === false || place.role === 'observer',
+    observer: stateOf(member) === 'observing' || answer?.voting === false || address.role === 'observer',
     line: /^\d+\.\d+/.exec(answer?.version ?? '')?.[0] ?? '?',
   }
 }
@@ -67,9 +67,9 @@ export async function currentMismatches(
   if (!counted.includes(true)) return members.map((member) => ({ mismatches: mismatchesOf(member) ?? undefined }))
   const { probeSession } = await import('../../net/client/session-probe.ts')
   const granted = await Promise.all(
-    members.map(async ({ place }, i) => {
-      const at = counted[i] ? clientEndpoint({ place, tls: options.tls }) : null
-      return at !== null && typeof (await probeSession({ host: place.host, ...at }, options)) === 'number'
+    members.map(async ({ address }, i) => {
+      const at = counted[i] ? clientEndpoint({ address, tls: options.tls }) : null
+      return at !== null && typeof (await probeSession({ host: address.host, ...at }, options)) === 'number'
     }),
   )
   const later = await resample(members, options)

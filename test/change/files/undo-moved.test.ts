@@ -53,7 +53,7 @@ function contents(data: string) {
 }
 
 async function undone(data: string) {
-  const change = await planUndo({ words: [data] })
+  const change = await planUndo({ args: [data] })
   expect(change.refused).toBe(null)
   const { verified } = await change.apply()
   expect(verified.map(({ ok }) => ok)).toEqual([true])
@@ -66,7 +66,7 @@ describe('a data directory', () => {
     const { place, data } = await changed()
     const moved = join(place, 'elsewhere')
     renameSync(data, moved)
-    expect((await listUndo({ words: [moved] })).bundles.map(({ state }) => state)).toEqual(['done'])
+    expect((await listUndo({ args: [moved] })).bundles.map(({ state }) => state)).toEqual(['done'])
     await undone(moved)
     expect(contents(moved)).toEqual(OLD)
     expect(existsSync(data)).toBe(false)
@@ -85,16 +85,16 @@ describe('a data directory', () => {
 
   test('with an argument that is not a bundle is a usage error', async () => {
     const { data, bundle } = await changed()
-    await expect(planUndo({ words: [`${bundle.id}.typo`, data] })).rejects.toMatchObject({ code: 'usage' })
-    await expect(planUndo({ words: [bundle.id, bundle.id.replace('Z', '1Z')] })).rejects.toMatchObject({
+    await expect(planUndo({ args: [`${bundle.id}.typo`, data] })).rejects.toMatchObject({ code: 'usage' })
+    await expect(planUndo({ args: [bundle.id, bundle.id.replace('Z', '1Z')] })).rejects.toMatchObject({
       code: 'usage',
     })
-    expect((await planUndo({ words: [data, bundle.id] })).refused).toBe(null)
+    expect((await planUndo({ args: [data, bundle.id] })).refused).toBe(null)
   })
 
   test('can be named by its version-2 or by a relative path', { tags: ['slow'] }, async () => {
     const { data } = await changed()
-    const { plan } = await planUndo({ words: [join(data, 'version-2')] })
+    const { plan } = await planUndo({ args: [join(data, 'version-2')] })
     expect(plan.steps.map(({ target }) => target)).toContain(join(data, 'version-2/log.1'))
   })
 
@@ -110,10 +110,10 @@ describe('a data directory', () => {
     const { place, data } = await changed(true, true)
     const twin = join(place, 'copy')
     copy(data, twin)
-    const change = await planUndo({ words: [twin] })
+    const change = await planUndo({ args: [twin] })
     expect(change.refused).toMatchObject({ code: 'refused.changed' })
     expect(change.refused!.why).toContain(join(place, 'logs/log.5'))
-    expect((await listUndo({ words: [twin] })).bundles.map(({ state }) => state)).toEqual(['changed'])
+    expect((await listUndo({ args: [twin] })).bundles.map(({ state }) => state)).toEqual(['changed'])
     expect(contents(twin)).toEqual(NEW)
     await undone(data)
     expect(readFileSync(join(place, 'logs/log.5'), 'utf8')).toBe('five')
@@ -129,7 +129,7 @@ describe('a bundle', () => {
   test('whose paths lead out of the directory is rejected', async () => {
     const { data, bundle } = await changed()
     rewritten(bundle, (text) => text.replaceAll('"version-2/', '"version-2/../../'))
-    expect((await listUndo({ words: [data] })).bundles).toEqual([])
+    expect((await listUndo({ args: [data] })).bundles).toEqual([])
   })
 
   test.each<[string, (text: string, place: string) => string]>([
@@ -144,7 +144,7 @@ describe('a bundle', () => {
     const before = readFileSync(join(bundle.directory, 'bundle.json'), 'utf8')
     rewritten(bundle, (text) => change(text, place))
     expect(readFileSync(join(bundle.directory, 'bundle.json'), 'utf8')).not.toBe(before)
-    expect((await listUndo({ words: [data] })).bundles).toEqual([])
+    expect((await listUndo({ args: [data] })).bundles).toEqual([])
   })
 })
 
@@ -159,6 +159,6 @@ test('a bundle with unexpected content is rejected', async () => {
     { kind: 5 },
   ]) {
     writeFileSync(file, JSON.stringify({ ...whole, ...part }))
-    expect((await listUndo({ words: [data] })).bundles).toEqual([])
+    expect((await listUndo({ args: [data] })).bundles).toEqual([])
   }
 })

@@ -42,7 +42,7 @@ function transactions(script: string): Txn[] {
 const member = (script: string): string => writeMember(scratchDirectory(), { logs: [transactions(script)] })
 
 async function pointBefore(script: string, beforeDelete: string, chroot?: string) {
-  const { zxid, findings } = await openTree({ ...READING, place: member(script), at: { beforeDelete, chroot } })
+  const { zxid, findings } = await openTree({ ...READING, location: member(script), at: { beforeDelete, chroot } })
   const warnings = findings
     .filter(({ severity }) => severity !== 'info')
     .map(({ remedy }) => /'(.*)'/.exec(remedy!)![1])

@@ -48,9 +48,9 @@ test('the tree at 0x49 equals the snapshot that the server wrote at that zxid', 
   cpSync(join(DATA, 'version-2/snapshot.0'), join(folder, 'snapshot.0'))
   // usage beside quotas is counted by each server for itself
   const shared = async (place: Place) => (await nodes(place)).filter((line) => !line.includes('/zookeeper_stats"'))
-  const written = await shared({ place: join(DATA, 'version-2/snapshot.49') })
+  const written = await shared({ location: join(DATA, 'version-2/snapshot.49') })
   expect(written.length).toBeGreaterThan(30)
-  const restored = await shared({ place: folder, logDir: LOGS, at: { zxid: 0x49n } })
+  const restored = await shared({ location: folder, logDir: LOGS, at: { zxid: 0x49n } })
   expect(restored.filter((line, i) => line !== written[i])).toEqual([])
   expect(restored.length).toBe(written.length)
 })
@@ -60,15 +60,15 @@ test('convert writes a loadable snapshot of that point in time, with its digest'
   const at = { zxid: 0x40n }
   for (const compression of ['none', 'gzip', 'snappy'] as const) {
     const output = join(scratch(), 'out')
-    const change = await planConvert({ ...CONVERT, place: DATA, logDir: LOGS, at, output, compression })
+    const change = await planConvert({ ...CONVERT, location: DATA, logDir: LOGS, at, output, compression })
     expect(change).toMatchObject({ refused: null, plan: { base: { zxid: 0x40n, fuzzy: null } } })
     await change.apply()
     files.push(change.plan.steps[0]!.target)
   }
-  const expected = await nodes({ place: DATA, logDir: LOGS, at })
+  const expected = await nodes({ location: DATA, logDir: LOGS, at })
   for (const file of files) {
-    expect(await nodes({ place: file })).toEqual(expected)
-    const { verdict, digest } = await verifySnapshot({ ...COMMON, place: file, digest: true })
+    expect(await nodes({ location: file })).toEqual(expected)
+    const { verdict, digest } = await verifySnapshot({ ...COMMON, location: file, digest: true })
     expect([verdict, digest]).toMatchObject(['valid', { match: true, zxid: 0x40n }])
   }
   const loaded = await loadWithServer('3.9.7', files)
@@ -77,40 +77,40 @@ test('convert writes a loadable snapshot of that point in time, with its digest'
 
 test('refuses to convert a tree that the logs contradict', async () => {
   const output = join(scratch(), 'out')
-  const change = await planConvert({ ...CONVERT, place: holed(), at: {}, output })
+  const change = await planConvert({ ...CONVERT, location: holed(), at: {}, output })
   expect(change.refused).toMatchObject({ code: 'refused.not-proved', counterexample: { finding: 'tree.hole' } })
 })
 
 test('dump and convert also use the latest tree of a directory', async () => {
   const folder = scratch()
   for (const from of [DATA, LOGS]) cpSync(join(from, 'version-2'), folder, { recursive: true })
-  expect(await nodes({ place: folder })).toEqual(await nodes({ place: folder, at: {} }))
-  const { plan } = await planConvert({ ...CONVERT, place: folder, output: join(folder, 'out') })
+  expect(await nodes({ location: folder })).toEqual(await nodes({ location: folder, at: {} }))
+  const { plan } = await planConvert({ ...CONVERT, location: folder, output: join(folder, 'out') })
   expect(plan.base.zxid).toBe(0x73n)
 })
 
 test('verify: checks the snapshot for a point in time and the logs after it', async () => {
-  const whole = await verifySnapshot({ ...COMMON, place: DATA, logDir: LOGS, at: {}, digest: true })
+  const whole = await verifySnapshot({ ...COMMON, location: DATA, logDir: LOGS, at: {}, digest: true })
   expect(whole).toMatchObject({ verdict: 'valid', nameZxid: 0x69n, proof: { toZxid: 0x73n, checked: 10 } })
-  const { verdict, proof, findings } = await verifySnapshot({ ...COMMON, place: holed(), at: {}, digest: true })
+  const { verdict, proof, findings } = await verifySnapshot({ ...COMMON, location: holed(), at: {}, digest: true })
   expect([verdict, findings.map(({ code }) => code)]).toEqual(['damaged', ['tree.hole', 'tree.digest']])
   expect(proof).toMatchObject({ firstMismatch: { zxid: 0x6bn } })
   // nothing is proved of what was not asked for
-  expect(await verifySnapshot({ ...COMMON, place: DATA, digest: true })).not.toHaveProperty('proof')
+  expect(await verifySnapshot({ ...COMMON, location: DATA, digest: true })).not.toHaveProperty('proof')
 })
 
 test('verify: an outdated digest is not damage if the logs verify the tree', async () => {
-  const place = scratch()
+  const location = scratch()
   const bytes = readFileSync(join(FIXTURES, 'examples/snapshot.184'))
   // its digest, and the seals behind it and behind the last zxid
   bytes[bytes.length - 35]! ^= 1
   for (const at of [bytes.length - 34, bytes.length - 13]) {
     bytes.writeBigInt64BE(BigInt(adler32(bytes.subarray(0, at))), at)
   }
-  writeFileSync(join(place, 'snapshot.184'), bytes)
-  expect((await verifySnapshot({ ...COMMON, place, digest: true })).verdict).toBe('damaged')
-  cpSync(join(FIXTURES, 'examples/log.185'), join(place, 'log.185'))
-  expect(await verifySnapshot({ ...COMMON, place, at: {}, digest: true })).toMatchObject({
+  writeFileSync(join(location, 'snapshot.184'), bytes)
+  expect((await verifySnapshot({ ...COMMON, location, digest: true })).verdict).toBe('damaged')
+  cpSync(join(FIXTURES, 'examples/log.185'), join(location, 'log.185'))
+  expect(await verifySnapshot({ ...COMMON, location, at: {}, digest: true })).toMatchObject({
     verdict: 'valid',
     serverAccepts: true,
     findings: [{ code: 'snapshot.digest-mismatch', severity: 'info' }],
@@ -118,15 +118,15 @@ test('verify: an outdated digest is not damage if the logs verify the tree', asy
 })
 
 test('verify: reports a damaged snapshot even if the tree cannot be restored', async () => {
-  const place = scratch()
-  const file = join(place, 'snapshot.184')
+  const location = scratch()
+  const file = join(location, 'snapshot.184')
   writeFileSync(file, readFileSync(join(FIXTURES, 'examples/snapshot.184')).subarray(0, 20_000))
   const damaged = { verdict: 'damaged', file, proof: null }
-  expect(await verifySnapshot({ ...COMMON, place, at: {} })).toMatchObject(damaged)
-  expect(await verifySnapshot({ ...COMMON, place: file, at: {} })).toMatchObject(damaged)
-  cpSync(join(FIXTURES, 'examples/log.1'), join(place, 'log.1'))
-  expect(await verifySnapshot({ ...COMMON, place, at: {} })).toMatchObject(damaged)
-  await expect(verifySnapshot({ ...COMMON, place: holed(), at: { zxid: 1n } })).rejects.toMatchObject({
+  expect(await verifySnapshot({ ...COMMON, location, at: {} })).toMatchObject(damaged)
+  expect(await verifySnapshot({ ...COMMON, location: file, at: {} })).toMatchObject(damaged)
+  cpSync(join(FIXTURES, 'examples/log.1'), join(location, 'log.1'))
+  expect(await verifySnapshot({ ...COMMON, location, at: {} })).toMatchObject(damaged)
+  await expect(verifySnapshot({ ...COMMON, location: holed(), at: { zxid: 1n } })).rejects.toMatchObject({
     code: 'input.no-snapshots',
   })
 })
@@ -134,14 +134,14 @@ test('verify: reports a damaged snapshot even if the tree cannot be restored', a
 test('lint: checks the latest tree of a directory, without file offsets', async () => {
   const folder = scratch()
   cpSync(join(DATA, 'version-2'), folder, { recursive: true })
-  const alone = await lintSnapshot({ ...COMMON, place: folder })
+  const alone = await lintSnapshot({ ...COMMON, location: folder })
   expect(alone).toMatchObject({ logs: [], zxid: 0x69n })
   cpSync(join(LOGS, 'version-2'), folder, { recursive: true })
-  const latest = await lintSnapshot({ ...COMMON, place: folder })
-  expect(latest).toMatchObject({ zxid: 0x73n, nodes: (await nodes({ place: folder, at: {} })).length })
+  const latest = await lintSnapshot({ ...COMMON, location: folder })
+  expect(latest).toMatchObject({ zxid: 0x73n, nodes: (await nodes({ location: folder, at: {} })).length })
   expect(latest.logs.length).toBeGreaterThan(0)
   expect(latest.findings.length).toBeGreaterThan(0)
   for (const finding of latest.findings) expect(finding).not.toHaveProperty('offset')
   // a hole is one of the findings
-  expect((await lintSnapshot({ ...COMMON, place: holed() })).findings[0]).toMatchObject({ code: 'tree.hole' })
+  expect((await lintSnapshot({ ...COMMON, location: holed() })).findings[0]).toMatchObject({ code: 'tree.hole' })
 })

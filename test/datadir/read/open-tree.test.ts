@@ -14,8 +14,8 @@ const PLACE = join(FIXTURES, '3.9.5/standalone')
 const DATA = join(PLACE, 'data')
 const LOGS = join(PLACE, 'datalog')
 
-const open = (place: string | undefined, more: Partial<OpenTreeOptions> = {}) =>
-  openTree({ place, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress, ...more })
+const open = (location: string | undefined, more: Partial<OpenTreeOptions> = {}) =>
+  openTree({ location, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress, ...more })
 
 function scratch(): string {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-open-tree-'))
@@ -68,8 +68,8 @@ test('a configured log directory may be empty, as after a snapshot sync', async 
   mkdirSync(join(folder, 'datalog/version-2'), { recursive: true })
   const config = join(folder, 'zoo.cfg')
   writeFileSync(config, 'dataDir=data\ndataLogDir=datalog\n')
-  for (const named of [{ config }, { place: config }, { place: join(folder, 'data') }]) {
-    const { zxid, logs, findings } = await open(named.place, { config: named.config })
+  for (const named of [{ config }, { location: config }, { location: join(folder, 'data') }]) {
+    const { zxid, logs, findings } = await open(named.location, { config: named.config })
     expect({ zxid, logs, codes: findings.map(({ code }) => code) }).toEqual({
       zxid: 0x69n,
       logs: [],
@@ -134,18 +134,20 @@ test('reads the zxid of a renamed snapshot from its contents', async () => {
 })
 
 test('replays from the first transaction if no snapshot is old enough, as with 3.4 data', async () => {
-  const place = join(FIXTURES, '3.4.14/standalone')
+  const location = join(FIXTURES, '3.4.14/standalone')
   const folder = scratch()
-  cpSync(join(place, 'datalog'), folder, { recursive: true })
+  cpSync(join(location, 'datalog'), folder, { recursive: true })
   const alone = await open(folder)
   expect(alone).toMatchObject({ snapshot: null, digests: false, findings: [] })
-  const all = await open(join(place, 'data'), { logDir: join(place, 'datalog') })
+  const all = await open(join(location, 'data'), { logDir: join(location, 'datalog') })
   expect(alone.zxid).toBe(all.zxid)
   // 3.4 has no /zookeeper/config
   expect(alone.tree.kernel.rows().length).toBe(all.tree.kernel.rows().length)
   expect(alone.tree.lookup('/zookeeper/config')).toBeUndefined()
   expect(alone.tree.acls().size).toBe(all.tree.acls().size)
-  expect((await open(join(place, 'data'), { logDir: join(place, 'datalog'), at: { zxid: 0x10n } })).snapshot).toBeNull()
+  expect(
+    (await open(join(location, 'data'), { logDir: join(location, 'datalog'), at: { zxid: 0x10n } })).snapshot,
+  ).toBeNull()
   // a log from the middle of a history is none to begin with
   rmSync(join(folder, 'version-2/log.1'))
   await expect(open(folder)).rejects.toMatchObject({ code: 'input.no-snapshots' })

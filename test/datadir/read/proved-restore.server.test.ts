@@ -21,7 +21,7 @@ test('verifies the snapshots of a start that deletes TTL znodes and of the next,
   writeFileSync(config, readFileSync(config, 'utf8').replace('extendedTypesEnabled=true', 'extendedTypesEnabled=false'))
   const folder = mkdtempSync(join(tmpdir(), 'zkops-proved-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const build = () => planned({ place: dataDir, logDir, output: join(folder, 'new') })
+  const build = () => planned({ location: dataDir, logDir, output: join(folder, 'new') })
   for (const digest of [{ match: false }, null]) {
     await ensemble.start()
     await ensemble.kill()
@@ -38,7 +38,7 @@ test('verifies the snapshots of a start that deletes TTL znodes and of the next,
   }
   // alone it proves nothing
   const file = join(dataDir, 'version-2', `snapshot.${startsOf(join(dataDir, 'version-2')).at(-1)!.toString(16)}`)
-  expect((await planned({ place: file, output: join(folder, 'new') })).plan.base.proof).toMatchObject({
+  expect((await planned({ location: file, output: join(folder, 'new') })).plan.base.proof).toMatchObject({
     verdict: 'unproved',
   })
 })

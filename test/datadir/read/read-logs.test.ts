@@ -18,7 +18,7 @@ test('a record is not torn if its writer completes it and closes the log during 
   const complete = log([first, create(2n, '/b')], 4096)
   writeFileSync(file, Buffer.from(complete).fill(0, log([first]).length + 20))
   const signal = new AbortController().signal
-  const logs = await openLogs({ places: [file], juteMaxbuffer: 1_048_575, signal, progress: noProgress })
+  const logs = await openLogs({ logPaths: [file], juteMaxbuffer: 1_048_575, signal, progress: noProgress })
   const reading = logs.read()
   expect((await reading.next()).value).toMatchObject({ kind: 'records', count: 1 })
   writeFileSync(file, complete, { flag: 'r+' })

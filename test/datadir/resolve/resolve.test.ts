@@ -48,13 +48,13 @@ const logsIn = (directory: string): string => `${directory}/version-2/log.1`
 describe('directories', () => {
   test('the volume, its dataDir and its dataLogDir resolve to the same server', { tags: ['slow'] }, async () => {
     const { root, dataDir, dataLogDir } = createVolume(SPLIT, MEMBER)
-    for (const place of [root, dataDir, dataLogDir, join(dataLogDir, 'version-2')]) {
-      expect(await doctor(place)).toMatchObject({ prediction: { lastZxid: LAST_ZXID }, remedies: [] })
-      expect((await openTree({ ...READ, place })).zxid).toBe(LAST_ZXID)
-      expect((await listData({ ...READ, directory: place, verify: false })).loads.lastZxid).toBe(LAST_ZXID)
-      expect((await verifyLogs({ ...READ, places: await logPlaces([place]) })).files).toHaveLength(2)
+    for (const location of [root, dataDir, dataLogDir, join(dataLogDir, 'version-2')]) {
+      expect(await doctor(location)).toMatchObject({ prediction: { lastZxid: LAST_ZXID }, remedies: [] })
+      expect((await openTree({ ...READ, location })).zxid).toBe(LAST_ZXID)
+      expect((await listData({ ...READ, directory: location, verify: false })).loads.lastZxid).toBe(LAST_ZXID)
+      expect((await verifyLogs({ ...READ, logPaths: await logPlaces([location]) })).files).toHaveLength(2)
     }
-    expect((await verifyLogs({ ...READ, places: await logPlaces([dataDir, dataLogDir]) })).files).toHaveLength(2)
+    expect((await verifyLogs({ ...READ, logPaths: await logPlaces([dataDir, dataLogDir]) })).files).toHaveLength(2)
     expect((await doctor(new Victim(dataLogDir).log().file)).prediction.lastZxid).toBe(LAST_ZXID)
   })
 
@@ -120,10 +120,10 @@ describe('directories', () => {
   ])('%s is identified as a file of %s', async (file, product) => {
     const root = tree(file)
     const error = { code: 'input.foreign', message: expect.stringContaining(product) }
-    for (const place of [root, join(root, file)]) {
-      await expect(doctor(place)).rejects.toMatchObject(error)
-      await expect(logPlaces([place])).rejects.toMatchObject(error)
-      await expect(openTree({ ...READ, place })).rejects.toMatchObject(error)
+    for (const location of [root, join(root, file)]) {
+      await expect(doctor(location)).rejects.toMatchObject(error)
+      await expect(logPlaces([location])).rejects.toMatchObject(error)
+      await expect(openTree({ ...READ, location })).rejects.toMatchObject(error)
     }
   })
 })
@@ -135,7 +135,7 @@ describe('configurations', () => {
       const { root } = createVolume(layout, MEMBER)
       const config = resolveLayout({ directory: root }).config.value!
       expect((await doctor(config)).prediction).toMatchObject({ role: 'quorum', lastZxid: LAST_ZXID })
-      expect((await verifyLogs({ ...READ, places: await logPlaces([config]) })).files).toHaveLength(2)
+      expect((await verifyLogs({ ...READ, logPaths: await logPlaces([config]) })).files).toHaveLength(2)
     },
   )
 

@@ -33,7 +33,7 @@ test('a thread reads the values of several files to their offsets in the buffer'
       })),
     ).sort((a, b) => a.length - b.length)
     let at = 0
-    for (const place of places) batch.want(place, (at += place.length) - place.length)
+    for (const place of places) batch.request(place, (at += place.length) - place.length)
     const filled = batch.fill(FILES, IS_PLAIN, signal, thread)
     expect(thread.load).toBe(1)
     await filled
@@ -48,6 +48,6 @@ test.each([
 ])('a failure in the thread is reported as %s', async (code, file) => {
   await thread.started
   const batch = new ValueBatch(1000)
-  batch.want({ source: 0, offset: 299_990, length: 11 }, 0)
+  batch.request({ source: 0, offset: 299_990, length: 11 }, 0)
   await expect(batch.fill([file], new Map([[0, true]]), signal, thread)).rejects.toMatchObject({ code, file })
 })

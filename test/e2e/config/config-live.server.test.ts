@@ -25,7 +25,7 @@ describe.each(releases)('a server of %s', (version) => {
       for (const server of ensemble.status.servers) {
         const file = join(server.dataDir, '../zoo.cfg')
         const signal = new AbortController().signal
-        const options = { places: [file], zookeeper: version, checkFiles: false, resolve: false, detect: false, signal }
+        const options = { paths: [file], zookeeper: version, checkFiles: false, resolve: false, detect: false, signal }
         expect(await lintConfigs(options)).toMatchObject({ accepted: true, serverError: null })
         const release = releaseOf(version)!
         const values = effectiveValues(loadMember(file).member, release)

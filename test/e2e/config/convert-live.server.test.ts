@@ -39,8 +39,8 @@ test.each(FULL ? ALL : SAMPLE)(
     const { servers } = ensemble.status
     await zkCli(servers[0]!.clientPort, 'create /before data')
     await ensemble.stop()
-    const place = dirname(dirname(servers[0]!.config))
-    const { change, members } = planConvert({ place, zookeeper: to, layout, output: undefined, confDir: undefined })
+    const path = dirname(dirname(servers[0]!.config))
+    const { change, members } = planConvert({ path, zookeeper: to, layout, output: undefined, confDir: undefined })
     expect(change.refused).toBeNull()
     await change.apply()
     if (from !== to || layout !== 'as-is')

@@ -86,7 +86,7 @@ const chopped: Maker = async (original, random) => {
   for (const zxid of await cutsOf(original, random)) {
     const title = `${relative(FIXTURES, original)} up to 0x${zxid.toString(16)}`
     const output = place()
-    await applied(await planChop({ ...COMMON, places: [original], toZxid: zxid, output }), title)
+    await applied(await planChop({ ...COMMON, logPaths: [original], toZxid: zxid, output }), title)
     expectations.push({ directory: staged(output), title, original, zxid })
   }
   return expectations
@@ -103,8 +103,8 @@ const choppedOutOfCompressed: Maker = async (original, random) => {
   const zxid = cuts[Math.floor(random() * cuts.length)]!
   const title = `${relative(FIXTURES, original)}, the first compressed, up to 0x${zxid.toString(16)}`
   const output = place()
-  const places = [...others, join(backups, 'first.gz')]
-  await applied(await planChop({ ...COMMON, places, toZxid: zxid, output }), title)
+  const logPaths = [...others, join(backups, 'first.gz')]
+  await applied(await planChop({ ...COMMON, logPaths, toZxid: zxid, output }), title)
   return [{ directory: staged(output), title, original, zxid }]
 }
 
@@ -116,7 +116,7 @@ const patched: Maker = async (original, random) => {
   const copy = damaged(original, file, (bytes) => bytes.fill(Math.floor(random() * 3), from, from + 300))
   const title = `${relative(FIXTURES, file)} patched at ${from}`
   const output = place()
-  await applied(await planPatch({ ...COMMON, places: [copy], peers: [original], output }), title)
+  await applied(await planPatch({ ...COMMON, logPaths: [copy], peers: [original], output }), title)
   return [{ directory: staged(output), title, original, zxid: files.at(-1)!.lastZxid! }]
 }
 
@@ -131,7 +131,7 @@ const salvaged: Maker = async (original, random) => {
   })
   const title = `${relative(FIXTURES, file)} salvaged at ${at}`
   const output = place()
-  await applied(await planSalvage({ ...COMMON, places: [copy], output }), title)
+  await applied(await planSalvage({ ...COMMON, logPaths: [copy], output }), title)
   return [{ directory: staged(output), title, original, zxid: files.at(-1)!.lastZxid! }]
 }
 

@@ -117,7 +117,7 @@ test('saved plans, and membership changes between saving and applying', async ()
       accept: [],
       strict: false,
     },
-    { ask: () => Promise.reject(new Error('asked')), signal: new AbortController().signal },
+    { prompt: () => Promise.reject(new Error('asked')), signal: new AbortController().signal },
   )
   vi.unstubAllEnvs()
   expect(prepared.change.refused).toBe(null)

@@ -26,7 +26,7 @@ test.each(FULL ? RELEASES : ['3.4.14', '3.9.7'])('%s: the zxid and znode count m
   }
   await ensemble.kill()
   const shown = await showSnapshot({
-    place: dataDir,
+    location: dataDir,
     logDir,
     juteMaxbuffer: 1_048_575,
     signal: new AbortController().signal,

@@ -11,12 +11,12 @@ const issue = (flaw?: Flaw, selfSigned = false) => [new X509Certificate(authorit
 const [GOOD, EXPIRED, CA] = [issue(), issue('expired'), [new X509Certificate(authority.trustStore)]]
 
 function member(id: number, given = {}): QuorumTls {
-  const usual = { memory: GOOD, disk: GOOD, trusted: CA, speaks: 'tls', votes: true, settings: {} }
-  const { memory, disk, trusted, speaks, votes, settings } = { ...usual, ...given }
+  const usual = { memory: GOOD, disk: GOOD, trusted: CA, protocol: 'tls', votes: true, settings: {} }
+  const { memory, disk, trusted, protocol, votes, settings } = { ...usual, ...given }
   return {
     id,
     votes,
-    port: { speaks, served: speaks === 'tls' || speaks === 'both' ? { state: 'tls', chain: memory } : null },
+    port: { protocol, served: protocol === 'tls' || protocol === 'both' ? { state: 'tls', chain: memory } : null },
     disk: {
       sslQuorum: true,
       portUnification: false,
@@ -75,9 +75,9 @@ test('a trust store on disk that rejects running peers is a fault only after a r
 
 test('sslQuorum must agree with the running peers, unless their ports accept both', () => {
   const fault = (text: string) => [{ member: 3, peers: [1, 2], message: expect.stringContaining(text) }]
-  expect(judged({ speaks: 'plain' }, [3], { speaks: 'plain' }).faults).toMatchObject(fault('would use TLS'))
+  expect(judged({ protocol: 'plain' }, [3], { protocol: 'plain' }).faults).toMatchObject(fault('would use TLS'))
   expect(judged({ settings: { sslQuorum: false } }, [3]).faults).toMatchObject(fault('would use plaintext'))
-  expect(judged({ settings: { portUnification: true } }, [3], { speaks: 'both' }).faults).toEqual([])
+  expect(judged({ settings: { portUnification: true } }, [3], { protocol: 'both' }).faults).toEqual([])
 })
 
 test('a missing key usage that no connection needs is not a fault', () => {
@@ -86,7 +86,7 @@ test('a missing key usage that no connection needs is not a fault', () => {
 })
 
 test('unknown data is reported as unchecked, but a store that cannot be loaded is a fault', () => {
-  expect(judged({ speaks: 'unseen' })).toMatchObject({
+  expect(judged({ protocol: 'unseen' })).toMatchObject({
     passed: 2,
     faults: [],
     unchecked: new Map([[3, expect.any(String)]]),

@@ -24,14 +24,14 @@ function verdictOf(answers) {
 }
 
 function run(members, request = {}) {
-  const all = members.map((one) => ({ observed: { place: { host: 'seen' } }, executor: null, ...one }))
+  const all = members.map((one) => ({ observed: { address: { host: 'seen' } }, executor: null, ...one }))
   return preflight({
     target: { servers: [] },
     members: all,
     judged: [],
     restarts: [],
     leaving: [],
-    gaining: [],
+    newVoters: [],
     ...request,
   })
 }
@@ -39,8 +39,8 @@ function run(members, request = {}) {
 test.each([
   [{ answer: 'yes' }, 'passed'],
   [{ answer: 'unknown' }, 'not checked'],
-  [{ answer: 'no', cures: false }, 'refused.data-differs'],
-  [{ answer: 'no', cures: true }, 'warning'],
+  [{ answer: 'no', resolvesDivergence: false }, 'refused.data-differs'],
+  [{ answer: 'no', resolvesDivergence: true }, 'warning'],
 ])('the data verdict %j', async (verdict, expected) => {
   vi.mocked(checkMemberData).mockResolvedValueOnce({ detail: 'detail', ...verdict })
   expect(verdictOf((await run([surveyedMember()])).answers)).toBe(expected)
@@ -74,7 +74,7 @@ test('every member that stays is probed at its own address, and a joiner at that
   expect((await probed({ restarts: [{ id: 3 }], leaving: [3] }))[0]).toContain('3 new')
 })
 
-const UNSEEN_PORTS = { '-': null, '?': { speaks: 'unseen', served: null } }
+const UNSEEN_PORTS = { '-': null, '?': { protocol: 'unseen', served: null } }
 
 /** Each letter is a member: `G` is valid, `U` has port unification, `M` has an expired certificate in memory, `D` on disk. */
 function evidenceOf(states) {
@@ -84,7 +84,7 @@ function evidenceOf(states) {
     port:
       state in UNSEEN_PORTS
         ? UNSEEN_PORTS[state]
-        : { speaks: state === 'U' ? 'both' : 'tls', served: { state: 'tls', chain: state === 'M' ? EXPIRED : GOOD } },
+        : { protocol: state === 'U' ? 'both' : 'tls', served: { state: 'tls', chain: state === 'M' ? EXPIRED : GOOD } },
     disk: {
       sslQuorum: true,
       portUnification: false,
@@ -135,8 +135,8 @@ test('the quorum TLS check has no result if quorum TLS is off', () => {
 })
 
 test('the data of all members is compared for this change', async () => {
-  await run([surveyedMember()], { leaving: [1], gaining: [4] })
-  const request = { members: [{ place: { host: 'seen' } }], leaving: [1], gaining: [4] }
+  await run([surveyedMember()], { leaving: [1], newVoters: [4] })
+  const request = { members: [{ address: { host: 'seen' } }], leaving: [1], newVoters: [4] }
   expect(vi.mocked(checkMemberData).mock.lastCall[0]).toMatchObject(request)
 })
 

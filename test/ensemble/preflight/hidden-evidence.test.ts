@@ -99,7 +99,7 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
     ...given.surveyedMember(id, listing(1, 2, 3) + (usesTls ? TLS : '')),
     storesMembership: true,
     executor: null,
-    observed: { place: { host: `zk${id}` } },
+    observed: { address: { host: `zk${id}` } },
     certificate: usesTls ? GOOD : undefined,
   }))
   fault(members[0])
@@ -107,8 +107,8 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
   vi.mocked(probeElectionPort).mockImplementation(async ({ host }) => {
     const { certificate, isFirewalled } = members[Number(host.slice(2)) - 1]
     return isFirewalled
-      ? { speaks: 'unseen', served: null }
-      : { speaks: 'tls', served: { state: 'tls', chain: certificate } }
+      ? { protocol: 'unseen', served: null }
+      : { protocol: 'tls', served: { state: 'tls', chain: certificate } }
   })
   vi.mocked(readQuorumStore).mockImplementation(async (_, role) => ({
     state: 'read',
@@ -122,7 +122,7 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
     judged: usesTls ? [1, 2, 3] : [1],
     restarts: [],
     leaving: [],
-    gaining: [],
+    newVoters: [],
     signal,
   })
   return answers.filter(({ server }) => server === 1 || server === null)

@@ -100,11 +100,11 @@ describe.each(kernels)('%s', (_name, kernel) => {
     walk(kernel, Buffer.concat(zxids.map((zxid) => record(create(zxid, '/a')))))
     const odd: number[] = []
     for (let row = 1; row < zxids.length; row++) {
-      row = kernel.oddStep(row, zxids.length)
+      row = kernel.firstIrregularStep(row, zxids.length)
       odd.push(row)
     }
     expect(odd).toEqual([3, 5, 7, 8, 10])
-    expect(kernel.oddStep(10, 10)).toBe(10)
+    expect(kernel.firstIrregularStep(10, 10)).toBe(10)
   })
 
   const good = record(create(1n, '/a'))

@@ -85,7 +85,7 @@ describe.each([
     kernel.reserve(FIRST_FREE + bytes.length)
     kernel.bytes().set(bytes, FIRST_FREE)
     kernel.begin()
-    const options = { limit, most: 1000, digest: false }
+    const options = { limit, maxLength: 1000, digest: false }
     const rows = kernel.frame(FIRST_FREE, FIRST_FREE + bytes.length, 0, options)
     const flags = Array.from({ length: rows }, (_, row) => kernel.table()[row * ROW_WORDS + 3]!)
     return { rows, stop: kernel.stopKind(), flags }
@@ -156,7 +156,7 @@ test('different paths have different hashes', { tags: ['slow'] }, () => {
   wasm.bytes().set(bytes, FIRST_FREE)
   let at = FIRST_FREE + 16 + 4 + bytes.subarray(20).indexOf(Buffer.from('anyone')) + 6
   for (;;) {
-    const count = wasm.frame(at, FIRST_FREE + bytes.length, 0, { limit: 1000, most: 1000, digest: false })
+    const count = wasm.frame(at, FIRST_FREE + bytes.length, 0, { limit: 1000, maxLength: 1000, digest: false })
     for (let row = 0; row < count; row++) {
       const [hash1, hash2] = wasm.table().subarray(row * ROW_WORDS + 4, row * ROW_WORDS + 6)
       pairs.add(`${hash1} ${hash2}`)

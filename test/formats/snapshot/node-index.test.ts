@@ -34,8 +34,8 @@ test('the caller resolves hash collisions, and the first match is returned', () 
     [7, 7],
   ])
   expect([any, any, (offset: number) => offset > BASE + 1].map((is) => index.find(7, 7, is))).toEqual([0, 0, 3])
-  expect([0, 1, 2, 3].map((entry) => index.twin(entry, any))).toEqual([false, true, false, true])
-  expect(index.twin(3, () => false)).toBe(false)
+  expect([0, 1, 2, 3].map((entry) => index.hasDuplicate(entry, any))).toEqual([false, true, false, true])
+  expect(index.hasDuplicate(3, () => false)).toBe(false)
 })
 
 test('a mark is set once and preserves the offset', () => {
@@ -45,6 +45,6 @@ test('a mark is set once and preserves the offset', () => {
     [3, 3],
     [4, 4],
   ])
-  expect([2, 2, 0].map((entry) => index.see(entry))).toEqual([true, false, true])
+  expect([2, 2, 0].map((entry) => index.markSeen(entry))).toEqual([true, false, true])
   expect([[...index.unseen()], index.offset(2)]).toEqual([[1, 3], BASE + 2])
 })

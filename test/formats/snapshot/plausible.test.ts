@@ -45,7 +45,7 @@ test.each<[string, NodeOptions, NodeOptions]>([
   ['mzxid and czxid', { mzxid: 1n << 32n }, { mzxid: 0n }],
   ['pzxid and czxid', { pzxid: 2n }, { czxid: 1n << 32n, mzxid: 1n << 32n }],
 ])('plausibility of a stat: %s', (_case, possible, impossible) => {
-  const bounds = { most: 10, mostEpoch: 7, lastAcl: 2 ** 24 }
+  const bounds = { maxLength: 10, maxEpoch: 7, lastAcl: 2 ** 24 }
   const views = [possible, impossible].map(stored)
   expect(views.map((view) => plausibleStat(view, view.byteLength - AFTER_DATA_BYTES, bounds))).toEqual([true, false])
 })

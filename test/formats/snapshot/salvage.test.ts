@@ -20,7 +20,7 @@ async function surveyed(bytes: Buffer, readAt: boolean): Promise<{ survey: Snaps
   const survey = await surveySnapshot(kernel, read, {
     limit: 1_048_575,
     trusted: false,
-    mostEpoch: 16,
+    maxEpoch: 16,
     lastZxid: 1n,
     breaks: [],
     readAt: readAt ? async (offset, count) => Uint8Array.from(bytes.subarray(offset, offset + count)) : undefined,

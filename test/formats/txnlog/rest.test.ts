@@ -19,7 +19,14 @@ describe.each([1, 13, 1 << 16])('read in pieces of %i bytes', (piece) => {
   }
 
   test('zeros, and less than the head of a record', async () => {
-    const nothing = { endMark: null, proof: null, oversized: false, olderRefuse: false, hidden: null, stale: null }
+    const nothing = {
+      endMark: null,
+      proof: null,
+      oversized: false,
+      rejectedByOlderReleases: false,
+      hidden: null,
+      stale: null,
+    }
     expect(await examine(Buffer.alloc(300))).toMatchObject({ ...nothing, bytes: 300, endOfNonZero: START })
     expect(await examine(of(6n).subarray(0, 11))).toEqual({
       ...nothing,
@@ -36,7 +43,11 @@ describe.each([1, 13, 1 << 16])('read in pieces of %i bytes', (piece) => {
     [SIZE - 1, OP.create],
   ])('%i bytes of a record', async (length, type) => {
     const head = { checksum: of(6n).readBigUInt64BE(), length: SIZE - 13, type }
-    expect(await examine(of(6n).subarray(0, length))).toMatchObject({ head, endMark: null, olderRefuse: false })
+    expect(await examine(of(6n).subarray(0, length))).toMatchObject({
+      head,
+      endMark: null,
+      rejectedByOlderReleases: false,
+    })
   })
 
   test('classifies records after damage by their zxids', async () => {

@@ -66,8 +66,8 @@ describe.each(RELEASES)('files of ZooKeeper %s', (release) => {
         const output = join(root, hex(point))
         expect((await backup('restore', repo, '--at', hex(point), '--output', output, '--execute')).exitCode).toBe(0)
         const [ours, theirs] = [
-          await openTree({ ...READING, place: output }),
-          await openTree({ ...READING, place: last, at: { zxid: point } }),
+          await openTree({ ...READING, location: output }),
+          await openTree({ ...READING, location: last, at: { zxid: point } }),
         ]
         expect([ours.zxid, ours.tree.digest(), ours.tree.sessions()]).toEqual([
           point,
@@ -99,9 +99,9 @@ test('results match their schemas, and files are private', { tags: ['slow'] }, a
 
 test('the stored membership of a restore names no original member', { tags: ['slow'] }, async () => {
   await create(repo, SERVER)
-  const configOf = async (place: string) =>
+  const configOf = async (location: string) =>
     Buffer.from(
-      (await (await openOfflineTree({ ...READING, place })).data('/zookeeper/config')) as Uint8Array,
+      (await (await openOfflineTree({ ...READING, location })).data('/zookeeper/config')) as Uint8Array,
     ).toString()
   expect(await configOf(SERVER)).toContain('127.0.0.1')
   await backup('restore', repo, '--output', join(root, 'one'), '--execute')

@@ -75,7 +75,7 @@ test.each([true, false])('an offline edit is backed up (marker: %s)', async (has
   if (!hasMarker) rmSync(join(member, 'zkops-restore.json'))
   expect((await create(repo, member)).json.timeline).toBe(hasMarker ? 2 : 1)
   await backup('restore', repo, '--output', join(root, 'out'), '--execute')
-  expect((await openTree({ ...READING, place: join(root, 'out') })).tree.children('/0x1')).toEqual([])
+  expect((await openTree({ ...READING, location: join(root, 'out') })).tree.children('/0x1')).toEqual([])
 })
 
 test('a clock that was ahead makes a time ambiguous, and does not stop the expiry', async () => {

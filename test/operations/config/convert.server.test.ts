@@ -23,7 +23,7 @@ function write(name: string, text: string, mode = 0o644): string {
 const read = (name: string) => readFileSync(join(root, name), 'utf8')
 const plan = (over: Partial<ConvertOptions> = {}) =>
   planConvert({
-    place: join(root, 'zoo.cfg'),
+    path: join(root, 'zoo.cfg'),
     zookeeper: undefined,
     layout: 'as-is',
     output: undefined,
@@ -91,7 +91,7 @@ describe('3.4 style', () => {
       write(`members/${id}/zoo.cfg`, OLD.replace('2181', String(2180 + id)).replace(/clientPortAddress.*\n/, ''))
       write(`members/${id}/myid`, `${id}\n`)
     }
-    const { change } = await convert({ place: join(root, 'members'), layout: 'dynamic', output: join(root, 'out') })
+    const { change } = await convert({ path: join(root, 'members'), layout: 'dynamic', output: join(root, 'out') })
     expect(read('out/1/zoo.cfg.dynamic')).toBe(
       'server.1=zk1:2888:3888;2181\nserver.2=zk2:2888:3888;2182\nserver.3=zk3:2888:3888:observer;2181\n',
     )
@@ -213,7 +213,7 @@ describe('layout', () => {
   test('rejects a dynamic file for 3.4, and a missing input', () => {
     write('zoo.cfg', OLD)
     expect(() => plan({ layout: 'dynamic', zookeeper: '3.4' })).toThrow('3.4 has no dynamic file')
-    expect(() => plan({ place: join(root, 'none.cfg') })).toThrow('none.cfg does not exist')
+    expect(() => plan({ path: join(root, 'none.cfg') })).toThrow('none.cfg does not exist')
   })
 })
 
@@ -239,7 +239,7 @@ test.each(ASKED)('the parser of %s accepts the converted files', async (release)
         .replace('10.0.0.1', '127.0.0.1')
       write(`${i}-${layout}/zoo.cfg`, text)
       write(`${i}-${layout}/myid`, '1\n')
-      const planned = plan({ place: join(folder, 'zoo.cfg'), zookeeper: line, layout })
+      const planned = plan({ path: join(folder, 'zoo.cfg'), zookeeper: line, layout })
       if (planned.change.refused !== null) continue
       await planned.change.apply()
       files.push(join(folder, 'zoo.cfg'))

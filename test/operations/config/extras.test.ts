@@ -217,7 +217,7 @@ describe('kubernetes', () => {
     writeFileSync(join(stage, 'pod/myid'), '1\n')
     const { signal } = new AbortController()
     const looks = { checkFiles: false, resolve: false, detect: false, signal }
-    const { accepted, findings } = await lintConfigs({ places: [join(stage, 'pod')], zookeeper: '3.9', ...looks })
+    const { accepted, findings } = await lintConfigs({ paths: [join(stage, 'pod')], zookeeper: '3.9', ...looks })
     expect(accepted).toBe(true)
     expect(findings.filter(({ severity }) => severity !== 'info')).toEqual([])
     expect(data['probe.sh']).toMatch(/^#!\/bin\/bash\n/)
@@ -289,7 +289,7 @@ describe('prometheus', () => {
     expect(read('2/zoo.cfg')).toMatch(/\nmetricsProvider\.httpHost=zk\n[\s\S]*\nmetricsProvider\.httpPort=7001\n/)
     const { signal } = new AbortController()
     const looks = { checkFiles: false, resolve: false, detect: false, signal }
-    const { accepted, findings } = await lintConfigs({ places: [out], zookeeper: '3.9', ...looks })
+    const { accepted, findings } = await lintConfigs({ paths: [out], zookeeper: '3.9', ...looks })
     expect([accepted, findings.filter(({ severity }) => severity !== 'info')]).toEqual([true, []])
   })
 

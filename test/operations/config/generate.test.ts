@@ -73,7 +73,7 @@ const flags = (id = '1') => parseJvmEnv('java.env', read(`${id}/java.env`))
 const superuser = { user: 'super', password: 'test' }
 const lint = () =>
   lintConfigs({
-    places: [join(stage, 'out')],
+    paths: [join(stage, 'out')],
     checkFiles: false,
     resolve: false,
     detect: false,
@@ -100,7 +100,7 @@ test.each(matrix)(
       await generate({ profile, zookeeper: line, servers, output })
       const { signal } = new AbortController()
       const looks = { checkFiles: false, resolve: false, detect: false, signal }
-      const result = await lintConfigs({ places: [output], zookeeper: line, ...looks })
+      const result = await lintConfigs({ paths: [output], zookeeper: line, ...looks })
       expect([shape, result.accepted, result.serverError]).toEqual([shape, true, null])
       expect(result.files.length).toBe(servers.length)
       const found = result.findings.filter(
@@ -357,8 +357,8 @@ describe('values', () => {
 
 describe('from data', () => {
   const EXAMPLES = join(ROOT, 'test/fixtures/examples')
-  const reading = (place: string | undefined, logDir?: string) => {
-    return { place, logDir, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
+  const reading = (location: string | undefined, logDir?: string) => {
+    return { location, logDir, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
   }
 
   test('measures tree, sessions and rate, and names the files as evidence', {
@@ -366,12 +366,12 @@ describe('from data', () => {
   }, async () => {
     const { change, evidence } = await generateConfig(options({ facts: { sessions: 3 } }), reading(EXAMPLES))
     const { facts } = change.plan.base as { facts: Record<string, unknown> }
-    const shown = await showSnapshot({ ...reading(EXAMPLES), place: EXAMPLES })
+    const shown = await showSnapshot({ ...reading(EXAMPLES), location: EXAMPLES })
     expect(facts).toMatchObject({ znodes: shown.nodes, sessions: 3, ephemerals: shown.kinds.ephemeral })
     expect(facts.dataBytes).toBeGreaterThan(shown.dataBytes)
     const stat = await statLogs({
       ...reading(EXAMPLES),
-      places: [EXAMPLES],
+      logPaths: [EXAMPLES],
       filter: {},
       top: 1,
       depth: 1,
@@ -556,7 +556,7 @@ describe('members of an inventory', () => {
     expect(read('1/zoo.cfg')).toContain('3.8')
     const { signal } = new AbortController()
     const looks = { checkFiles: false, resolve: false, detect: false, signal }
-    const { accepted, findings } = await lintConfigs({ places: [join(stage, 'out')], zookeeper: '3.8', ...looks })
+    const { accepted, findings } = await lintConfigs({ paths: [join(stage, 'out')], zookeeper: '3.8', ...looks })
     expect([accepted, findings.filter(({ severity }) => severity === 'error')]).toEqual([true, []])
   })
 

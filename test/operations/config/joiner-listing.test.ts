@@ -28,10 +28,10 @@ test.each([
   )
   const bytes = Buffer.from('secureClientPort=2281\n')
   const own = joinerLike(4n, entry, loadMember('zoo.cfg', bytes).member)!
-  const places = { confDir: '/conf', dataDir: undefined, logDir: undefined, adminPort: undefined }
+  const paths = { confDir: '/conf', dataDir: undefined, logDir: undefined, adminPort: undefined }
   const update = async (write: boolean) =>
     listingOf((await findTarget({ inventory })).target, inventory)!.update(
-      [{ own, places, directory, files: [{ name: 'zoo.cfg', bytes }] }],
+      [{ own, paths, directory, files: [{ name: 'zoo.cfg', bytes }] }],
       write,
     )
 

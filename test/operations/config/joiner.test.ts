@@ -146,7 +146,7 @@ dynamicConfigFile=/etc/zookeeper/zoo.cfg.dynamic
     await (await plan({ zookeeper: line })).change.apply()
     const { signal } = new AbortController()
     const looks = { checkFiles: false, resolve: false, detect: false, signal }
-    const { accepted } = await lintConfigs({ places: [join(root, 'out')], zookeeper: line, ...looks })
+    const { accepted } = await lintConfigs({ paths: [join(root, 'out')], zookeeper: line, ...looks })
     expect(accepted).toBe(true)
   })
 

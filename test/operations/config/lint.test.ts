@@ -33,7 +33,7 @@ function writeMembers(text: (id: number) => string): void {
 
 function lint(options: Partial<LintOptions> = {}): Promise<LintResult> {
   const { signal } = new AbortController()
-  return lintConfigs({ places: [root], checkFiles: false, resolve: false, detect: false, signal, ...options })
+  return lintConfigs({ paths: [root], checkFiles: false, resolve: false, detect: false, signal, ...options })
 }
 
 const codes = ({ findings }: LintResult): readonly string[] => [...new Set(findings.map(({ code }) => code.slice(7)))]
@@ -92,8 +92,8 @@ test('a wildcard as the own address adds only wildcard-host, and hides no real d
 })
 
 test('a dynamic file is checked as a membership', async () => {
-  expect(codes(await lint({ places: [write('zoo.cfg.dynamic', SERVERS)] }))).toEqual(['dynamic-file'])
-  expect((await lint({ places: [write('zoo.cfg.dynamic', 'server.1=zk1:x:y\n')] })).accepted).toBe(false)
+  expect(codes(await lint({ paths: [write('zoo.cfg.dynamic', SERVERS)] }))).toEqual(['dynamic-file'])
+  expect((await lint({ paths: [write('zoo.cfg.dynamic', 'server.1=zk1:x:y\n')] })).accepted).toBe(false)
 })
 
 test('an empty directory is reported as such and cannot be ignored', async () => {

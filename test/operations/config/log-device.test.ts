@@ -52,7 +52,7 @@ test.each<[string, string, Partial<DeviceFacts>, string[]]>([
   })
   await change.apply()
   const checks = { checkFiles: true, resolve: false, detect: false, signal: new AbortController().signal }
-  const lint = await lintConfigs({ places: [join(root, 'out/1')], zookeeper: '3.9', ...checks })
+  const lint = await lintConfigs({ paths: [join(root, 'out/1')], zookeeper: '3.9', ...checks })
   const found = [...change.findings, ...lint.findings].filter(({ code }) => /log-device(-shared|-unknown)?$/.test(code))
   expect(found.map(({ code }) => code)).toEqual(expected)
   expect(JSON.stringify(found)).not.toContain('--detect')

@@ -17,12 +17,12 @@ function generated(profile: typeof SMALL, ramMib: number, hosts = 'abc', dataByt
   const members = newMembers([...hosts].map((host, i) => memberLine(`${i + 1}=${host}`)))
   const facts = { ...NO_FACTS, ramBytes: ramMib * MIB, dataBytes }
   const inputs = { profile, release: releaseOf('3.9')!, members, facts, metrics: false, set: new Map() }
-  const made = members.map((member) => ({ member, places: PLACES, values: valuesFor(member, PLACES, inputs) }))
+  const made = members.map((member) => ({ member, paths: PLACES, values: valuesFor(member, PLACES, inputs) }))
   const size = (flag: string) => Number.parseInt(made[0]!.values.find(({ key }) => key === flag)?.value ?? '0', 10)
   const manifest = (extra: 'kubernetes' | 'compose', name: string) =>
     parse(
-      extraFiles([extra], { ...inputs, name: 'zk', places: PLACES, made, before: () => undefined }).find((one) =>
-        one.name.endsWith(name),
+      extraFiles([extra], { ...inputs, name: 'zk', paths: PLACES, generated: made, before: () => undefined }).find(
+        (one) => one.name.endsWith(name),
       )!.text,
     )
   return { heap: size('-Xmx'), start: size('-Xms'), direct: size('-XX:MaxDirectMemorySize='), manifest }

@@ -60,7 +60,7 @@ describe('length limit', () => {
     const { dir } = withLogs(sessionOwning(paths(count)))
     const result = await doctor(dir, { jvmFlags })
     const signal = new AbortController().signal
-    const linted = await lintSnapshot({ place: dir, juteMaxbuffer: 2000, signal, progress: noProgress })
+    const linted = await lintSnapshot({ location: dir, juteMaxbuffer: 2000, signal, progress: noProgress })
     for (const one of [result, linted]) {
       expect(withCode(one, 'tree.session-near-limit').map(({ severity }) => severity)).toEqual(severities)
     }

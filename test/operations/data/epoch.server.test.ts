@@ -88,7 +88,7 @@ describe.each(RELEASES)('members of %s', (release) => {
     for (const place of places) {
       const [member] = await readMembers({ ...options, directories: [place[0]], logDirs: [place[1]] }, 'quick')
       const rules = release.startsWith('3.4') ? 'marker' : 'tmp'
-      const start = startWith(member!.files, member!.reach.lastZxid, rules, member!.place.snapshots)
+      const start = startWith(member!.files, member!.reach.lastZxid, rules, member!.location.snapshots)
       const zxid = `0x${member!.reach.lastZxid.toString(16)}`
       const { outcome, ...rest } = start
       predicted.push(
@@ -207,7 +207,7 @@ test('data undo restores the exact bytes', async () => {
   expect(epochsOf(place)).toBe('2 2')
   const [, , , id] = undo!.split(' ')
   expect(undo).toBe(`zkops data undo ${id} '${place[0].replace("'", "'\\''")}'`)
-  const change = await planUndo({ words: [id!, place[0]] })
+  const change = await planUndo({ args: [id!, place[0]] })
   expect(change.refused).toBe(null)
   await change.apply()
   expect(epochsOf(place)).toBe('0x2 1')

@@ -32,7 +32,7 @@ async function ls(directory: string, more: { logDir?: string; verify?: boolean; 
 
 describe('finds both ends of a log without a full read', () => {
   test.each(fixtureLogs())('$name', async ({ file }) => {
-    const { files } = await verifyLogs({ ...options, places: [file] })
+    const { files } = await verifyLogs({ ...options, logPaths: [file] })
     const { firstZxid, lastZxid, usedBytes, tail } = files[0]!
     expect(await logEnds(file, payloadLimit(options.juteMaxbuffer))).toEqual({ firstZxid, lastZxid, usedBytes, tail })
   })
@@ -47,7 +47,7 @@ describe('finds both ends of a log without a full read', () => {
         file,
         i % 2 === 0 ? bytes.subarray(0, cut) : Buffer.concat([bytes.subarray(0, cut), Buffer.alloc(4096)]),
       )
-      const { files } = await verifyLogs({ ...options, places: [file] })
+      const { files } = await verifyLogs({ ...options, logPaths: [file] })
       const ends = await logEnds(file, payloadLimit(options.juteMaxbuffer))
       if (ends !== undefined)
         expect({ ...ends, cut }).toMatchObject({ lastZxid: files[0]!.lastZxid, usedBytes: files[0]!.usedBytes })

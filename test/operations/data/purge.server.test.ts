@@ -246,5 +246,5 @@ test('is refused during another change, and until an interrupted repair is finis
   const { plan: then } = await purged(place, { keep: 1 })
   expect(then.steps.length).toBe(change.plan.steps.length - 1)
   // what was purged is not put back beside what is left
-  expect((await planUndo({ words: [place] })).refused?.code).toBe('refused.changed')
+  expect((await planUndo({ args: [place] })).refused?.code).toBe('refused.changed')
 })

@@ -296,7 +296,7 @@ describe('data repair', () => {
     const { end } = victim.log().record(12)
     // A server opens only one of the logs that are named below its snapshot.
     const [zxid, output] = [victim.lastName + 4n, `${dir} built`]
-    await build({ place: dir, at: { zxid }, zookeeper: '3.5', output })
+    await build({ location: dir, at: { zxid }, zookeeper: '3.5', output })
     victim.snapshot().remove()
     victim.write(`snapshot.${zxid.toString(16)}`, new Victim(output).snapshot().bytes)
     const whole = (await diagnose(options(dir))).prediction.lastZxid
@@ -427,14 +427,14 @@ describe('data repair', () => {
     expect(readdirSync(join(first, 'version-2')).some((file) => file.startsWith('log.f'))).toBe(false)
 
     const second = await half('half again')
-    await (await planUndo({ words: [second] })).apply()
+    await (await planUndo({ args: [second] })).apply()
     expect(readdirSync(join(second, 'version-2'))).toEqual(expect.arrayContaining(['log.f0', 'log.f1']))
     expect(readdirSync(second)).toEqual(['version-2'])
 
     const third = await half('half and touched')
     writeFileSync(join(third, 'version-2/snapshot.1'), '')
     expect((await diagnose(options(third))).findings.map(({ code }) => code)).not.toContain('data.repair-unfinished')
-    expect((await planUndo({ words: [third] })).refused?.code).toBe('refused.changed')
+    expect((await planUndo({ args: [third] })).refused?.code).toBe('refused.changed')
   })
 
   test('a snapshot quarantined by an earlier repair still counts toward a later loss', async () => {
@@ -496,7 +496,7 @@ describe('data repair', () => {
     await expect(other.change.apply()).rejects.toMatchObject({ code: 'refused.moved' })
     expect(readdirSync(join(dir, UNDO_DIRECTORY))).toHaveLength(1)
     expect((await diagnose(options(dir))).loss).toEqual([])
-    await (await planUndo({ words: [dir] })).apply()
+    await (await planUndo({ args: [dir] })).apply()
     expect(readdirSync(dir)).toEqual(['version-2'])
   })
 

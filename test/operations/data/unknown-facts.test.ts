@@ -34,11 +34,11 @@ function volume(parts: Readonly<Record<string, readonly string[]>>): string {
   return root
 }
 
-function build(place: string, options: Partial<BuildOptions> = {}): Promise<Change> {
+function build(location: string, options: Partial<BuildOptions> = {}): Promise<Change> {
   const output = join(scratchDirectory(), 'output')
   return planBuild({
     ...WORK,
-    place,
+    location,
     output,
     at: {},
     sessions: 'keep',
@@ -76,15 +76,19 @@ test.each(['', '1', '2'])('currentEpoch "%s" is not judged without the logs', as
 
 test('no snapshot is written into a log directory whose dataDir was not found', { tags: ['slow'] }, async () => {
   const directory = join(volume({ log: ['datalog'] }), 'log')
-  const seed = async (logDir?: string) => planSeed({ ...WORK, place: await openInput({ directory, logDir }, 'server') })
+  const seed = async (logDir?: string) =>
+    planSeed({ ...WORK, location: await openInput({ directory, logDir }, 'server') })
   expect((await seed()).refused).toEqual(unknown('dataDir'))
   expect((await repair(directory)).refused).toEqual(unknown('dataDir'))
   expect(await seed(directory)).toMatchObject({ refused: null, findings: [] })
 })
 
 test('seeding a directory of logs under another name states the assumption', async () => {
-  const place = await openInput({ directory: join(volume({ zk: ['datalog'] }), 'zk') }, 'server')
-  expect(await planSeed({ ...WORK, place })).toMatchObject({ refused: null, findings: [{ code: 'data.dir-unknown' }] })
+  const location = await openInput({ directory: join(volume({ zk: ['datalog'] }), 'zk') }, 'server')
+  expect(await planSeed({ ...WORK, location })).toMatchObject({
+    refused: null,
+    findings: [{ code: 'data.dir-unknown' }],
+  })
 })
 
 test('nothing is changed while two directories could be the dataLogDir', async () => {

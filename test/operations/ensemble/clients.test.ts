@@ -38,7 +38,7 @@ const { signal } = new AbortController()
 const sessions = (more: Partial<SessionsOptions> = {}) =>
   ensembleSessions(
     { connect, timeoutMs: 5000, heavy: true, path: undefined, session: undefined, client: undefined, top: 20, ...more },
-    { ask: async () => '', signal },
+    { prompt: async () => '', signal },
   )
 const codesOf = ({ findings }: { findings: readonly { code: string; member?: string }[] }) =>
   findings.map(({ code, member }) => `${code}${member === undefined ? '' : ` ${member}`}`)

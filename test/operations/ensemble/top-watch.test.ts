@@ -8,12 +8,12 @@ import { expectValid } from '../../helpers/schema.ts'
 const connectOf = (...members: readonly FakeMember[]) => members.map(({ port }) => `127.0.0.1:${port}`).join(',')
 
 function options(connect: string, more: Partial<TopOptions> = {}): TopOptions {
-  return { connect, timeoutMs: 1500, everyMs: 200, mostConnections: 1000, wantsClients: () => true, ...more }
+  return { connect, timeoutMs: 1500, everyMs: 200, maxConnections: 1000, wantsClients: () => true, ...more }
 }
 
 async function looks(given: TopOptions): Promise<readonly TopSample[]> {
   const all: TopSample[] = []
-  for await (const { look } of watchTop(given, new AbortController().signal)) all.push(look)
+  for await (const { sample } of watchTop(given, new AbortController().signal)) all.push(sample)
   return all
 }
 
@@ -60,8 +60,8 @@ test('a member that starts to hang keeps its last data, with its age, until the 
   const { port } = two
   const seen: TopSample[] = []
   const given = options(`${connectOf(one)},127.0.0.1:${port}`, { count: 14, everyMs: 150, timeoutMs: 900 })
-  for await (const { look } of watchTop(given, new AbortController().signal)) {
-    seen.push(look)
+  for await (const { sample } of watchTop(given, new AbortController().signal)) {
+    seen.push(sample)
     if (seen.length !== 2) continue
     await two?.[Symbol.asyncDispose]()
     two = undefined
@@ -77,7 +77,7 @@ test('a member that starts to hang keeps its last data, with its age, until the 
 
 test('connections are listed only on request, and not for members that have many', async () => {
   await using one = await leader()
-  const [many] = await looks(options(connectOf(one), { count: 1, mostConnections: 0 }))
+  const [many] = await looks(options(connectOf(one), { count: 1, maxConnections: 0 }))
   expect([many!.clients, many!.clientsMissing]).toEqual([[], [{ member: '1', why: 'too-many' }]])
   const [none] = await looks(options(connectOf(one), { count: 1, wantsClients: () => false }))
   expect([none!.clients, none!.clientsMissing]).toEqual([null, []])

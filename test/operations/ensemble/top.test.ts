@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { clientsOf } from '../../../src/ensemble/clients/clients.ts'
 import type { MemberResponse } from '../../../src/net/observe/model.ts'
-import { NO_HISTORY, remembered } from '../../../src/operations/ensemble/top/history.ts'
+import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
 import { NO_RATES, ratesBetween, type TimedResponse } from '../../../src/operations/ensemble/top/rates.ts'
 import { firstView, pressed, shownMembers, type TopView } from '../../../src/operations/ensemble/top/view.ts'
 import { topLook, topMember } from '../../helpers/top.ts'
@@ -68,7 +68,7 @@ test('the history never grows beyond what a screen shows, and forgets members th
 }, () => {
   let history = NO_HISTORY
   for (let i = 0; i < 5000; i++) {
-    history = remembered(
+    history = appendSample(
       history,
       topLook({ requestsPerS: i, members: [topMember({ id: (i % 50) + 1, requestsPerS: i })] }),
     )
@@ -79,7 +79,7 @@ test('the history never grows beyond what a screen shows, and forgets members th
 })
 
 describe('keys', () => {
-  const ROOM = { page: 10, beyond: 25 }
+  const ROOM = { page: 10, hiddenLines: 25 }
   const then = (keys: readonly string[], from: Partial<TopView> = {}) =>
     keys.reduce((view, key) => pressed(view, key, ROOM), {
       ...firstView({ sort: 'id', filter: '', clients: true }),

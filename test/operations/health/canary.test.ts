@@ -48,7 +48,7 @@ describe('limits', () => {
 
 test('a denied operation is not a failure of the member', () => {
   const tried = (code: ErrorCode): TrialResult => ({
-    member: { place: { id: 1 }, answer: null } as unknown as ObservedMember,
+    member: { address: { id: 1 }, answer: null } as unknown as ObservedMember,
     reader: null,
     rounds: [],
     held: null,
@@ -133,7 +133,7 @@ describe('ownership of znodes', () => {
 })
 
 const member = (id: number): ObservedMember => ({
-  place: { id, host: '10.0.0.1', clientPort: 2180 + id, securePort: null, admin: null, role: 'participant' },
+  address: { id, host: '10.0.0.1', clientPort: 2180 + id, securePort: null, admin: null, role: 'participant' },
   answer: { state: id === 2 ? 'leading' : 'following', version: '3.9.5' } as ObservedMember['answer'],
   failures: [],
 })

@@ -17,8 +17,8 @@ const EVIDENCE = ['state', 'hosts', 'samples', 'metrics', 'settings', 'ids', 'zx
 function without(view: HealthView, hidden: readonly (typeof EVIDENCE)[number][], ids: readonly number[]): HealthView {
   const hides = (one: (typeof EVIDENCE)[number]): boolean => hidden.includes(one)
   const members = view.members.map((member): ObservedMember => {
-    const { place, answer } = member
-    if (answer === null || !ids.includes(place.id!)) return member
+    const { address, answer } = member
+    if (answer === null || !ids.includes(address.id!)) return member
     const less = {
       ...(hides('metrics') && { metrics: new Map() }),
       ...(hides('settings') && { settings: new Map() }),

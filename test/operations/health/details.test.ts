@@ -40,14 +40,14 @@ afterAll(() => {
 const ports = () => servers.map((server) => (server.address() as AddressInfo).port)
 
 function member(id: number, connections: number | null): ObservedMember {
-  const place = { id, host: '127.0.0.1', clientPort: ports()[id - 1]!, securePort: null, admin: null, role: null }
+  const address = { id, host: '127.0.0.1', clientPort: ports()[id - 1]!, securePort: null, admin: null, role: null }
   const answer = {
     via: '4lw',
     settings: new Map([['maxClientCnxns', '60']]),
-    blind: [],
+    missingData: [],
     metrics: new Map([['num_alive_connections', connections]]),
   }
-  return { place, answer: connections === null ? null : answer, failures: [] } as unknown as ObservedMember
+  return { address, answer: connections === null ? null : answer, failures: [] } as unknown as ObservedMember
 }
 
 async function askedOf(members: readonly ObservedMember[], rule: string): Promise<readonly string[]> {

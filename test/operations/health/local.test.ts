@@ -21,14 +21,14 @@ test('a hung mount costs one timeout and is reported', async () => {
   chmodSync(join(bin, 'df'), 0o755)
   const settings = new Map([['dataDir', folder]])
   const members = [1, 2, 3].map((id) => {
-    const place = { id, host: 'localhost', clientPort: 2180 + id, securePort: null, admin: null, role: null }
-    return { place, answer: { settings, version: null, id }, failures: [] } as unknown as ObservedMember
+    const address = { id, host: 'localhost', clientPort: 2180 + id, securePort: null, admin: null, role: null }
+    return { address, answer: { settings, version: null, id }, failures: [] } as unknown as ObservedMember
   })
   const { target } = await findTarget({ connect: 'localhost:2181', timeoutMs: 100_000 })
   vi.stubEnv('PATH', `${bin}:${process.env.PATH}`).stubEnv('DF_CALLS', calls)
   onTestFinished(() => void vi.unstubAllEnvs())
   useFakeClock()
-  const looking = surveyHosts(members, target, { here: true, signal: new AbortController().signal })
+  const looking = surveyHosts(members, target, { includeLocal: true, signal: new AbortController().signal })
   // The clock stands still until all hosts hang. It then advances by one timeout and the grace period before SIGKILL.
   while (readFileSync(calls).length < members.length) await sleep(10)
   await vi.advanceTimersByTimeAsync(110_000)
@@ -50,8 +50,8 @@ test('the disks of a server that does not name its directories are found in its 
   const servers = [{ id: 1, host: 'localhost', config }]
   writeFileSync(inventory, JSON.stringify({ ensembles: { prod: { servers } } }))
   const { target } = await findTarget({ inventory, timeoutMs: 30_000 })
-  const place = { id: 1, host: 'localhost', clientPort: 2181, securePort: null, admin: null, role: null }
-  const member = { place, answer: { settings: new Map(), version: null, id: 1 }, failures: [] }
-  const { facts } = await surveyHosts([member], target, { here: true, signal: new AbortController().signal })
+  const address = { id: 1, host: 'localhost', clientPort: 2181, securePort: null, admin: null, role: null }
+  const member = { address, answer: { settings: new Map(), version: null, id: 1 }, failures: [] }
+  const { facts } = await surveyHosts([member], target, { includeLocal: true, signal: new AbortController().signal })
   expect(facts.get('1').disks.map(({ directory }) => directory)).toEqual([dataDir, logDir])
 })

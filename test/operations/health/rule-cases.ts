@@ -55,7 +55,7 @@ export interface MemberEdit {
   readonly answer?: Partial<Omit<MemberResponse, 'metrics' | 'membership'>> | null
   readonly metrics?: Readonly<Record<string, number>>
   readonly membership?: readonly string[]
-  readonly place?: Partial<MemberAddress>
+  readonly address?: Partial<MemberAddress>
   readonly unreachable?: 'network' | 'tls'
   /** Of a session. */
   readonly failure?: string
@@ -68,9 +68,9 @@ const versioned = (...lines: readonly string[]) => [...lines, 'version=100000000
 const down = { answer: null }
 const looking = { answer: { state: 'looking' } } as const
 /** Its zoo.cfg is of 3.4, and the others share its host: where clients connect to them stands nowhere. */
-const unseen = { answer: null, place: { clientPort: null } } as const
+const unseen = { answer: null, address: { clientPort: null } } as const
 const blocked = { answer: null, unreachable: 'network' } as const
-const loopback = { ...blocked, place: { loopbackOnly: true } } as const
+const loopback = { ...blocked, address: { loopbackOnly: true } } as const
 const wrongTls = { answer: null, unreachable: 'tls' } as const
 const all = (edit: MemberEdit) => ({ 1: edit, 2: edit, 3: edit })
 const with1 = (metrics: Readonly<Record<string, number>>) => ({ 1: { metrics } })
@@ -226,14 +226,14 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'health.read-only', severity: null, members: { 3: looking } },
   { code: 'health.wrong-id', severity: 'error', members: { 3: { answer: { id: 2 } } } },
   { code: 'health.wrong-id', severity: null, members: { 3: { answer: { id: null } } } },
-  { code: 'health.same-id', severity: 'warning', members: { 3: { answer: { id: 2 }, place: { id: 2 } } } },
+  { code: 'health.same-id', severity: 'warning', members: { 3: { answer: { id: 2 }, address: { id: 2 } } } },
   { code: 'health.same-id', severity: null, members: all({ answer: { id: 0, state: 'standalone' } }) },
   { code: 'health.same-id', severity: null, members: { 2: { answer: { id: null } }, 3: { answer: { id: null } } } },
   { code: 'health.role-differs', severity: 'warning', members: { 3: { answer: { state: 'observing' } } } },
   {
     code: 'health.role-differs',
     severity: null,
-    members: { 3: { answer: { state: 'observing' }, place: { role: 'observer' } } },
+    members: { 3: { answer: { state: 'observing' }, address: { role: 'observer' } } },
     membership: versioned(...LINES.slice(0, 2), 'server.3=zk3:2888:3888:observer;0.0.0.0:2181'),
   },
   {
@@ -743,7 +743,7 @@ export const RULE_CASES: readonly RuleCase[] = [
   {
     code: 'health.blind',
     severity: 'info',
-    members: { 1: { answer: { blind: [{ what: 'x', why: 'y', setting: 'z' }] } } },
+    members: { 1: { answer: { missingData: [{ what: 'x', why: 'y', setting: 'z' }] } } },
   },
   { code: 'health.blind', severity: 'info', members: { 3: unseen } },
   { code: 'health.blind', severity: null, members: { 3: down } },

@@ -15,18 +15,18 @@ export const ago = (minutes: number) => new Date(NOW - minutes * MINUTE).toISOSt
 const METRICS = { znode_count: 1000, ephemerals_count: 100, avg_latency: 1, outstanding_requests: 0, watch_count: 3 }
 
 function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | null = LINES): ObservedMember {
-  const place = {
+  const address = {
     id,
     host: `zk${id}`,
     clientPort: 2181,
     securePort: null,
     admin: null,
     role: 'participant' as const,
-    ...edit.place,
+    ...edit.address,
   }
   if (edit.answer === null)
     return {
-      place,
+      address,
       answer: null,
       ...(edit.unreachable && { unreachable: edit.unreachable }),
       failures: [{ source: '4lw', code: 'server.refused', message: 'refused' }],
@@ -41,7 +41,7 @@ function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | 
     zabState: 'broadcast',
     voting: null,
     settings: new Map([['tickTime', '2000']]),
-    blind: [],
+    missingData: [],
     answerMs: 10,
     ...edit.answer,
     metrics: new Map(Object.entries({ ...METRICS, ...edit.metrics })),
@@ -49,7 +49,7 @@ function memberOf(id: number, edit: MemberEdit = {}, lines: readonly string[] | 
   }
   const { failure } = edit
   const failures = failure === undefined ? [] : [{ source: 'client', code: failure, message: 'no session' } as const]
-  return { place, answer, failures }
+  return { address, answer, failures }
 }
 
 const withVersion = (lines: readonly string[]) =>
@@ -65,7 +65,7 @@ export function overview(one: Pick<RuleCase, 'members' | 'membership'>) {
   return overviewOf({ at: new Date(NOW), tookMs: 10, members, membership })
 }
 
-export const EXPECTED: Expectations = { servers: null, zones: new Map(), ensemble: true, alone: false }
+export const EXPECTED: Expectations = { servers: null, zones: new Map(), ensemble: true, singleMember: false }
 export const limits = limitsFrom({}, { warn: [], critical: [] })
 const LOCAL = { disks: [], pid: 7, startedAtMs: 0, swappedBytes: 0, config: null, snapshotsAtMs: [] }
 

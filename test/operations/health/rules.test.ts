@@ -100,7 +100,7 @@ test('notes that there may be observers if only voters are reported', () => {
 })
 
 test('remembers an observer although the configuration of 3.4 does not identify it', () => {
-  const observer = { answer: { state: 'observing' }, place: { role: null } } as const
+  const observer = { answer: { state: 'observing' }, address: { role: null } } as const
   const view = healthView(overview({ members: { 3: observer }, membership: null }), EXPECTED, null)
   expect(nextState(view, 'prod', []).places['zk3:2181']).toEqual({ id: 3, role: 'observer' })
 })
@@ -155,7 +155,7 @@ test('a maintenance window lowers only the expected findings', () => {
   ])
   const all = { 1: { answer: null }, 2: { answer: null }, 3: { answer: null } }
   expect(judged({ members: all })).toContain('health.no-answer error')
-  expect(judged({ members: all, expected: { alone: true } })).toContain('health.no-answer info')
+  expect(judged({ members: all, expected: { singleMember: true } })).toContain('health.no-answer info')
 })
 
 test('the threshold table in docs/health.md matches the rules', () => {

@@ -106,7 +106,7 @@ describe('salvage', () => {
       const intact = records.filter(
         ({ at, bytes }) => at + bytes.length <= from || at >= (kind === 'insert' ? from : end),
       )
-      const change = await planSalvage({ ...options(), places: [put('log.1', damaged)] })
+      const change = await planSalvage({ ...options(), logPaths: [put('log.1', damaged)] })
       knownFindings(change)
       if (change.refused !== null) {
         expect(intact, title).toEqual([])
@@ -153,7 +153,7 @@ describe('salvage', () => {
       'end-mark',
     ],
   ])('repairs %s, because the checksum verifies the record', async (_name, damaged, wrong) => {
-    const change = await planSalvage({ ...options(), places: [put('log.1', damaged)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', damaged)] })
     expect(change.findings).toMatchObject([{ code: 'log.mended', evidence: { wrong } }])
     expect(change.plan.loses).toMatchObject({ txns: 0, bytes: 0 })
     await change.apply()
@@ -162,7 +162,7 @@ describe('salvage', () => {
 
   test('never keeps a record with a wrong checksum, and never recomputes one', async () => {
     const damaged = changed(third!.at + 60, 0x7a)
-    const change = await planSalvage({ ...options(), places: [put('log.1', damaged)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', damaged)] })
     expect(change.plan.loses).toEqual({ txns: 1, firstZxid: 3n, lastZxid: 3n, znodes: [], bytes: third!.bytes.length })
     expect(change.findings.map(({ code }) => code)).toEqual(['log.quarantined', 'log.lost'])
     await change.apply()
@@ -182,7 +182,7 @@ describe('salvage', () => {
     ])
     const sixth = recordsOf(bytes)[5]!
     bytes[sixth.at + 50]! ^= 1
-    const change = await planSalvage({ ...options(), places: [put('log.1', bytes)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', bytes)] })
     await change.apply()
     const zxids = recordsOf((await written()).get('log.1')!).map(({ zxid }) => zxid)
     expect(zxids).toEqual([1n, 2n, 3n, 4n, 5n, 7n, 8n, 9n, 10n, 11n])
@@ -193,7 +193,7 @@ describe('salvage', () => {
     const bytes = log(creates(4))
     bytes[15] = 9
     bytes[recordsOf(bytes)[1]!.at + 50]! ^= 1
-    const change = await planSalvage({ ...options(), places: [put('log.1', bytes)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', bytes)] })
     expect(change.findings[0]).toMatchObject({ code: 'log.mended', evidence: { wrong: 'header', dbId: 9n } })
     await change.apply()
     expect((await written()).get('log.1')!.subarray(0, 16)).toEqual(log([]))
@@ -204,15 +204,15 @@ describe('salvage', () => {
     bytes[recordsOf(bytes)[1]!.at + 50]! ^= 1
     const other = log(creates(4, 5n))
     other[recordsOf(other)[1]!.at + 50]! ^= 1
-    const places = [put('log.1', bytes), put('log.1', other, peer)]
-    await (await planSalvage({ ...options(), places })).apply()
+    const logPaths = [put('log.1', bytes), put('log.1', other, peer)]
+    await (await planSalvage({ ...options(), logPaths })).apply()
     expect(readdirSync(join(output, 'quarantine'))).toHaveLength(2)
   })
 
   test('names a log by its first record, and writes a header where it is lost', async () => {
     const bytes = log(creates(4, 0x20n))
     bytes.fill(0, 0, 16)
-    const change = await planSalvage({ ...options(), places: [put('log.7', bytes)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.7', bytes)] })
     await change.apply()
     expect((await written()).get('log.20')).toEqual(log(creates(4, 0x20n)))
   })
@@ -225,7 +225,7 @@ describe('salvage', () => {
   ])('finds the first record where bytes %i to %i of the header were cut out', async (from, to) => {
     const bytes = log(creates(4))
     const damaged = Buffer.concat([bytes.subarray(0, from), bytes.subarray(to)])
-    await (await planSalvage({ ...options(), places: [put('log.1', damaged)] })).apply()
+    await (await planSalvage({ ...options(), logPaths: [put('log.1', damaged)] })).apply()
     expect((await written()).get('log.1')).toEqual(bytes)
   })
 
@@ -234,7 +234,7 @@ describe('salvage', () => {
     put('log.1', first)
     put('log.4', third)
     put('log.7', second)
-    const change = await planSalvage({ ...options(), places: [input] })
+    const change = await planSalvage({ ...options(), logPaths: [input] })
     expect(change.findings.map(({ code }) => code)).toEqual(['log.name-mismatch', 'log.name-mismatch'])
     expect(change.plan.loses).toMatchObject({ txns: 0, bytes: 0 })
     await change.apply()
@@ -255,7 +255,7 @@ describe('salvage', () => {
     put('log.1', damaged)
     put('log.4', log(creates(4, 4n)))
     put(name, copy)
-    const change = await planSalvage({ ...options(), places: [input] })
+    const change = await planSalvage({ ...options(), logPaths: [input] })
     expect(change.findings.find(({ code }) => code === 'log.overlap')).toMatchObject({ file: join(input, name) })
     expect(change.plan.loses).toMatchObject({ txns: 1, firstZxid: 2n })
     await change.apply()
@@ -272,9 +272,9 @@ describe('salvage', () => {
     put('log.5', other)
     for (const plan of [
       planSalvage,
-      (given: ReturnType<typeof options> & { places: string[] }) => planPatch({ ...given, peers: [peer] }),
+      (given: ReturnType<typeof options> & { logPaths: string[] }) => planPatch({ ...given, peers: [peer] }),
     ]) {
-      const change = await plan({ ...options(), places: [input] })
+      const change = await plan({ ...options(), logPaths: [input] })
       expect(change.refused).toMatchObject({ code })
       expect(change.plan).toMatchObject({ steps: [], loses: { txns: 0 } })
     }
@@ -285,7 +285,7 @@ describe('salvage', () => {
     const first = recordsOf(bytes)[2]!
     bytes[first.at + 30]! ^= 1
     bytes[first.at + first.bytes.length + 30]! ^= 1
-    const change = await planSalvage({ ...options(), places: [put('log.1', bytes)] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', bytes)] })
     const lost = change.findings.filter(({ code }) => code === 'log.lost').map(({ evidence }) => evidence)
     expect(lost).toEqual([
       { after: 2n, before: 0x100000002n, txns: null },
@@ -325,7 +325,7 @@ describe('salvage', () => {
     ],
   ])('reports that %s is lost, and fills it from a peer', async (_title, prepare, loses, names) => {
     prepare()
-    const change = await planSalvage({ ...options(), places: [input] })
+    const change = await planSalvage({ ...options(), logPaths: [input] })
     expect(change.plan.loses).toMatchObject(loses)
     expect(change.findings.map(({ code }) => code)).toContain('log.lost')
     expect(change.findings.map(({ code }) => code)).not.toContain('log.name-mismatch')
@@ -334,7 +334,7 @@ describe('salvage', () => {
     rmSync(output, { recursive: true })
 
     put('log.1', log(creates(900)), peer)
-    const patch = await planPatch({ ...options(), places: [input], peers: [peer] })
+    const patch = await planPatch({ ...options(), logPaths: [input], peers: [peer] })
     expect(patch.refused).toBeNull()
     await patch.apply()
     const zxids = [...(await written()).values()].flatMap(recordsOf).map(({ zxid }) => zxid)
@@ -344,7 +344,7 @@ describe('salvage', () => {
 
   test('keeps the decompressible part of a truncated copy, and reports the rest as unknown', async () => {
     const packed = gzipSync(log(creates(900)))
-    const change = await planSalvage({ ...options(), places: [put('log.1', packed.subarray(0, -200))] })
+    const change = await planSalvage({ ...options(), logPaths: [put('log.1', packed.subarray(0, -200))] })
     expect(change.plan.loses).toMatchObject({ lastZxid: null })
     expect(change.findings.map(({ code }) => code)).toContain('log.compression')
     await change.apply()
@@ -357,8 +357,8 @@ describe('salvage', () => {
     put('log.1', log(creates(5), 64))
     put('log.300000014', log(creates(5, 0x300000014n), 64))
     const missed = async () => {
-      const change = await planSalvage({ ...options(), places: [input] })
-      const patch = await planPatch({ ...options(), places: [input], peers: [peer] })
+      const change = await planSalvage({ ...options(), logPaths: [input] })
+      const patch = await planPatch({ ...options(), logPaths: [input], peers: [peer] })
       expect(patch.plan.loses).toEqual(change.plan.loses)
       expect(patch.refused === null).toBe(change.plan.loses.firstZxid === null)
       return change.findings.filter(({ code }) => code === 'log.lost').map(({ zxid }) => zxid)
@@ -381,7 +381,7 @@ describe('salvage', () => {
     const whole = log([create(1n, '/a'), long[0]!, create(3n, '/b'), long[1]!, create(5n, '/c')])
     const bytes = Buffer.concat([whole, record(create(6n, '/d')).fill(1, 20, 30), record(create(7n, '/e'))])
     put('log.1', bytes)
-    const change = await planSalvage({ ...options(), places: [input] })
+    const change = await planSalvage({ ...options(), logPaths: [input] })
     const needed = record(long[1]!).length - 13
     const [said] = change.findings
     expect(said).toMatchObject({ code: 'log.length', severity: 'warning', evidence: { payloadBytes: needed } })
@@ -391,15 +391,15 @@ describe('salvage', () => {
 
     bytes[16 + record(create(1n, '/a')).length + 500]! ^= 1
     put('log.1', bytes)
-    const damaged = await planSalvage({ ...options(), places: [input], output: join(folder, 'other') })
+    const damaged = await planSalvage({ ...options(), logPaths: [input], output: join(folder, 'other') })
     expect(damaged.plan.loses).toMatchObject({ txns: 2, firstZxid: 2n, lastZxid: 6n })
   })
 
   test('does nothing for intact logs, and refuses input without records', async () => {
     put('log.1', whole)
-    expect((await planSalvage({ ...options(), places: [input] })).plan.steps).toEqual([])
+    expect((await planSalvage({ ...options(), logPaths: [input] })).plan.steps).toEqual([])
     const garbage = put('log.1', Buffer.alloc(3000, 'no log'))
-    expect((await planSalvage({ ...options(), places: [garbage] })).refused).toMatchObject({
+    expect((await planSalvage({ ...options(), logPaths: [garbage] })).refused).toMatchObject({
       code: 'refused.nothing-valid',
     })
   })
@@ -413,7 +413,7 @@ describe('chop', () => {
       const records = recordsOf(bytes)
       const cut = records[Math.floor(seeded(name.length)() * records.length)]!
       const kept = records.filter(({ zxid }) => zxid <= cut.zxid)
-      const change = await planChop({ ...options(), places: [put(basename(file), bytes)], toZxid: cut.zxid })
+      const change = await planChop({ ...options(), logPaths: [put(basename(file), bytes)], toZxid: cut.zxid })
       knownFindings(change)
       expect(change.refused).toBeNull()
       expect(change.plan.loses).toMatchObject({
@@ -430,7 +430,7 @@ describe('chop', () => {
     put('log.1', log(creates(4)))
     put('log.5', log(creates(4, 5n), 500))
     put('log.9', log(creates(2, 9n)))
-    const change = await planChop({ ...options(), places: [input], toZxid: 6n })
+    const change = await planChop({ ...options(), logPaths: [input], toZxid: 6n })
     expect(change.plan.loses).toMatchObject({
       txns: 4,
       firstZxid: 7n,
@@ -455,7 +455,7 @@ describe('chop', () => {
       [3n, [0x100000000n, 0x100000003n]],
       [0x100000001n, [0x100000003n]],
     ] as const) {
-      const change = await planChop({ ...options(), places: [input], toZxid })
+      const change = await planChop({ ...options(), logPaths: [input], toZxid })
       const warned = change.findings.filter(({ code }) => code === 'log.snapshot-above')
       expect(warned.map(({ zxid }) => zxid)).toEqual(above)
       await change.apply()
@@ -468,7 +468,7 @@ describe('chop', () => {
     const bytes = log(creates(9))
     bytes[recordsOf(bytes)[4]!.at + 20]! ^= 1
     put('log.1', bytes)
-    const change = await planChop({ ...options(), places: [input], toZxid: 4n })
+    const change = await planChop({ ...options(), logPaths: [input], toZxid: 4n })
     expect(change.refused).toBeNull()
     expect(change.plan.loses).toMatchObject({ txns: 4, firstZxid: 6n, lastZxid: 9n })
     await change.apply()
@@ -478,7 +478,7 @@ describe('chop', () => {
   test('accepts the torn tail of an older log as the result of a crash', async () => {
     put('log.1', Buffer.concat([log(creates(2)), record(create(3n, '/torn')).subarray(0, 30)]))
     put('log.3', log(creates(3, 3n)))
-    const change = await planChop({ ...options(), places: [input], toZxid: 4n })
+    const change = await planChop({ ...options(), logPaths: [input], toZxid: 4n })
     expect(change.refused).toBeNull()
     await change.apply()
     expect([...(await written()).values()].flatMap(recordsOf).map(({ zxid }) => zxid)).toEqual([1n, 2n, 3n, 4n])
@@ -539,7 +539,7 @@ describe('chop', () => {
   ]
   test.each(refusals)('refuses %s', async (_name, prepare, toZxid, code) => {
     prepare()
-    const change = await planChop({ ...options(), places: [input], toZxid })
+    const change = await planChop({ ...options(), logPaths: [input], toZxid })
     expect(change.refused?.code).toMatch(code)
     expect(change.plan.steps).toEqual([])
     await expect(change.apply()).rejects.toThrow()
@@ -555,7 +555,7 @@ describe('patch', () => {
     const bytes = log(without(8n, 9n))
     bytes[recordsOf(bytes)[3]!.at + 40]! ^= 4
     put('log.1', log(whole), peer)
-    const change = await planPatch({ ...options(), places: [put('log.1', bytes)], peers: [peer] })
+    const change = await planPatch({ ...options(), logPaths: [put('log.1', bytes)], peers: [peer] })
     expect(change.findings.filter(({ code }) => code === 'log.patched')).toHaveLength(2)
     expect(change.plan.loses.txns).toBe(0)
     await change.apply()
@@ -567,7 +567,7 @@ describe('patch', () => {
     put('log.9', log(whole.slice(8)))
     put('log.1', log(whole.slice(0, 5)), peer)
     put('log.6', log(whole.slice(5)), peer)
-    const change = await planPatch({ ...options(), places: [input], peers: [peer] })
+    const change = await planPatch({ ...options(), logPaths: [input], peers: [peer] })
     await change.apply()
     expect((await written()).get('log.4')).toEqual(log(whole.slice(3, 8)))
   })
@@ -577,7 +577,7 @@ describe('patch', () => {
     put('log.1', log(all), peer)
     const change = await planPatch({
       ...options(),
-      places: [put('log.1', log([...all.slice(0, 2), ...all.slice(4)]))],
+      logPaths: [put('log.1', log([...all.slice(0, 2), ...all.slice(4)]))],
       peers: [peer],
     })
     await change.apply()
@@ -589,11 +589,15 @@ describe('patch', () => {
     mkdirSync(other)
     put('log.1', log(without(5n)), peer)
     put('log.1', log(without(10n)), other)
-    const change = await planPatch({ ...options(), places: [put('log.1', log(without(3n, 5n, 10n)))], peers: [other] })
+    const change = await planPatch({
+      ...options(),
+      logPaths: [put('log.1', log(without(3n, 5n, 10n)))],
+      peers: [other],
+    })
     expect(change.findings.filter(({ code }) => code === 'log.lost')).toMatchObject([
       { evidence: { after: 9n, before: 11n } },
     ])
-    const both = await planPatch({ ...options(), places: [join(input, 'log.1')], peers: [other, peer] })
+    const both = await planPatch({ ...options(), logPaths: [join(input, 'log.1')], peers: [other, peer] })
     await both.apply()
     expect((await written()).get('log.1')).toEqual(log(whole))
     rmSync(other, { recursive: true })
@@ -614,7 +618,7 @@ describe('patch', () => {
   ]
   test.each(refusals)('refuses a peer %s', async (_name, bytes, code) => {
     put('log.1', bytes, peer)
-    const change = await planPatch({ ...options(), places: [put('log.1', log(without(5n, 6n)))], peers: [peer] })
+    const change = await planPatch({ ...options(), logPaths: [put('log.1', log(without(5n, 6n)))], peers: [peer] })
     expect(change.refused?.code).toBe(code)
     expect(existsSync(output)).toBe(false)
   })
@@ -625,8 +629,8 @@ describe('patch', () => {
       txn(4n, OP.multi, { kind: 'multi', ops: [{ type, data, body: { kind: 'unknown', bytes: data } }] })
     const [mine, peers] = [1, -1].map((type) => whole.map((one) => (one.header.zxid === 4n ? multi(type) : one)))
     put('log.1', log(peers!), peer)
-    const places = [put('log.1', log(mine!.filter(({ header }) => header.zxid !== 5n)))]
-    const change = await planPatch({ ...options(), places, peers: [peer] })
+    const logPaths = [put('log.1', log(mine!.filter(({ header }) => header.zxid !== 5n)))]
+    const change = await planPatch({ ...options(), logPaths, peers: [peer] })
     expect(change.refused).toMatchObject({ code: 'refused.no-match', why: expect.stringContaining('the same request') })
   })
 
@@ -645,8 +649,8 @@ describe('patch', () => {
       '%s: copies the records of a peer that match the remaining lengths and checksums',
       async (_name, count, missing) => {
         put('log.1', log(creates(15)), peer)
-        const places = [put('log.1', damaged(count, missing))]
-        const change = await planPatch({ ...options(), places, peers: [peer] })
+        const logPaths = [put('log.1', damaged(count, missing))]
+        const change = await planPatch({ ...options(), logPaths, peers: [peer] })
         expect(change.plan.loses).toMatchObject({ txns: 0, firstZxid: null })
         await change.apply()
         expect((await written()).get('log.1')).toEqual(log(whole))
@@ -655,7 +659,7 @@ describe('patch', () => {
 
     test('reports what no peer has', async () => {
       put('log.1', log(whole.slice(0, 11)), peer)
-      const change = await planPatch({ ...options(), places: [put('log.1', damaged(2, [5n]))], peers: [peer] })
+      const change = await planPatch({ ...options(), logPaths: [put('log.1', damaged(2, [5n]))], peers: [peer] })
       expect(change.refused).toBe(null)
       expect(change.plan.loses).toMatchObject({ firstZxid: 12n, lastZxid: null })
       expect(change.findings.filter(({ code }) => code === 'log.lost')).toMatchObject([{ zxid: 11n }])
@@ -669,14 +673,14 @@ describe('patch', () => {
       ['is another history', log([...whole.slice(0, 10), create(11n, '/another'), ...whole.slice(11)])],
     ])('refuses a peer that %s', async (_name, bytes) => {
       put('log.1', bytes, peer)
-      const change = await planPatch({ ...options(), places: [put('log.1', damaged(1))], peers: [peer] })
+      const change = await planPatch({ ...options(), logPaths: [put('log.1', damaged(1))], peers: [peer] })
       expect(change.refused).toMatchObject({ code: 'refused.no-match', counterexample: { after: 11n } })
     })
 
     test('a record that was cut short was never acknowledged', async () => {
       put('log.1', log(whole), peer)
-      const places = [put('log.1', log(whole).subarray(0, -20))]
-      expect(await planPatch({ ...options(), places, peers: [peer] })).toMatchObject({
+      const logPaths = [put('log.1', log(whole).subarray(0, -20))]
+      expect(await planPatch({ ...options(), logPaths, peers: [peer] })).toMatchObject({
         refused: null,
         plan: { steps: [] },
       })
@@ -685,7 +689,7 @@ describe('patch', () => {
 
   test('does nothing if there is no gap', async () => {
     put('log.1', log(whole), peer)
-    const change = await planPatch({ ...options(), places: [put('log.1', log(whole))], peers: [peer] })
+    const change = await planPatch({ ...options(), logPaths: [put('log.1', log(whole))], peers: [peer] })
     expect(change).toMatchObject({ refused: null, plan: { steps: [] } })
   })
 })
@@ -693,7 +697,7 @@ describe('patch', () => {
 describe('the output directory', () => {
   const plan = async (place: string, signal?: AbortSignal) => {
     put('log.1', log(creates(3)))
-    return planChop({ ...options(signal), places: [input], toZxid: 2n, output: place })
+    return planChop({ ...options(signal), logPaths: [input], toZxid: 2n, output: place })
   }
   test('refuses an existing target, a file, and directories that a server reads', async () => {
     mkdirSync(join(folder, 'data/version-2'), { recursive: true })

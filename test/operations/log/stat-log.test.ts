@@ -27,9 +27,9 @@ function write(name: string, bytes: Uint8Array): string {
   return file
 }
 
-function stat(places: readonly string[], options: Partial<StatLogOptions> = {}): Promise<StatLogResult> {
+function stat(logPaths: readonly string[], options: Partial<StatLogOptions> = {}): Promise<StatLogResult> {
   return statLogs({
-    places,
+    logPaths,
     filter: {},
     top: 1_000_000,
     depth: 2,

@@ -60,10 +60,10 @@ afterEach(async () => {
   stopping = undefined
 })
 
-function options(place: string, more: Partial<TailLogOptions>): TailLogOptions {
+function options(location: string, more: Partial<TailLogOptions>): TailLogOptions {
   const signal = new AbortController().signal
   const common = { filter: {}, decode: false, juteMaxbuffer: 1_048_575, signal, progress: noProgress }
-  return { place, lines: 10, follow: false, ...common, ...more }
+  return { location, lines: 10, follow: false, ...common, ...more }
 }
 
 async function collect(tail: AsyncIterable<unknown>, zxids: number[], findings: Finding[]): Promise<void> {

@@ -52,7 +52,7 @@ test.skipIf(availableParallelism() < 2).each(CASES)(
     mkdirSync(place)
     for (const [file, bytes] of Object.entries(files)) writeOldFile(join(place, file), bytes)
     const { signal } = new AbortController()
-    const options = { places: [place], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress }
+    const options = { logPaths: [place], juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, signal, progress: noProgress }
     const runAfter = vi.spyOn(VerifyAhead.prototype, 'runAfter').mockClear()
     const result = await verifyLogs(options, async (logs, limit) => {
       const ahead = VerifyAhead.start(logs, limit, { leastBytes: 0, rangeBytes: 700_000 })!

@@ -19,7 +19,7 @@ test('does not report the logs of several members as read twice by one server', 
   }
   const places = [member('1', 1, 12, 20), member('2', 1, 15), member('3', 8, 20)]
   const verify = (...of: readonly string[]) =>
-    verifyLogs({ places: of, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress })
+    verifyLogs({ logPaths: of, juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress })
   const { verdict, findings } = await verify(...places)
   expect({ verdict, findings }).toMatchObject({
     verdict: 'clean',

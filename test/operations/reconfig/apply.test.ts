@@ -101,7 +101,7 @@ const SCENARIOS: readonly Scenario[] = [
   },
 ]
 
-const CONTEXT = { ask: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
+const CONTEXT = { prompt: () => Promise.reject(new Error('asked')), signal: new AbortController().signal }
 const live = () => ({ connect: model.ensemble.connect, authUser: 'super', timeoutMs: 2000 })
 
 function begin({ voters: ids, observers, down = [] }: Scenario): ModelEnsemble {

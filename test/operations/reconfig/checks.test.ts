@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test, vi } from 'vitest'
-import { entriesGiven } from '../../../src/config/entries.ts'
+import { readMembershipEntries } from '../../../src/config/entries.ts'
 import type { InventoryServer } from '../../../src/config/inventory/inventory.ts'
 import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
@@ -45,9 +45,9 @@ type Answer = Partial<Omit<MemberResponse, 'metrics' | 'settings'>> & {
 }
 
 function member(id: number, given: Answer | null = {}): ObservedMember {
-  const place = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' } as const
+  const address = { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' } as const
   if (given === null)
-    return { place, answer: null, failures: [{ source: '4lw', code: 'server.refused', message: 'shut' }] }
+    return { address, answer: null, failures: [{ source: '4lw', code: 'server.refused', message: 'shut' }] }
   const { metrics = {}, settings = SETTINGS, ...rest } = given
   const answer: MemberResponse = {
     via: '4lw',
@@ -58,13 +58,13 @@ function member(id: number, given: Answer | null = {}): ObservedMember {
     zabState: 'broadcast',
     voting: null,
     membership: ours(),
-    blind: [],
+    missingData: [],
     answerMs: 1,
     metrics: new Map(Object.entries(metrics)),
     settings: new Map(Object.entries(settings)),
     ...rest,
   }
-  return { place, answer, failures: [] }
+  return { address, answer, failures: [] }
 }
 
 const LEADER = { metrics: { leader_uptime: 900_000, synced_followers: 2, synced_non_voting_followers: 0 } }
@@ -90,15 +90,21 @@ function seenOf({ members = {}, access = {}, auth = true }: World): EnsembleObse
     findings: [],
     sessions: { access: { tls: null }, credentials: auth ? 'super:secret' : null, addresses: ['zk1:2181'] } as never,
     overview: overviewOf({ at: new Date(), tookMs: 1, members: all, membership: ours() }),
-    access: { agreed: AGREED, acl: OPEN_TO_NONE, identities: [{ scheme: 'super', user: '' }], lock: null, ...access },
-    configs: all.map((one) => ({ id: one.place.id!, member: one, membership: one.answer?.membership ?? null })),
+    access: {
+      committed: AGREED,
+      acl: OPEN_TO_NONE,
+      identities: [{ scheme: 'super', user: '' }],
+      lock: null,
+      ...access,
+    },
+    configs: all.map((one) => ({ id: one.address.id!, member: one, membership: one.answer?.membership ?? null })),
   }
 }
 
 /** base64(sha1(user:password)). */
 const OURS = createHash('sha1').update('super:secret').digest('base64')
 const OPEN_TO_NONE = [{ perms: 1, scheme: 'world', id: 'anyone' }]
-const CHANGE: PlannedChange = { agreed: AGREED, path: [], leaving: new Set(), joiners: [] }
+const CHANGE: PlannedChange = { committed: AGREED, path: [], leaving: new Set(), joiners: [] }
 const LAX: PreOptions = { degraded: false, strict: false }
 
 async function results(world: World, change: Partial<PlannedChange> = {}, options = LAX) {
@@ -428,11 +434,11 @@ describe('command-line arguments', () => {
     const file = join(folder, 'members')
     writeFileSync(file, `# members\r\n${LINES.join('  # old\n')}\n\ngroup.1 = 1:2:3\nversion=100000000\n`)
     const expected = { kind: 'apply', entries: [...LINES, 'group.1=1:2:3'] }
-    expect(of({ kind: 'apply', entries: await entriesGiven(file, undefined) })).toEqual(expected)
-    const words = await entriesGiven(undefined, [LINES.join(','), 'group.1=1:2:3'])
+    expect(of({ kind: 'apply', entries: await readMembershipEntries(file, undefined) })).toEqual(expected)
+    const words = await readMembershipEntries(undefined, [LINES.join(','), 'group.1=1:2:3'])
     expect(of({ kind: 'apply', entries: words })).toEqual(expected)
-    await expect(entriesGiven(undefined, undefined)).rejects.toMatchObject({ code: 'usage' })
-    await expect(entriesGiven(join(folder, 'no'), undefined)).rejects.toMatchObject({ code: 'input.missing' })
+    await expect(readMembershipEntries(undefined, undefined)).rejects.toMatchObject({ code: 'usage' })
+    await expect(readMembershipEntries(join(folder, 'no'), undefined)).rejects.toMatchObject({ code: 'input.missing' })
     rmSync(folder, { recursive: true })
   })
 

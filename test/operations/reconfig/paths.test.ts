@@ -34,7 +34,7 @@ async function checked(given: Case): Promise<Readonly<Record<string, string>>> {
   const joiners = joining.map(([id, line]) => ({ id, line, member: overview.members[id - 1]! }))
   const servers = listed.map((id) => ({ id, host: `zk${id}`, exec: 'ssh {host}', config: null }))
   const seen = { overview, target: { servers, timeoutMs: 5000 } as never }
-  const change = { agreed: { membership, version: 1n, text: '' }, path: [to], joiners }
+  const change = { committed: { membership, version: 1n, text: '' }, path: [to], joiners }
   const checks = await pathChecks(seen, change, accepted, new AbortController().signal)
   return Object.fromEntries(checks.map(({ check, result, code, detail }) => [check, `${code ?? result}: ${detail}`]))
 }

@@ -36,9 +36,9 @@ function world(given: World = {}): Present {
   const leader = given.leader ?? voters.at(-1)
   const entries = [...voters.map((id) => line(id)), ...observers.map((id) => line(id, 'observer')), ...grouping]
   const seen = [...voters, ...observers, ...joiners].map((id): readonly [number, SeenMember] => {
-    const as = id === leader ? 'leader' : observers.includes(id) ? 'observer' : 'follower'
-    if (down.includes(id)) return [id, { runs: false, synced: false, as: null }]
-    return [id, { ...SEEN, synced: !behind.includes(id), as }]
+    const connectedAs = id === leader ? 'leader' : observers.includes(id) ? 'observer' : 'follower'
+    if (down.includes(id)) return [id, { runs: false, synced: false, connectedAs: null }]
+    return [id, { ...SEEN, synced: !behind.includes(id), connectedAs }]
   })
   return {
     ensemble: 'prod',
@@ -388,7 +388,7 @@ test('every accepted plan is safe at each step, never has two voters, and can be
 })
 
 function allSeen({ seen }: Present): Present['seen'] {
-  return new Map([...seen].map(([id, { as }]) => [id, { ...SEEN, as: as ?? 'follower' }]))
+  return new Map([...seen].map(([id, { connectedAs }]) => [id, { ...SEEN, connectedAs: connectedAs ?? 'follower' }]))
 }
 
 describe('entries without a client address', () => {

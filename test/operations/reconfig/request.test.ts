@@ -52,7 +52,7 @@ function ensemble(
     },
   } as unknown as Session
   const open = (work: (session: Session) => unknown) => work(session)
-  const sessions = { with: open, withRights: open } as unknown as Sessions
+  const sessions = { with: open, withAuthorizedMember: open } as unknown as Sessions
   const observe = async () => ({ members, membership: null })
   return {
     state,
@@ -132,7 +132,7 @@ describe('a request after which no session can be opened', () => {
   const failure = (unreached: boolean) => {
     const members = [1, 2, 3].map(
       (id): ObservedMember => ({
-        place: { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' },
+        address: { id, host: `zk${id}`, clientPort: 2181, securePort: null, admin: null, role: 'participant' },
         answer: null,
         failures: [{ source: '4lw', code: unreached ? 'server.timeout' : 'server.refused', message: '', unreached }],
       }),

@@ -35,7 +35,7 @@ describe('a request that needs permissions', () => {
     sessionsFor(of, () => Promise.reject(new Error('asked')), new AbortController().signal)
   const send = async (answers: Readonly<Record<string, ErrorCode>>, of?: Target) => {
     opened.session = (connect) => ({ sync: async () => (answers[connect] && fail(answers[connect])) || connect })
-    return (await sessions(of)).withRights((session: Session) => session.sync('/'))
+    return (await sessions(of)).withAuthorizedMember((session: Session) => session.sync('/'))
   }
 
   test('goes to another member when the first does not know the superuser', async () => {
@@ -60,7 +60,10 @@ describe('a request that needs permissions', () => {
 
 describe('a server that answers only srvr', () => {
   const member = (answer: Partial<MemberResponse>) =>
-    ({ place: {}, answer: { state: 'following', id: null, membership: null, ...answer } }) as unknown as ObservedMember
+    ({
+      address: {},
+      answer: { state: 'following', id: null, membership: null, ...answer },
+    }) as unknown as ObservedMember
   const session = (config: () => Promise<unknown>) => ({ id: BigInt.asIntN(64, 0xc8_00_00_12_34_56_78_9an), config })
   const at = (own: unknown) => ({
     at: (_: ObservedMember, work: (session: Session) => unknown) => work(own as Session),

@@ -16,8 +16,8 @@ afterAll(() => rmSync(state, { recursive: true, force: true }))
 test('skips a completed step, and leaves a server running unless stopping it is verified as safe', async () => {
   const ran: number[] = []
   const stops = [4, 5, 6, 7].map((id) => ({
-    member: { place: { id }, answer: null },
-    action: { does: 'disable', text: 'disable', run: async () => void ran.push(id) },
+    member: { address: { id }, answer: null },
+    action: { verb: 'disable', text: 'disable', run: async () => void ran.push(id) },
   })) as unknown as Stop[]
   const proofs = [4, 5, 6, 7].map((id) => ({ check: safeToStop(id), ok: id === 6 ? null : true, detail: 'not proved' }))
   const { signal } = new AbortController()

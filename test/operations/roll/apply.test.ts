@@ -35,7 +35,7 @@ const context = () => ({ progress: noProgress, signal: new AbortController().sig
 
 /** A restart whose command does this. */
 function doing(restart: (id: number) => Promise<void>, more: Partial<RollPhase> = {}): RollKindOf {
-  const actions: RollPhase['actions'] = ({ id }) => [{ does: 'restart', text: 'restart', run: () => restart(id) }]
+  const actions: RollPhase['actions'] = ({ id }) => [{ verb: 'restart', text: 'restart', run: () => restart(id) }]
   return async () => ({ kind: 'roll restart', phases: [{ verb: 'restart', actions, ...more }] })
 }
 
@@ -251,7 +251,7 @@ test('a member that has its new file and was not restarted is part of the next r
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, () => 'snapCount=1000')
   const live = { inventory: ensemble.inventory }
-  const set = (count: number) => configKind(wantedFiles({ place: undefined, set: [`snapCount=${count}`] }), () => {})
+  const set = (count: number) => configKind(wantedFiles({ path: undefined, set: [`snapCount=${count}`] }), () => {})
   const stopped = await rolled(ensemble, set(2000), { exec: 'false' })
   expect([order(stopped), stopped.stopped?.code]).toEqual([[], 'stopped.command'])
   expect(files.map((file) => readFileSync(file, 'utf8').includes('=2000'))).toEqual([true, false, false])
@@ -274,7 +274,7 @@ test('installs each new file before the restart, and keeps the old one for the u
 }, async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, (id) => `tickTime=2000\nsnapCount=${id}`)
-  const set = wantedFiles({ place: undefined, set: ['snapCount=9', 'tickTime='] })
+  const set = wantedFiles({ path: undefined, set: ['snapCount=9', 'tickTime='] })
   const kind =
     (wanted: ReturnType<typeof wantedFiles>): RollKindOf =>
     async (scene) => {
@@ -284,7 +284,7 @@ test('installs each new file before the restart, and keeps the old one for the u
         expect(files.map((file) => readFileSync(file, 'utf8'))[id - 1]).not.toBe(before[id - 1])
         await ensemble.restart(id)
       }
-      const actions: RollPhase['actions'] = ({ id }) => [{ does: 'restart', text: 'restart', run: run(id) }]
+      const actions: RollPhase['actions'] = ({ id }) => [{ verb: 'restart', text: 'restart', run: run(id) }]
       return { ...own, phases: own.phases.map((phase) => ({ ...phase, actions })) }
     }
   let before = files.map((file) => readFileSync(file, 'utf8'))
@@ -296,7 +296,7 @@ test('installs each new file before the restart, and keeps the old one for the u
   expect(before[1]).toBe(first[1])
   const [, old, flags] = /^zkops roll config (\S+\/old) (.*)$/.exec(applied.undo!)!
   expect(flags).toBe(`--inventory ${ensemble.inventory} --ensemble prod --exec true`)
-  const back = await rolled(ensemble, kind(wantedFiles({ place: old!, set: [] })))
+  const back = await rolled(ensemble, kind(wantedFiles({ path: old!, set: [] })))
   expect(order(back)).toEqual([1, 3])
   expect(files.map((file) => readFileSync(file, 'utf8'))).toEqual(first)
 })

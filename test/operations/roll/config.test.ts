@@ -51,7 +51,7 @@ describe.each([{}, { exec: 'sh -c' }])('with %j', { tags: ['slow'] }, (fields) =
       hosts.text(1).replace(hosts.entries, `reconfigEnabled=true\ndynamicConfigFile=${dynamic}\n`),
     )
     const shown = vi.fn()
-    const undo = () => hosts.plan(configKind(wantedFiles({ place: old, set: [] }), shown), fields, { servers: [1] })
+    const undo = () => hosts.plan(configKind(wantedFiles({ path: old, set: [] }), shown), fields, { servers: [1] })
     expect((await undo()).refused).toBeNull()
     expect(shown.mock.lastCall![0]).toMatchObject([{ lines: [{ sign: '-', text: 'reconfigEnabled=true' }] }])
     appendFileSync(dynamic, 'server.4=127.0.0.1:2003:3003\n')
@@ -105,7 +105,7 @@ test('the plan for a directory of rewritten files fits one screen', { tags: ['sl
     )
   }
   const shown = vi.fn()
-  const change = await hosts.plan(configKind(wantedFiles({ place: `${hosts.dir}/new`, set: [] }), shown), {
+  const change = await hosts.plan(configKind(wantedFiles({ path: `${hosts.dir}/new`, set: [] }), shown), {
     exec: 'sh -c',
   })
   const style = createStyle({ color: false, unicode: true })
@@ -131,7 +131,7 @@ function failingOn(
 ): RollKindOf {
   return (scene) => {
     const run = (id: number) => (id === failing && read(id).includes(text) ? ensemble.end(id) : ensemble.restart(id))
-    scene.actions.restart = ({ id }) => [{ does: 'restart', text: 'restart', run: () => run(id) }]
+    scene.actions.restart = ({ id }) => [{ verb: 'restart', text: 'restart', run: () => run(id) }]
     return kind(scene)
   }
 }
@@ -161,7 +161,7 @@ test('without rollback, the undo shows the removed line and repairs the failed m
   // The journal must not look as if this process were still working on it.
   writeFileSync(journal!, readFileSync(journal!, 'utf8').replaceAll(/"pid":\d+/g, '"pid":0'))
   const shown = vi.fn()
-  const kind = configKind(wantedFiles({ place: undo!.split(' ')[3], set: [] }), shown)
+  const kind = configKind(wantedFiles({ path: undo!.split(' ')[3], set: [] }), shown)
   const result = await (await hosts.plan(failingOn(hosts, 3, 'snapCount', kind))).apply()
   expect(shown.mock.lastCall![0]).toMatchObject(
     [1, 3].map((id) => ({ id, lines: [{ sign: '-', text: 'snapCount=60000' }] })),

@@ -182,7 +182,7 @@ test('differing lists block no step once they are accepted', () => {
   const view = rollView({ states: 'LFF', versions: { 1: '0', 2: '0', 3: '0\nserver.9=zk9:1:2' } })
   const gates = (one) => [refusalOf(one, [3])?.why, blockedBy(one, 2, null), notRejoined(one, 3, one)]
   expect(gates(view)).toEqual([expect.stringContaining('--accept membership'), expect.any(String), expect.any(String)])
-  expect(gates({ ...view, anyLists: true })).toEqual([undefined, undefined, undefined])
+  expect(gates({ ...view, allowDifferentLists: true })).toEqual([undefined, undefined, undefined])
 })
 
 test('does not advise starting a voter that is only unreachable', () => {

@@ -145,7 +145,7 @@ test.each([
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const { refused } = await planOf(
     members,
-    configKind(wantedFiles({ place: undefined, set }), () => {}),
+    configKind(wantedFiles({ path: undefined, set }), () => {}),
   )
   expect(refused?.code).toBe(code)
 })
@@ -158,9 +158,9 @@ test('a new settings file leaves the membership unchanged', async () => {
   writeFileSync(config, `${base}\nsnapCount=7\ndynamicConfigFile=${place}/members\n`)
   writeFileSync(file, `${base}\nsnapCount=9\ndynamicConfigFile=${place}/stale\n`)
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
-  const changes = async (place: string | undefined, set: readonly string[]) => {
+  const changes = async (path: string | undefined, set: readonly string[]) => {
     let lines: readonly string[] = []
-    const kind = configKind(wantedFiles({ place, set }), ([diff]) => {
+    const kind = configKind(wantedFiles({ path, set }), ([diff]) => {
       lines = diff!.lines.map(({ sign, text }) => `${sign}${text}`)
     })
     const { refused } = await planOf(members, kind, { servers: [1] })
@@ -174,7 +174,7 @@ test('a changed secret is shown as changed, without its value', async () => {
   const config = join(mkdtempSync(join(folder, 'config-')), 'zoo.cfg')
   writeFileSync(config, `dataDir=${folder}\nclientPort=2181\nssl.keyStore.password=old-secret\n`)
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
-  const wanted = wantedFiles({ place: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
+  const wanted = wantedFiles({ path: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
   let shown = ''
   const { plan } = await planOf(
     members,

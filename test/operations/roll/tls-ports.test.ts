@@ -12,12 +12,12 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const pem = readFileSync((await makeCertificates(folder)).server)
 
 test.each([
-  { what: 'stalls once', connections: ['silent', 'tls', 'tls'], speaks: 'tls' },
-  { what: 'waits for plaintext every time', connections: ['silent', 'tls', 'silent'], speaks: 'both' },
+  { what: 'stalls once', connections: ['silent', 'tls', 'tls'], protocol: 'tls' },
+  { what: 'waits for plaintext every time', connections: ['silent', 'tls', 'silent'], protocol: 'both' },
 ])(
-  'an election port with TLS that $what is classified as $speaks',
+  'an election port with TLS that $what is classified as $protocol',
   { tags: ['slow'] },
-  async ({ connections, speaks }) => {
+  async ({ connections, protocol }) => {
     const script = [...connections]
     const server = createServer((socket) => {
       socket.on('error', () => {})
@@ -28,7 +28,7 @@ test.each([
     onTestFinished(() => void server.close())
     const addresses = [{ host: '127.0.0.1', electionPort: server.address().port }]
     const view = { membership: { servers: new Map([[1n, { addresses }]]) } }
-    const asking = { timeoutMs: 10_000, silenceMs: 1000, takesTls: () => true, signal: new AbortController().signal }
-    expect(await memberPorts(view, [{ id: 1 }], asking)).toMatchObject([{ speaks }])
+    const asking = { timeoutMs: 10_000, silenceMs: 1000, acceptsTls: () => true, signal: new AbortController().signal }
+    expect(await memberPorts(view, [{ id: 1 }], asking)).toMatchObject([{ protocol }])
   },
 )

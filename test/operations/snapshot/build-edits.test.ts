@@ -12,15 +12,15 @@ const LOCKED = [{ perms: 31, scheme: Buffer.from('digest'), id: Buffer.from('app
 function source(nodes) {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-edits-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const place = join(folder, 'snapshot.1')
+  const location = join(folder, 'snapshot.1')
   const acls = [
     [1n, OPEN_ACL],
     [2n, LOCKED],
   ]
   const zxids = { czxid: 1n, mzxid: 1n, pzxid: 1n }
   const all = nodes.map(([path, options]) => node(path, { ...zxids, ...options }))
-  writeFileSync(place, snapshot([...BASE, ...all], { acls }))
-  return { place, output: join(folder, 'new') }
+  writeFileSync(location, snapshot([...BASE, ...all], { acls }))
+  return { location, output: join(folder, 'new') }
 }
 
 async function znodes(directory) {
@@ -43,7 +43,7 @@ test('--empty removes the descendants and keeps the parent', async () => {
   expect(plan.loses).toMatchObject({ znodes: ['/q/a', '/q/a/b'], bytes: 5 })
   expect(plan.steps[0].detail).not.toContain('exactly')
   expect(verified.map(({ ok }) => ok)).not.toContain(false)
-  const [before, after] = [await znodes(given.place), await znodes(given.output)]
+  const [before, after] = [await znodes(given.location), await znodes(given.output)]
   expect(Object.keys(after).filter((path) => path.startsWith('/q'))).toEqual(expect.arrayContaining(['/q', '/q2']))
   expect(Object.keys(after).filter((path) => path.startsWith('/q/'))).toEqual([])
   for (const field of ['data', 'acl', 'stat']) expect(after['/q'][field]).toEqual(before['/q'][field])
@@ -80,8 +80,8 @@ test.each([
 
 test('the lint finding prints a command that empties the parent', async () => {
   const children = Array.from({ length: 60 }, (_, index) => [`/q/item-${String(index).padStart(10, '0')}`])
-  const { place, output } = source([['/q', { cversion: 60 }], ...children])
-  const { stdout } = await zkops(['snapshot', 'lint', place, '--jute-maxbuffer', '1200', '--json'])
+  const { location, output } = source([['/q', { cversion: 60 }], ...children])
+  const { stdout } = await zkops(['snapshot', 'lint', location, '--jute-maxbuffer', '1200', '--json'])
   const { remedy } = JSON.parse(stdout).findings.find(({ code }) => code === 'tree.children-near-limit')
   expect(remedy).toContain('zkops znode rm /q --recursive --keep-root')
   const printed = /zkops (snapshot build .*) emptied$/.exec(remedy)[1].split(' ')

@@ -39,7 +39,7 @@ describe.each(FULL ? RELEASES : (['3.4.14', '3.8.6'] as const))('%s', (version) 
       for (const last of [zxids.at(-1)!, zxids[zxids.length >> 1]!, zxids[(zxids.length * 7) >> 3]!]) {
         const output = join(folder, String(built.length))
         const { plan, outcome, verified } = await build({
-          place: snapshots,
+          location: snapshots,
           logDir: logs,
           at: { zxid: last },
           output,

@@ -25,14 +25,14 @@ function dataDir(name = '3.9.5/standalone'): string {
 }
 
 test('the plan has the proof, and the directory has the files of a member', async () => {
-  const place = dataDir()
+  const location = dataDir()
   const output = join(scratch(), 'new')
-  const { plan, verified, refused } = await build({ place, output, myid: 7 })
+  const { plan, verified, refused } = await build({ location, output, myid: 7 })
   expect(refused).toBeNull()
   expect(plan).toMatchObject({
     kind: 'snapshot build',
     base: {
-      snapshot: join(place, 'version-2/snapshot.69'),
+      snapshot: join(location, 'version-2/snapshot.69'),
       zxid: 0x73n,
       proof: { verdict: 'proved', fromZxid: 0x6an, toZxid: 0x73n, txns: 10, checked: 10, firstMismatch: null },
     },
@@ -55,13 +55,13 @@ test('the plan has the proof, and the directory has the files of a member', asyn
 })
 
 test('never lowers acceptedEpoch, and takes currentEpoch from the zxid', async () => {
-  const place = dataDir('3.9.5/ensemble/server.1')
-  const version2 = join(place, 'version-2')
+  const location = dataDir('3.9.5/ensemble/server.1')
+  const version2 = join(location, 'version-2')
   writeFileSync(join(version2, 'acceptedEpoch'), '9')
   writeFileSync(join(version2, 'currentEpoch'), '8')
-  writeFileSync(join(place, 'myid'), '1\n')
+  writeFileSync(join(location, 'myid'), '1\n')
   const output = join(scratch(), 'new')
-  const { plan } = await build({ place, output, keepEpoch: true })
+  const { plan } = await build({ location, output, keepEpoch: true })
   expect(readFileSync(join(output, 'version-2/acceptedEpoch'), 'utf8')).toBe('9')
   const epoch = (plan.base.zxid as bigint) >> 32n
   expect(readFileSync(join(output, 'version-2/currentEpoch'), 'utf8')).toBe(String(epoch))
@@ -71,18 +71,18 @@ test('never lowers acceptedEpoch, and takes currentEpoch from the zxid', async (
 test('restores to just before a deletion, and before a zxid', async () => {
   const output = join(scratch(), 'new')
   const path = '/app/queue/item-0000000001'
-  const { plan } = await planned({ place: EXAMPLES, output, at: { beforeDelete: path } })
+  const { plan } = await planned({ location: EXAMPLES, output, at: { beforeDelete: path } })
   expect(plan.base).toMatchObject({ zxid: 0xfn, moment: `just before 0x10, which deletes ${path}` })
-  expect((await planned({ place: EXAMPLES, output, at: { beforeZxid: 0x10n } })).plan.base.zxid).toBe(0xfn)
-  const none = await planned({ place: EXAMPLES, output, at: { beforeDelete: '/app' } })
+  expect((await planned({ location: EXAMPLES, output, at: { beforeZxid: 0x10n } })).plan.base.zxid).toBe(0xfn)
+  const none = await planned({ location: EXAMPLES, output, at: { beforeDelete: '/app' } })
   expect(none).toMatchObject({ refused: { code: 'refused.not-deleted' }, plan: { steps: [] } })
 })
 
 test('drops sessions with their ephemeral znodes and lists them; none becomes persistent', async () => {
   const output = join(scratch(), 'new')
-  const { plan } = await build({ place: EXAMPLES, output, sessions: 'drop' })
+  const { plan } = await build({ location: EXAMPLES, output, sessions: 'drop' })
   const kept = join(scratch(), 'kept')
-  await build({ place: EXAMPLES, output: kept })
+  await build({ location: EXAMPLES, output: kept })
   expect(plan.loses.znodes).toContain('/app/eph/open-a')
   const [without, all] = [await verifyOne(output), await verifyOne(kept)]
   expect(without).toMatchObject({ verdict: 'valid', sessions: 0, digest: { match: true } })
@@ -91,7 +91,7 @@ test('drops sessions with their ephemeral znodes and lists them; none becomes pe
 })
 
 test('writes the format of each release line and compression', { tags: ['slow'] }, async () => {
-  const place = dataDir()
+  const location = dataDir()
   const folder = scratch()
   for (const [zookeeper, format] of [
     ['3.4', '3.4'],
@@ -100,7 +100,7 @@ test('writes the format of each release line and compression', { tags: ['slow'] 
     ['3.9', '3.9'],
   ] as const) {
     const output = join(folder, zookeeper)
-    const { refused } = await build({ place, output, zookeeper })
+    const { refused } = await build({ location, output, zookeeper })
     // it holds containers and TTL znodes
     if (zookeeper === '3.4') expect(refused).toMatchObject({ code: 'refused.not-in-line' })
     else expect((await verifyOne(output)).format).toBe(format)
@@ -110,47 +110,51 @@ test('writes the format of each release line and compression', { tags: ['slow'] 
     ['snappy', '.snappy'],
   ] as const) {
     const output = join(folder, compression)
-    await build({ place, output, compression })
+    await build({ location, output, compression })
     expect(await verifyOne(join(output, `version-2/snapshot.73${suffix}`))).toMatchObject({
       verdict: 'valid',
       compression,
     })
     // and from there on: values are found in it
     const again = join(folder, `${compression}-again`)
-    await build({ place: output, logDir: join(place, 'version-2'), output: again })
+    await build({ location: output, logDir: join(location, 'version-2'), output: again })
     const { file: _, ...same } = await verifyOne(join(folder, '3.9'))
     expect(await verifyOne(again)).toMatchObject(same)
-    await expect(planned({ place, output: join(folder, 'x'), compression, zookeeper: '3.5' })).rejects.toMatchObject({
-      code: 'usage',
-    })
+    await expect(planned({ location, output: join(folder, 'x'), compression, zookeeper: '3.5' })).rejects.toMatchObject(
+      {
+        code: 'usage',
+      },
+    )
   }
-  await expect(planned({ place, output: join(folder, 'x'), zookeeper: '3.3' })).rejects.toMatchObject({ code: 'usage' })
+  await expect(planned({ location, output: join(folder, 'x'), zookeeper: '3.3' })).rejects.toMatchObject({
+    code: 'usage',
+  })
 })
 
 test('the output for servers without digests loads with any settings', async () => {
   const output = join(scratch(), 'new')
-  const place = scratch()
-  writeFileSync(join(place, 'snapshot.1'), snapshot([...BASE, node('/a')], { blocks: { digest: null } }))
-  const { verified } = await build({ place, output })
+  const location = scratch()
+  writeFileSync(join(location, 'snapshot.1'), snapshot([...BASE, node('/a')], { blocks: { digest: null } }))
+  const { verified } = await build({ location, output })
   expect(verified.find(({ check }) => check === 'loads')).toMatchObject({ ok: true })
   expect(await verifyOne(output)).toMatchObject({ serverAccepts: true, digest: null, lastZxid: null })
 })
 
 test('also refuses 3.4 for a tree that has only containers', async () => {
-  const place = scratch()
+  const location = scratch()
   const container = node('/c', { ephemeralOwner: -(2n ** 63n) })
-  writeFileSync(join(place, 'snapshot.1'), snapshot([...BASE, container]))
-  const { refused } = await planned({ place, output: join(place, 'new'), zookeeper: '3.4' })
+  writeFileSync(join(location, 'snapshot.1'), snapshot([...BASE, container]))
+  const { refused } = await planned({ location, output: join(location, 'new'), zookeeper: '3.4' })
   expect(refused).toMatchObject({ code: 'refused.not-in-line', counterexample: { containers: 1, ttls: 0 } })
 })
 
 test('refuses an undefined ACL, and restricts it to the superuser if the loss is accepted', async () => {
-  const place = scratch()
-  const output = join(place, 'new')
-  writeFileSync(join(place, 'snapshot.1'), snapshot([...BASE, node('/a', { aclRef: 99n })]))
-  const { refused } = await planned({ place, output })
+  const location = scratch()
+  const output = join(location, 'new')
+  writeFileSync(join(location, 'snapshot.1'), snapshot([...BASE, node('/a', { aclRef: 99n })]))
+  const { refused } = await planned({ location, output })
   expect(refused).toMatchObject({ code: 'refused.acls-lost', counterexample: { acl: 99n } })
-  await build({ place, output, acceptLoss: true })
+  await build({ location, output, acceptLoss: true })
   expect(await verifyOne(output)).toMatchObject({ verdict: 'valid', acls: 1, findings: [] })
 })
 
@@ -158,23 +162,23 @@ test('refuses a gap after the snapshot, between records, and just before the res
   const folder = scratch()
   const output = join(folder, 'new')
   // 0x43 to 0x184 are in no log
-  expect(await planned({ place: EXAMPLES, output, at: at(0x100n) })).toMatchObject({
+  expect(await planned({ location: EXAMPLES, output, at: at(0x100n) })).toMatchObject({
     refused: { code: 'refused.hole', counterexample: { after: 0x42n, before: 0x185n } },
   })
   const logs = join(folder, 'logs')
   mkdirSync(logs)
   for (const name of ['log.1', 'log.185']) cpSync(join(EXAMPLES, name), join(logs, name))
-  const inside = await planned({ place: logs, output })
+  const inside = await planned({ location: logs, output })
   expect(inside).toMatchObject({
     refused: { code: 'refused.hole', counterexample: { after: 0x42n, before: 0x185n } },
     plan: { steps: [], loses: { txns: 0x185 - 0x43, firstZxid: 0x43n, lastZxid: 0x184n } },
   })
   rmSync(join(logs, 'log.1'))
-  expect((await planned({ place: logs, output })).refused).toMatchObject({
+  expect((await planned({ location: logs, output })).refused).toMatchObject({
     code: 'refused.hole',
     counterexample: { after: 0n, before: 0x185n },
   })
-  const accepted = await build({ place: logs, output, acceptLoss: true })
+  const accepted = await build({ location: logs, output, acceptLoss: true })
   expect(accepted.findings).toContainEqual(expect.objectContaining({ code: 'tree.loss-accepted' }))
   expect(accepted.plan.base).toMatchObject({ proof: { verdict: 'differs', firstMismatch: { zxid: 0x185n } } })
   expect(accepted.verified[0]).toMatchObject({ check: 'digests', ok: false })
@@ -182,114 +186,119 @@ test('refuses a gap after the snapshot, between records, and just before the res
 })
 
 test('without a snapshot, the logs must start with the very first transaction', async () => {
-  const [folder, place] = [scratch(), scratch()]
+  const [folder, location] = [scratch(), scratch()]
   const output = join(folder, 'new')
-  await expect(planned({ place, output })).rejects.toMatchObject({ code: 'input.no-snapshots' })
+  await expect(planned({ location, output })).rejects.toMatchObject({ code: 'input.no-snapshots' })
   // of an old release, so no digest speaks against it
   const logs = join(FIXTURES, '3.5.10/ensemble/server.3/datalog/version-2')
-  for (const name of readdirSync(logs)) if (name.startsWith('log.2')) cpSync(join(logs, name), join(place, name))
+  for (const name of readdirSync(logs)) if (name.startsWith('log.2')) cpSync(join(logs, name), join(location, name))
   const hole = { code: 'refused.hole', counterexample: { after: 0n, before: 0x2_0000_0001n } }
-  expect((await planned({ place, output })).refused).toMatchObject(hole)
-  expect((await planned({ place, output, at: at(0x1_0000_0005n) })).refused).toMatchObject(hole)
+  expect((await planned({ location, output })).refused).toMatchObject(hole)
+  expect((await planned({ location, output, at: at(0x1_0000_0005n) })).refused).toMatchObject(hole)
 })
 
 test('refuses a snapshot that lacks transactions, and reports the first digest mismatch', async () => {
-  const place = dataDir()
+  const location = dataDir()
   const output = join(scratch(), 'new')
   // the tree of 0x49 under the name of a later one
-  cpSync(join(place, 'version-2/snapshot.49'), join(place, 'version-2/snapshot.69'))
-  const { refused, plan } = await planned({ place, output })
+  cpSync(join(location, 'version-2/snapshot.49'), join(location, 'version-2/snapshot.69'))
+  const { refused, plan } = await planned({ location, output })
   expect(refused).toMatchObject({
     code: 'refused.digest',
-    counterexample: { zxid: 0x6an, file: join(place, 'version-2/log.4a') },
+    counterexample: { zxid: 0x6an, file: join(location, 'version-2/log.4a') },
   })
   expect(plan.steps).toEqual([])
   expect(plan.base).toMatchObject({ proof: { verdict: 'differs', firstMismatch: { zxid: 0x6an } } })
 })
 
 test('a snapshot whose own digest is wrong is refused', async () => {
-  const place = scratch()
-  const output = join(place, 'new')
+  const location = scratch()
+  const output = join(location, 'new')
   const digest = { zxid: 1n, version: 2, value: 5n }
-  writeFileSync(join(place, 'snapshot.1'), snapshot(BASE, { blocks: { digest } }))
-  expect(await planned({ place, output })).toMatchObject({
-    refused: { code: 'refused.digest', counterexample: { file: join(place, 'snapshot.1'), zxid: 1n } },
+  writeFileSync(join(location, 'snapshot.1'), snapshot(BASE, { blocks: { digest } }))
+  expect(await planned({ location, output })).toMatchObject({
+    refused: { code: 'refused.digest', counterexample: { file: join(location, 'snapshot.1'), zxid: 1n } },
     plan: {
       base: { proof: { verdict: 'differs', text: expect.stringContaining("snapshot's digest does not match") } },
     },
   })
-  expect((await build({ place, output, acceptLoss: true })).verified[0]).toMatchObject({ check: 'digests', ok: false })
+  expect((await build({ location, output, acceptLoss: true })).verified[0]).toMatchObject({
+    check: 'digests',
+    ok: false,
+  })
 })
 
 test('uses the zxid of the digest of a fuzzy snapshot if the logs end earlier', async () => {
-  const place = scratch()
-  cpSync(join(EXAMPLES, 'snapshot.184'), join(place, 'snapshot.180'))
-  const { plan, refused } = await planned({ place, output: join(place, '../new-zkops-build') })
+  const location = scratch()
+  cpSync(join(EXAMPLES, 'snapshot.184'), join(location, 'snapshot.180'))
+  const { plan, refused } = await planned({ location, output: join(location, '../new-zkops-build') })
   expect(refused).toBeNull()
   expect(plan.base).toMatchObject({ zxid: 0x184n, proof: { verdict: 'proved', toZxid: 0x184n, txns: 0 } })
 })
 
 test('takes the zxid of a renamed snapshot from its trailer blocks', async () => {
   const folder = scratch()
-  const [place, output] = [join(folder, 'backup.bin'), join(folder, 'new')]
-  cpSync(join(EXAMPLES, 'snapshot.184'), place)
-  const { plan } = await planned({ place, output })
-  expect(plan.base).toMatchObject({ snapshot: place, zxid: 0x184n, proof: { verdict: 'proved' } })
-  const further = await planned({ place, logDir: join(EXAMPLES, 'log.185'), output })
+  const [location, output] = [join(folder, 'backup.bin'), join(folder, 'new')]
+  cpSync(join(EXAMPLES, 'snapshot.184'), location)
+  const { plan } = await planned({ location, output })
+  expect(plan.base).toMatchObject({ snapshot: location, zxid: 0x184n, proof: { verdict: 'proved' } })
+  const further = await planned({ location, logDir: join(EXAMPLES, 'log.185'), output })
   expect(further.plan.base).toMatchObject({ zxid: 0x1ban, proof: { verdict: 'proved', fromZxid: 0x185n } })
   const [old] = readdirSync(join(FIXTURES, '3.5.10/standalone/data/version-2')).filter((name) => /^snapshot/.test(name))
-  cpSync(join(FIXTURES, '3.5.10/standalone/data/version-2', old!), place)
-  await expect(planned({ place, output })).rejects.toMatchObject({ code: 'input.no-zxid', file: place })
-  writeFileSync(place, readFileSync(place).subarray(0, 100))
-  await expect(planned({ place, output })).rejects.toMatchObject({
+  cpSync(join(FIXTURES, '3.5.10/standalone/data/version-2', old!), location)
+  await expect(planned({ location, output })).rejects.toMatchObject({ code: 'input.no-zxid', file: location })
+  writeFileSync(location, readFileSync(location).subarray(0, 100))
+  await expect(planned({ location, output })).rejects.toMatchObject({
     code: 'input.no-snapshots',
-    message: expect.stringContaining(place),
+    message: expect.stringContaining(location),
   })
 })
 
 test('refuses damage before the restore point and ignores damage after it', async () => {
-  const place = dataDir()
+  const location = dataDir()
   const output = join(scratch(), 'new')
-  const file = join(place, 'version-2/log.6b')
+  const file = join(location, 'version-2/log.6b')
   const bytes = readFileSync(file)
   bytes[300]! ^= 1
   writeFileSync(file, bytes)
-  expect((await planned({ place, output })).refused).toMatchObject({ code: 'refused.damaged' })
-  expect((await planned({ place, output, at: at(0x60n) })).refused).toBeNull()
+  expect((await planned({ location, output })).refused).toMatchObject({ code: 'refused.damaged' })
+  expect((await planned({ location, output, at: at(0x60n) })).refused).toBeNull()
 })
 
 test('refuses a restore point beyond the logs, and an unverifiable fuzzy snapshot without logs', async () => {
-  const place = dataDir()
+  const location = dataDir()
   const output = join(scratch(), 'new')
-  expect((await planned({ place, output, at: at(0x74n) })).refused).toMatchObject({ code: 'refused.not-reached' })
-  for (const name of readdirSync(join(place, 'version-2'))) {
-    if (name.startsWith('log.')) rmSync(join(place, 'version-2', name))
+  expect((await planned({ location, output, at: at(0x74n) })).refused).toMatchObject({ code: 'refused.not-reached' })
+  for (const name of readdirSync(join(location, 'version-2'))) {
+    if (name.startsWith('log.')) rmSync(join(location, 'version-2', name))
   }
   // it went on to a session, which is no znode: exactly its own digest
-  expect((await planned({ place, output })).plan.base).toMatchObject({ zxid: 0x6an, proof: { verdict: 'proved' } })
+  expect((await planned({ location, output })).plan.base).toMatchObject({ zxid: 0x6an, proof: { verdict: 'proved' } })
   const old = dataDir('3.5.10/standalone')
   const alone = scratch()
   const newest = readdirSync(join(old, 'version-2')).findLast((name) => name.startsWith('snapshot.'))!
   cpSync(join(old, 'version-2', newest), join(alone, 'snapshot.5'))
-  expect((await planned({ place: alone, output })).refused).toMatchObject({ code: 'refused.fuzzy' })
+  expect((await planned({ location: alone, output })).refused).toMatchObject({ code: 'refused.fuzzy' })
 })
 
 test('refuses an existing output path, and one that a server reads', async () => {
-  const place = dataDir()
-  expect((await planned({ place, output: place })).refused).toMatchObject({ code: 'refused.target-exists' })
-  const inside = join(place, 'version-2/new')
-  expect((await planned({ place, output: inside })).refused).toMatchObject({ code: 'refused.server-directory' })
-  await expect(planned({ place: join(place, 'nothing'), output: 'x' })).rejects.toMatchObject({ code: 'input.missing' })
+  const location = dataDir()
+  expect((await planned({ location, output: location })).refused).toMatchObject({ code: 'refused.target-exists' })
+  const inside = join(location, 'version-2/new')
+  expect((await planned({ location, output: inside })).refused).toMatchObject({ code: 'refused.server-directory' })
+  await expect(planned({ location: join(location, 'nothing'), output: 'x' })).rejects.toMatchObject({
+    code: 'input.missing',
+  })
 })
 
 test('detects input that was truncated, and leaves no output', async () => {
-  const place = dataDir()
+  const location = dataDir()
   const folder = scratch()
-  const change = await planned({ place, output: join(folder, 'new') })
-  const file = join(place, 'version-2/snapshot.69')
+  const change = await planned({ location, output: join(folder, 'new') })
+  const file = join(location, 'version-2/snapshot.69')
   writeFileSync(file, readFileSync(file).subarray(0, 1000))
   await expect(change.apply()).rejects.toMatchObject({ code: 'stopped.input-changed' })
-  const other = await planned({ place: dataDir(), output: join(folder, 'new') })
+  const other = await planned({ location: dataDir(), output: join(folder, 'new') })
   const source = (other.plan.base.logs as string[]).at(-1)!.replace(/log\.6b$/, 'snapshot.69')
   writeFileSync(
     source,
@@ -302,7 +311,9 @@ test('detects input that was truncated, and leaves no output', async () => {
 test('the proof says why some digests were not compared', () => {
   const proof = { fromZxid: 1n, txns: 19, checked: 6, explained: [], firstMismatch: null }
   const tree = { kernel: { state: () => ({ undigested: 0 }) } }
-  const restored = { tree, snapshot: null, proof, past: null, sources: [] } as unknown as Parameters<typeof proofOf>[0]
+  const restored = { tree, snapshot: null, proof, olderReplay: null, sources: [] } as unknown as Parameters<
+    typeof proofOf
+  >[0]
   expect(proofOf(restored, 19n).text).toContain('(6 compared; the other 13 overlap the snapshot or have no digest)')
 })
 
@@ -310,6 +321,10 @@ test('dropping sessions removes an ephemeral of server 255, whose owner looks li
   const [place, id] = [scratch(), BigInt.asIntN(64, 0xff00_0012_3456_0000n)]
   const nodes = [...BASE, node('/owned', { ephemeralOwner: id }), node('/ttl', { ephemeralOwner: id + 1n })]
   writeFileSync(join(place, 'snapshot.1'), snapshot(nodes, { sessions: [{ id, timeoutMs: 1000 }] }))
-  const { plan } = await build({ place: join(place, 'snapshot.1'), output: join(scratch(), 'new'), sessions: 'drop' })
+  const { plan } = await build({
+    location: join(place, 'snapshot.1'),
+    output: join(scratch(), 'new'),
+    sessions: 'drop',
+  })
   expect(plan.loses.znodes).toEqual(['/owned'])
 })

@@ -32,9 +32,9 @@ function write(bytes: Uint8Array, name = 'snapshot.1'): string {
   return file
 }
 
-function plan(place: string, more: Partial<ConvertOptions> = {}) {
+function plan(location: string, more: Partial<ConvertOptions> = {}) {
   return planConvert({
-    place,
+    location,
     output: join(folder, `out-${made++}`),
     keep: [],
     prune: [],
@@ -54,10 +54,10 @@ async function convert(place: string, more: Partial<ConvertOptions> = {}): Promi
   return change.plan.steps[0]!.target
 }
 
-async function nodes(place: string): Promise<readonly string[]> {
+async function nodes(location: string): Promise<readonly string[]> {
   const lines: string[] = []
   const common = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
-  for await (const part of dumpSnapshot({ ...common, place })) {
+  for await (const part of dumpSnapshot({ ...common, location })) {
     if (part.kind !== 'nodes') continue
     for (let row = 0; row < part.count; row++) lines.push(JSON.stringify(nodeJson(part, row, { data: true })))
   }

@@ -25,7 +25,7 @@ async function readDamaged(bytes: Uint8Array, name: string) {
   let dumped = 0
   let readable = true
   const options = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
-  for await (const part of dumpSnapshot({ ...options, place: file })) {
+  for await (const part of dumpSnapshot({ ...options, location: file })) {
     if (part.kind === 'nodes') {
       for (let row = 0; row < part.count; row++) JSON.stringify(nodeJson(part, row, { data: true }))
       dumped += part.count

@@ -9,7 +9,7 @@ import { basename, dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OPEN_ACL } from '../../../src/formats/snapshot/acls.ts'
 import { NodeIndex } from '../../../src/formats/snapshot/node-index.ts'
-import type { TreePlace } from '../../../src/input/open.ts'
+import type { TreeLocation } from '../../../src/input/open.ts'
 import { diffSnapshots } from '../../../src/operations/snapshot/diff/diff.ts'
 import { dumpSnapshot } from '../../../src/operations/snapshot/dump.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
@@ -42,23 +42,23 @@ function write(bytes: Uint8Array, name = 'snapshot.1'): string {
 
 const COMMON = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
 
-async function diff(before: string | TreePlace, after: string | TreePlace, stat = false) {
+async function diff(before: string | TreeLocation, after: string | TreeLocation, stat = false) {
   const lines: Line[] = []
   const style = createStyle({ color: false, unicode: false })
   const line = changeLine({ format: 'jsonl', style, data: true, dataWidth: 40 })
   const result = await diffSnapshots({
     ...COMMON,
-    before: typeof before === 'string' ? { place: before } : before,
-    after: typeof after === 'string' ? { place: after } : after,
+    before: typeof before === 'string' ? { location: before } : before,
+    after: typeof after === 'string' ? { location: after } : after,
     stat,
     onChange: (change) => lines.push(JSON.parse(line(change)) as Line),
   })
   return { result, lines }
 }
 
-async function nodes(place: string): Promise<Map<string, Line>> {
+async function nodes(location: string): Promise<Map<string, Line>> {
   const all = new Map<string, Line>()
-  for await (const part of dumpSnapshot({ ...COMMON, place })) {
+  for await (const part of dumpSnapshot({ ...COMMON, location })) {
     if (part.kind !== 'nodes') continue
     for (let row = 0; row < part.count; row++) {
       const { kind: _, path, ...fields } = JSON.parse(JSON.stringify(nodeJson(part, row, { data: true }))) as Line
@@ -146,7 +146,7 @@ describe('snapshots of real servers', () => {
       const zxid = zxidOf(file)
       // a fuzzy one holds effects of transactions behind its zxid
       if (file === first || (await verifyOne(file)).fuzzy !== null) continue
-      const before = { place: first, at: { zxid }, logDir }
+      const before = { location: first, at: { zxid }, logDir }
       const { result, lines } = await diff(before, file, true)
       // what servers keep for themselves: their configuration, usage beside quotas
       const paths = lines.map(({ path }) => path as string)
@@ -156,7 +156,7 @@ describe('snapshots of real servers', () => {
     }
     // the only later one there is fuzzy
     if (version !== '3.4.14') expect(compared).toBeGreaterThan(0)
-    const [moved, latest] = [{ place: first }, { place: data, logDir }]
+    const [moved, latest] = [{ location: first }, { location: data, logDir }]
     const { result } = await diff(moved, latest)
     expect(result.added).toBeGreaterThan(0)
     expect((await diff(latest, moved)).result).toMatchObject({ added: result.removed, removed: result.added })
@@ -336,7 +336,7 @@ describe('generated snapshots', () => {
     expect(index.find(11, 22, (offset) => offset === 200)).toBe(1)
     expect(index.find(11, 22, () => false)).toBe(-1)
     expect(index.find(11, 23, () => true)).toBe(-1)
-    expect([index.see(1), index.see(1), [...index.unseen()]]).toEqual([true, false, [0, 2]])
+    expect([index.markSeen(1), index.markSeen(1), [...index.unseen()]]).toEqual([true, false, [0, 2]])
     expect(index.offset(1)).toBe(200)
   })
 })

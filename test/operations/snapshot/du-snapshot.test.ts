@@ -12,8 +12,8 @@ import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
 
 const { signal } = new AbortController()
 const common = { juteMaxbuffer: 1_048_575, signal, progress: noProgress }
-const du = (place: string, more: Partial<DuSnapshotOptions> = {}) =>
-  duSnapshot({ place, path: '/', depth: 2, ...common, ...more })
+const du = (location: string, more: Partial<DuSnapshotOptions> = {}) =>
+  duSnapshot({ location, path: '/', depth: 2, ...common, ...more })
 
 /** Of equal sizes any may come first, or be the one that is still listed. */
 function sorted({ largest, widest, ...usage }: DiskUsage) {
@@ -28,7 +28,7 @@ function sorted({ largest, widest, ...usage }: DiskUsage) {
 test('streaming a snapshot gives the same usage as loading its tree', { tags: ['slow'] }, async () => {
   let cases = 0
   for (const { file } of fixtureSnapshots()) {
-    const look = await openOfflineTree({ place: file, ...common })
+    const look = await openOfflineTree({ location: file, ...common })
     const paths = ['/', '/app', '/zookeeper', '/app/data'].filter((path) => look.tree.lookup(path) !== undefined)
     for (const path of paths) {
       for (const depth of [0, 1, 3, 50]) {
@@ -114,7 +114,7 @@ test('the streamed export equals the export of the tree', { tags: ['slow'] }, as
   const ncdu = { file: join(folder, 'ours.ncdu'), version: '1' }
   const theirs = { file: join(folder, 'tree.ncdu'), version: '1' }
   for (const file of [made, ...fixtureSnapshots().map((one) => one.file)]) {
-    const look = await openOfflineTree({ place: file, ...common })
+    const look = await openOfflineTree({ location: file, ...common })
     for (const path of ['/', '/n', '/d/d', '/app', '/app/data', '/last'].filter((one) => look.tree.lookup(one))) {
       await du(file, { path, ncdu })
       await writeNcdu(look, path, theirs)
@@ -129,7 +129,7 @@ test('the streamed export equals the export of the tree', { tags: ['slow'] }, as
 
 test('counts the unlisted children', async () => {
   const file = join(FIXTURES, 'examples/snapshot.184')
-  const look = await openOfflineTree({ place: file, ...common })
+  const look = await openOfflineTree({ location: file, ...common })
   for (const top of [1, 2, 5]) {
     const { usage } = await du(file, { depth: 1, top })
     const whole = await diskUsage(look, { path: '/', depth: 1, top })

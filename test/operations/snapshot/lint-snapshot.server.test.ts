@@ -37,8 +37,8 @@ function write(bytes: Uint8Array, name = 'snapshot.1'): string {
 const COMMON = { signal: new AbortController().signal, progress: noProgress }
 const valid = new Ajv2020({ strict: false }).compile(await SCHEMAS['snapshot-lint']!())
 
-async function lint(place: string, juteMaxbuffer = 1_048_575) {
-  const result = await lintSnapshot({ ...COMMON, place, juteMaxbuffer })
+async function lint(location: string, juteMaxbuffer = 1_048_575) {
+  const result = await lintSnapshot({ ...COMMON, location, juteMaxbuffer })
   const json = JSON.parse(jsonText(result)) as unknown
   expect(valid(json), JSON.stringify(valid.errors)).toBe(true)
   for (const { code } of result.findings) expect((await explain(code)).code).toBe(code)
@@ -248,12 +248,12 @@ test('damage is an error with its location', async () => {
       const at = Math.floor(random() * bytes.length)
       const damaged = Buffer.from(bytes)
       damaged[at]! ^= 1 << Math.floor(random() * 8)
-      const place = write(i % 3 === 0 ? damaged.subarray(0, at) : damaged, basename(file))
-      const outcome = await lintSnapshot({ ...COMMON, place, juteMaxbuffer: 1_048_575 }).catch(
+      const location = write(i % 3 === 0 ? damaged.subarray(0, at) : damaged, basename(file))
+      const outcome = await lintSnapshot({ ...COMMON, location, juteMaxbuffer: 1_048_575 }).catch(
         (error: ZkopsError) => error,
       )
       // flips in a gzip header change nothing
-      if (outcome instanceof Error) expect(outcome).toMatchObject({ code: 'input.damaged-snapshot', file: place })
+      if (outcome instanceof Error) expect(outcome).toMatchObject({ code: 'input.damaged-snapshot', file: location })
       else expect([file, at, outcome.nodes]).toEqual([file, at, (await lint(file)).nodes])
     }
   }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { NO_HISTORY, remembered } from '../../../src/operations/ensemble/top/history.ts'
+import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
 import { firstView, type TopView } from '../../../src/operations/ensemble/top/view.ts'
 import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
@@ -12,14 +12,14 @@ const COLOR = createStyle({ color: true, unicode: true })
 const VIEW = firstView({ sort: 'id', filter: '', clients: true })
 
 /** As if the same ensemble had been looked at some times before, with growing load. */
-function picture(look: TopSample) {
+function picture(sample: TopSample) {
   let history = NO_HISTORY
   for (const part of [0.1, 0.4, 0.2, 1]) {
     const scaled = (value: number | null) => (value === null ? null : value * part)
-    const members = look.members.map((one) => ({ ...one, requestsPerS: scaled(one.requestsPerS) }))
-    history = remembered(history, { ...look, members, requestsPerS: scaled(look.requestsPerS) })
+    const members = sample.members.map((one) => ({ ...one, requestsPerS: scaled(one.requestsPerS) }))
+    history = appendSample(history, { ...sample, members, requestsPerS: scaled(sample.requestsPerS) })
   }
-  return { look, history, everyMs: 2000 }
+  return { sample, history, everyMs: 2000 }
 }
 
 const frame = (look: TopSample, view: Partial<TopView> = {}, size = { columns: 79, rows: 24 }, style = UNICODE) =>
@@ -27,7 +27,7 @@ const frame = (look: TopSample, view: Partial<TopView> = {}, size = { columns: 7
 
 describe('a frame', () => {
   test('of 80 × 24', () => {
-    const { lines, beyond } = frame(topLook())
+    const { lines, hiddenLines } = frame(topLook())
     expect(`\n${lines.join('\n')}`).toMatchInlineSnapshot(`
       "
       zkops top  prod                                            12:03:44Z  every 2 s
@@ -55,7 +55,7 @@ describe('a frame', () => {
 
       q quit  s sort  r reverse  / filter  p pause  c clients  h help"
     `)
-    expect([lines.length, beyond]).toEqual([24, 0])
+    expect([lines.length, hiddenLines]).toEqual([24, 0])
   })
 
   test('wide, without Unicode', () => {
@@ -223,9 +223,9 @@ test('scrolling reaches every row', () => {
   const seen = new Set<string>()
   let scroll = 0
   for (;;) {
-    const { lines, page, beyond } = frame(topLook({ members }), { scroll })
+    const { lines, page, hiddenLines } = frame(topLook({ members }), { scroll })
     for (const line of lines) for (const [name] of line.matchAll(/zk\d+|10\.1\.0\.\d/g)) seen.add(name)
-    if (scroll >= beyond) break
+    if (scroll >= hiddenLines) break
     scroll += page
   }
   expect(seen.size).toBe(62)

@@ -50,7 +50,7 @@ async function bothWays(file: string, form: Form): Promise<{ fast: string; plain
     return form.format === 'csv' ? csv.line(part, row) : text.line(part, row)
   }
   let plain = form.format === 'csv' ? csv.header : ''
-  const options = { places: [file], filter: {}, juteMaxbuffer: 1_048_575, progress: noProgress }
+  const options = { logPaths: [file], filter: {}, juteMaxbuffer: 1_048_575, progress: noProgress }
   for await (const part of dumpLogs({ ...options, signal: new AbortController().signal })) {
     if (part.kind !== 'records') continue
     render.records(part)
@@ -243,7 +243,7 @@ test('the toolkit format replaces malformed UTF-8 like the plain writer, at any 
   const render = dumpRenderer({ format: 'toolkit', style, data: true, dataWidth: 0 }, (chunk) =>
     chunks.push(Buffer.from(chunk)),
   )
-  const options = { places: [written(txns)], filter: {}, juteMaxbuffer: 1_048_575, progress: noProgress }
+  const options = { logPaths: [written(txns)], filter: {}, juteMaxbuffer: 1_048_575, progress: noProgress }
   for await (const part of dumpLogs({ ...options, signal: new AbortController().signal })) {
     if (part.kind === 'records') render.records(part)
   }

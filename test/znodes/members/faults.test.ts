@@ -48,7 +48,7 @@ async function compare(...given: Quirks[]) {
   quirks.splice(0, quirks.length, ...given)
   const answer = { state: 'following', version: '3.8.6', metrics: new Map() }
   const members = [1, 2, 3].map(
-    (id) => ({ place: { id, host: 'zk', clientPort: id }, answer }) as unknown as ObservedMember,
+    (id) => ({ address: { id, host: 'zk', clientPort: id }, answer }) as unknown as ObservedMember,
   )
   const target = { tls: null, flags: '', timeoutMs: 1000 } as Target
   const trees = await compareTrees(members, { path: '/' }, { target, auth: null, signal: new AbortController().signal })
@@ -63,7 +63,7 @@ test('a znode that one member cannot serve is a difference, but does not justify
   const result = await compare({ '/a': LOST })
   expect(result).toMatchObject({
     verdict: 'different',
-    odd: ['1'],
+    divergent: ['1'],
     replaceable: [],
     paths: ['/a'],
     codes: ['unservable 1'],
@@ -93,7 +93,7 @@ test.each<[string, Quirks[], string, string[]]>([
 })
 
 test('reports that a release without digests cannot be compared', () => {
-  const members = [1, 2].map((id) => ({ place: { id, host: 'zk' }, answer: {} }) as unknown as ObservedMember)
+  const members = [1, 2].map((id) => ({ address: { id, host: 'zk' }, answer: {} }) as unknown as ObservedMember)
   const evidence = ['1', '2'].map((name) => ({ name, zxid: 9n, line: '3.5', digests: new Map() }))
   const verdict = judgeData(evidence)
   const [finding] = dataFindings({ members, evidence, sampled: verdict, trees: null, verdict }, { flags: '' } as Target)

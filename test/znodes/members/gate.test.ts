@@ -18,7 +18,7 @@ function comparisonOf(letters: string): MemberComparison {
     digests: letter === '-' ? undefined : new Map([[128n, BigInt(letter.toLowerCase().charCodeAt(0))]]),
   }))
   const members = evidence.map(
-    (_, i) => ({ place: { id: i + 1 }, answer: null, failures: [] }) as unknown as ObservedMember,
+    (_, i) => ({ address: { id: i + 1 }, answer: null, failures: [] }) as unknown as ObservedMember,
   )
   const verdict = judgeData(evidence)
   return { members, evidence, sampled: verdict, trees: null, verdict }
@@ -38,9 +38,9 @@ test.each([
   ['restarts one of three that all differ', 'abc', [3], [], [], false],
   ['restarts a member that differs from one other', 'a-b', [3], [], [], false],
   ['relies on observers for a majority', 'abAA', [2], [], [], false],
-])('a change that %s', (_, letters, leaving, gaining, differing, cures) => {
-  const answer = checkResultFor(comparisonOf(letters), { target, leaving, gaining })
-  expect(answer).toMatchObject({ answer: 'no', differing, cures })
+])('a change that %s', (_, letters, leaving, newVoters, differing, resolvesDivergence) => {
+  const answer = checkResultFor(comparisonOf(letters), { target, leaving, newVoters })
+  expect(answer).toMatchObject({ answer: 'no', differing, resolvesDivergence })
   expect(answer.detail).toContain('"zkops ensemble divergence --trees --connect zk1:2181"')
 })
 
@@ -49,8 +49,13 @@ test.each([
   ['aa-', 'unknown', 'cannot compare server 3: the server does not respond'],
   ['', 'unknown', 'there is only one member'],
 ])('members "%s" give %s', (letters, answer, detail) => {
-  const request = { target, leaving: [3], gaining: [] }
-  expect(checkResultFor(comparisonOf(letters), request)).toEqual({ answer, detail, differing: [], cures: false })
+  const request = { target, leaving: [3], newVoters: [] }
+  expect(checkResultFor(comparisonOf(letters), request)).toEqual({
+    answer,
+    detail,
+    differing: [],
+    resolvesDivergence: false,
+  })
 })
 
 test('the gate reads small trees, and the servers that gain a vote do not count toward a majority', async () => {
@@ -58,6 +63,6 @@ test('the gate reads small trees, and the servers that gain a vote do not count 
   vi.mocked(compareMembers).mockResolvedValue(comparison)
   const { members } = comparison
   const { signal } = new AbortController()
-  expect((await checkMemberData({ target, members, leaving: [], gaining: [3], signal })).answer).toBe('no')
+  expect((await checkMemberData({ target, members, leaving: [], newVoters: [3], signal })).answer).toBe('no')
   expect(compareMembers).toHaveBeenCalledWith(members, { target, depth: 'small-trees', joiners: [members[2]], signal })
 })

@@ -30,7 +30,7 @@ interface Exports {
     to: number,
     before: number,
     limit: number,
-    most: number,
+    maxLength: number,
     digest: number,
     table: number,
     capacity: number,
@@ -57,8 +57,8 @@ interface Exports {
     count: number,
     base: number,
     depth: number,
-    mostChildren: number,
-    mostBytes: number,
+    maxChildren: number,
+    maxBytes: number,
   ): number
 }
 
@@ -77,8 +77,8 @@ export function createWasmSnapshotKernel(): SnapshotKernel | undefined {
   return {
     ...memory,
     begin: () => kernel.begin(),
-    frame: (from, to, before, { limit, most, digest }) =>
-      kernel.frame(from, to, before, limit, most, digest ? 1 : 0, TABLE_AT, ROWS),
+    frame: (from, to, before, { limit, maxLength, digest }) =>
+      kernel.frame(from, to, before, limit, maxLength, digest ? 1 : 0, TABLE_AT, ROWS),
     stopKind: () => kernel.stopKind.value as NodeStop,
     stopAt: () => kernel.stopAt.value >>> 0,
     adler32: (at, length, start) => kernel.adler32(at, length, start) >>> 0,
@@ -96,8 +96,8 @@ export function createWasmSnapshotKernel(): SnapshotKernel | undefined {
 function usageCounter(kernel: Exports): UsageCounter {
   return {
     numbers: () => new Float64Array(kernel.memory.buffer, kernel.usageAt(), USAGE_NUMBERS),
-    count: (row, count, { base, depth, mostChildren, mostBytes }) =>
-      kernel.countQuiet(TABLE_AT, row, count, base, depth, mostChildren, mostBytes),
+    count: (row, count, { base, depth, maxChildren, maxBytes }) =>
+      kernel.countQuiet(TABLE_AT, row, count, base, depth, maxChildren, maxBytes),
   }
 }
 

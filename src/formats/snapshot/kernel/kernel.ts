@@ -32,7 +32,7 @@ export interface FrameOptions {
   /** The longest string that a server accepts. Longer ones are flagged OVER_LIMIT. */
   readonly limit: number
   /** The longest string length that is considered valid. */
-  readonly most: number
+  readonly maxLength: number
   /** Add the nodes to the digest. */
   readonly digest: boolean
 }

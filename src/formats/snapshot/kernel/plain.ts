@@ -67,7 +67,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
       digest = 0n
       asciiDigest = 0n
     },
-    frame(from, to, previousStart, { limit, most, digest: wanted }) {
+    frame(from, to, previousStart, { limit, maxLength, digest: wanted }) {
       const { bytes, view } = memory
       let at = from
       let before = previousStart
@@ -76,7 +76,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
         if (to - at < 4) return NODE_STOP.needMore
         const pathLength = view.getUint32(at)
         if (pathLength === 0xffffffff) return NODE_STOP.nullPath
-        if (pathLength > most) return NODE_STOP.badPathLength
+        if (pathLength > maxLength) return NODE_STOP.badPathLength
         const path = at + 4
         if (path + pathLength > to) return NODE_STOP.needMore
         if (pathLength === 1 && bytes[path] === SLASH) return NODE_STOP.end
@@ -84,7 +84,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
         if (to - dataAt < 4) return NODE_STOP.needMore
         const stored = view.getUint32(dataAt)
         const dataLength = stored === 0xffffffff ? 0 : stored
-        if (dataLength > most) return NODE_STOP.badDataLength
+        if (dataLength > maxLength) return NODE_STOP.badDataLength
         const aclAt = dataAt + 4 + dataLength
         if (aclAt + 68 > to) return NODE_STOP.needMore
         const parentLength = parentLengthOf(path, pathLength)
@@ -140,5 +140,8 @@ function isConfig(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 function highest(initial: bigint | null, ...values: readonly bigint[]): bigint | null {
-  return values.reduce((most: bigint | null, value) => (most === null || value > most ? value : most), initial)
+  return values.reduce(
+    (maxLength: bigint | null, value) => (maxLength === null || value > maxLength ? value : maxLength),
+    initial,
+  )
 }

@@ -36,7 +36,7 @@ export interface UsageCounter {
   numbers(): Float64Array
   /**
    * Counts rows [row, count) of the kernel's table and returns the first one that the caller must handle: a level up to
-   * `depth`, a value above `mostBytes`, or a parent that exceeds `mostChildren`. `base` is the depth of level 0.
+   * `depth`, a value above `maxBytes`, or a parent that exceeds `maxChildren`. `base` is the depth of level 0.
    */
   count(row: number, count: number, limits: UsageLimits): number
 }
@@ -44,6 +44,6 @@ export interface UsageCounter {
 export interface UsageLimits {
   readonly base: number
   readonly depth: number
-  readonly mostChildren: number
-  readonly mostBytes: number
+  readonly maxChildren: number
+  readonly maxBytes: number
 }

@@ -40,7 +40,7 @@ const INITIAL_ACL_BYTES = 1 << 12
 const SEARCH_BYTES = 1 << 20
 const SLASH = 0x2f
 const MAX_ENTRIES = 1 << 22
-const MAX_ACLS_OF_A_LIST = 1000
+const MAX_ENTRIES_PER_ACL = 1000
 const MAX_TEXT = 1 << 16
 const SESSIONS_AT = SNAPSHOT_HEADER_BYTES + 4
 /** The size of an empty root: path length, data length, ACL reference and stat. */
@@ -57,7 +57,7 @@ export async function readFront(
 ): Promise<Front> {
   const front = new FrontReader(kernel, input, maxLength)
   const header = await front.header()
-  const storedParts = await front.asItStands()
+  const storedParts = await front.readAsStored()
   const leadsToRoot = storedParts !== undefined && (trusted || (await front.isRoot(storedParts.end)))
   if (leadsToRoot) return front.done(header, storedParts, 'whole', 'whole')
   const root = await front.findRoot()
@@ -66,7 +66,7 @@ export async function readFront(
     if (storedParts !== undefined) return front.done(header, await front.beforeNode(storedParts), 'whole', 'whole')
     return front.done(header, { sessions: 0, lists: [], end: SNAPSHOT_HEADER_BYTES }, 'lost', 'lost')
   }
-  return front.upTo(root, header)
+  return front.recoverBeforeRoot(root, header)
 }
 
 interface Parts {
@@ -81,12 +81,12 @@ interface Parts {
 class FrontReader {
   private readonly kernel: SnapshotKernel
   private readonly input: SnapshotInput
-  private readonly most: number
+  private readonly maxLength: number
 
   constructor(kernel: SnapshotKernel, input: SnapshotInput, maxLength: number) {
     this.kernel = kernel
     this.input = input
-    this.most = maxLength
+    this.maxLength = maxLength
   }
 
   async header(): Promise<Front['header']> {
@@ -95,7 +95,7 @@ class FrontReader {
     return magic === SNAPSHOT_MAGIC && version === 2 && dbId === -1n ? 'whole' : 'mended'
   }
 
-  async asItStands(): Promise<Parts | undefined> {
+  async readAsStored(): Promise<Parts | undefined> {
     const sessions = await this.intAt(SNAPSHOT_HEADER_BYTES)
     if (sessions === undefined || sessions < 0 || sessions > MAX_ENTRIES) return undefined
     const at = SESSIONS_AT + sessions * SESSION_BYTES
@@ -116,26 +116,26 @@ class FrontReader {
   async beforeNode(parts: Parts): Promise<Parts> {
     for (let end = parts.end; end > parts.end - 4; end--) {
       const length = await this.intAt(end)
-      if (length === undefined || length < 2 || length > this.most) continue
+      if (length === undefined || length < 2 || length > this.maxLength) continue
       if ((await this.pathAt(end, length)) !== undefined) return { ...parts, end }
     }
     return parts
   }
 
   /** Whether a root starts here, followed directly by a znode or the end marker. */
-  async isRoot(offset: number, maxLength = this.most): Promise<boolean> {
-    const root = await this.look(offset, 8)
+  async isRoot(offset: number, maxLength = this.maxLength): Promise<boolean> {
+    const root = await this.peek(offset, 8)
     if (root === undefined || root.view.getUint32(root.at) !== 0) return false
     const end = nodeEnd(root.view, root.at, 0, maxLength)
     if (end === undefined) return false
     const rootEnd = offset + end - root.at
-    const stat = await this.look(rootEnd - AFTER_DATA_BYTES, AFTER_DATA_BYTES)
+    const stat = await this.peek(rootEnd - AFTER_DATA_BYTES, AFTER_DATA_BYTES)
     if (stat === undefined || !this.isRootStat(stat.view, stat.at)) return false
-    const next = await this.look(rootEnd, 4)
+    const next = await this.peek(rootEnd, 4)
     const length = next?.view.getInt32(next.at)
     if (length === undefined || length < 1 || length > maxLength) return false
     if (length === 1) {
-      const end = await this.look(rootEnd + 4, 1)
+      const end = await this.peek(rootEnd + 4, 1)
       return end?.bytes[end.at] === SLASH
     }
     const path = await this.pathAt(rootEnd, length)
@@ -151,14 +151,14 @@ class FrontReader {
 
   /** The root is created without a transaction, so its czxid is 0. */
   private isRootStat(view: DataView, at: number): boolean {
-    const bounds = { most: this.most, mostEpoch: 0x7fffffff, lastAcl: 0 }
+    const bounds = { maxLength: this.maxLength, maxEpoch: 0x7fffffff, lastAcl: 0 }
     return view.getBigInt64(at + 8) === 0n && plausibleStat(view, at, bounds)
   }
 
   /** Finds the first root after the header. */
   async findRoot(): Promise<number | undefined> {
     for (let from = SESSIONS_AT; from < MAX_FRONT; from += SEARCH_BYTES) {
-      const piece = await this.input.lookUpTo(from - this.input.offset, SEARCH_BYTES + MIN_ROOT_BYTES)
+      const piece = await this.input.peekUpTo(from - this.input.offset, SEARCH_BYTES + MIN_ROOT_BYTES)
       for (const at of this.maybeRoots(piece)) {
         const offset = from + at - piece.at
         if (await this.isRoot(offset, MAX_ROOT)) return offset
@@ -185,7 +185,7 @@ class FrontReader {
   }
 
   /** The parts before the root at `end`. */
-  async upTo(end: number, header: Front['header']): Promise<Front> {
+  async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
     await this.has(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)
     const counted =
@@ -250,13 +250,13 @@ class FrontReader {
   ): Promise<{ ref: bigint; list: NonNullable<AclList>; end: number } | undefined> {
     for (let count = INITIAL_ACL_BYTES; offset - this.input.offset < MAX_FRONT; count *= 8) {
       const wanted = Math.min(count, (end ?? Number.POSITIVE_INFINITY) - offset)
-      const { bytes, at, count: available } = await this.input.lookUpTo(offset - this.input.offset, wanted)
+      const { bytes, at, count: available } = await this.input.peekUpTo(offset - this.input.offset, wanted)
       const reader = juteReader(bytes, at, at + Math.max(0, available))
       try {
         const ref = reader.long()
         if (ref < 1n || ref > 1n << 40n) return undefined
         const list = readAcls(reader)
-        if (list === null || list.length > MAX_ACLS_OF_A_LIST || !list.every(isPlausible)) return undefined
+        if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
         const kept = list.map((acl) => ({ ...acl, scheme: acl.scheme!.slice(), id: acl.id!.slice() }))
         return { ref, list: kept, end: offset + reader.at - at }
       } catch (error) {
@@ -269,12 +269,12 @@ class FrontReader {
   }
 
   private async intAt(offset: number): Promise<number | undefined> {
-    const found = await this.look(offset, 4)
+    const found = await this.peek(offset, 4)
     return found?.view.getInt32(found.at)
   }
 
-  private look(offset: number, count: number): Promise<PeekedBytes | undefined> {
-    return this.input.look(offset - this.input.offset, count)
+  private peek(offset: number, count: number): Promise<PeekedBytes | undefined> {
+    return this.input.peek(offset - this.input.offset, count)
   }
 
   private has(offset: number): Promise<boolean> {

@@ -7,7 +7,7 @@ import type { SnapshotInput } from '../input.ts'
 import type { SnapshotKernel } from '../kernel/kernel.ts'
 import { pathLength, peekNode, plausibleEnd } from '../large-node.ts'
 import { type NodeBounds, plausiblePath } from '../plausible.ts'
-import { SEAL_BYTES, TRAILER_BYTES } from '../trailer.ts'
+import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
 
 export type Found = 'node' | 'end'
 
@@ -63,11 +63,11 @@ export class NodeSearch {
   /** Classifies the bytes that are `skip` bytes ahead. */
   async foundAt(skip: number): Promise<Found | undefined> {
     const { input, options } = this
-    const start = await input.look(skip, END_BYTES)
+    const start = await input.peek(skip, END_BYTES)
     if (start === undefined) return undefined
     const length = start.view.getUint32(start.at)
     if (length === 1) return (await this.isEnd(skip, false)) ? 'end' : undefined
-    if (length === 0 || length > options.most) return undefined
+    if (length === 0 || length > options.maxLength) return undefined
     // Check the leading slash before reading any further.
     if (start.bytes[start.at + 4] !== SLASH) return undefined
     const end = await plausibleEnd(input, skip, length, options)
@@ -78,19 +78,19 @@ export class NodeSearch {
   async isEnd(skip: number, expected: boolean): Promise<boolean> {
     const { input, options } = this
     if (expected && options.trusted) return true
-    const more = (await input.look(skip, END_BYTES + TRAILER_BYTES + 1)) !== undefined
+    const more = (await input.peek(skip, END_BYTES + TRAILER_BYTES + 1)) !== undefined
     if (!more && expected) return true
-    const seal = await input.look(skip, END_BYTES + SEAL_BYTES)
-    if (seal === undefined) return false
+    const checksum = await input.peek(skip, END_BYTES + SNAPSHOT_CHECKSUM_BYTES)
+    if (checksum === undefined) return false
     const isSlash = (position: number) =>
-      seal.view.getUint32(position) === 1 && seal.view.getUint8(position + 4) === SLASH
-    return isSlash(seal.at) && isSlash(seal.at + END_BYTES + 8)
+      checksum.view.getUint32(position) === 1 && checksum.view.getUint8(position + 4) === SLASH
+    return isSlash(checksum.at) && isSlash(checksum.at + END_BYTES + 8)
   }
 
   /** The path at the read position, or null if it is implausible. */
-  async saidPath(): Promise<string | null> {
+  async claimedPath(): Promise<string | null> {
     const { input, options } = this
-    const length = await pathLength(input, options.most)
+    const length = await pathLength(input, options.maxLength)
     const node = length === undefined ? undefined : await peekNode(input, 0, length)
     if (length === undefined || node === undefined) return null
     const path = node.bytes.subarray(node.at + 4, node.at + 4 + length)

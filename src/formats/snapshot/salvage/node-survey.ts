@@ -36,7 +36,7 @@ export interface LostRange {
   readonly after: string | null
   readonly before: string | null
   /** The path found where a znode should start. It may be damaged itself. */
-  readonly says: string | null
+  readonly claimedPath: string | null
 }
 
 export interface NodeSurveyOptions extends NodeSearchOptions {
@@ -82,14 +82,14 @@ export class NodeSurvey {
   /** Reads through the end marker of the znodes. Returns false if there is none. */
   async run(): Promise<boolean> {
     const { kernel, input, options, search } = this
-    const { most: maxStringBytes, trusted } = options
+    const { maxLength: maxStringBytes, trusted } = options
     /** Whether the next znode exceeds UNCHECKED_BYTES. */
     let large = false
     for (;;) {
       const maxLength = large ? maxStringBytes : Math.min(maxStringBytes, UNCHECKED_BYTES)
       const count = kernel.frame(input.at, input.fill, input.before, {
         limit: maxStringBytes,
-        most: maxLength,
+        maxLength,
         digest: false,
       })
       const stop = kernel.stopKind()
@@ -97,7 +97,7 @@ export class NodeSurvey {
       const taken = this.takeRows(count)
       if (taken < count) {
         large = false
-        const { at, end } = this.place(taken)
+        const { at, end } = this.rangeOf(taken)
         input.walked(at, taken)
         if (!(await this.gap(end - at))) return false
         continue
@@ -207,7 +207,7 @@ export class NodeSurvey {
     return this.begun ? textOf(this.orphan ?? this.attached) || '/' : null
   }
 
-  private place(row: number): { readonly at: number; readonly end: number } {
+  private rangeOf(row: number): { readonly at: number; readonly end: number } {
     const table = this.kernel.table()
     return { at: table[row * ROW_WORDS]!, end: table[row * ROW_WORDS + ROW.aclAt]! + AFTER_DATA_BYTES }
   }
@@ -216,16 +216,16 @@ export class NodeSurvey {
   private async gap(frameBytes: number | undefined): Promise<boolean> {
     const { input } = this
     const overlap = await this.overlapping()
-    const keepsLast = overlap === undefined || this.lastIsRight()
-    const taken = keepsLast ? undefined : this.takeBack()
+    const keepsLast = overlap === undefined || this.isLastIntact()
+    const taken = keepsLast ? undefined : this.discardLast()
     if (overlap !== undefined) input.at -= overlap.bytes
     const from = taken?.from ?? input.offset
     const after = this.lastPath()
-    const claimedPath = taken?.path ?? (overlap === undefined ? await this.search.saidPath() : null)
+    const claimedPath = taken?.path ?? (overlap === undefined ? await this.search.claimedPath() : null)
     input.before = 0
     const found = overlap?.found ?? (await this.search.findNext(frameBytes))
-    const before = found === 'node' ? await this.search.saidPath() : null
-    this.lost.push({ from, to: input.offset, after, before, says: claimedPath })
+    const before = found === 'node' ? await this.search.claimedPath() : null
+    this.lost.push({ from, to: input.offset, after, before, claimedPath })
     while (this.breaksSeen < this.options.breaks.length && this.options.breaks[this.breaksSeen]! <= input.offset) {
       this.breaksSeen++
     }
@@ -245,14 +245,14 @@ export class NodeSurvey {
   }
 
   /** Two znodes may share a run of zeros. The pzxid shows whether the first one is still intact. */
-  private lastIsRight(): boolean {
+  private isLastIntact(): boolean {
     const { lastZxid } = this.options
     const pzxid = this.search.view().getBigInt64(this.input.at - 8)
     return lastZxid !== null && pzxid <= lastZxid
   }
 
   /** Withdraws the last accepted znode, which turned out to be damaged. */
-  private takeBack(): { readonly from: number; readonly path: string } {
+  private discardLast(): { readonly from: number; readonly path: string } {
     const { input, runs } = this
     const bytes = input.at - input.before
     const run = runs.at(-1)!
@@ -273,7 +273,7 @@ export class NodeSurvey {
     for (; this.breaksSeen < breaks.length && breaks[this.breaksSeen]! <= offset; this.breaksSeen++) {
       const at = breaks[this.breaksSeen]!
       const after = row > 0 ? textOf(this.pathOf(row - 1)) || '/' : this.lastPath()
-      this.lost.push({ from: at, to: at, after, before: null, says: null })
+      this.lost.push({ from: at, to: at, after, before: null, claimedPath: null })
       this.previous = 'none'
     }
   }

@@ -29,7 +29,7 @@ export interface SurveyOptions {
   readonly limit: number
   /** Every byte before the trailer is verified. */
   readonly trusted: boolean
-  readonly mostEpoch: number
+  readonly maxEpoch: number
   readonly lastZxid: bigint | null
   readonly breaks: readonly number[]
   readonly chunkBytes?: number
@@ -52,12 +52,12 @@ export async function surveySnapshot(
   const nodesAt = input.offset
   const nodes = new NodeSurvey(kernel, input, {
     ...options,
-    most: maxLength,
+    maxLength,
     lastAcl: front.lists.reduce((last, [ref]) => Math.max(last, Number(ref)), 0),
   })
   const ended = await nodes.run()
   const after = ended ? await input.after() : null
-  const bytes = await input.toEnd()
+  const bytes = await input.readToEnd()
   return {
     front,
     nodesAt,

@@ -24,7 +24,7 @@ export class Batches {
   /** The size after the last refusal for a reason other than overload. */
   #limit = Number.POSITIVE_INFINITY
   /** The server logs each such refusal, so larger batches are retried with increasing backoff. */
-  #limitPatience = 16
+  #limitBackoff = 16
   #served = 0
 
   /** Returns one result per operation, in order. */
@@ -69,11 +69,11 @@ export class Batches {
     this.#served = 0
     if (error.code === 'server.throttled') return
     this.#limit = size
-    this.#limitPatience *= 2
+    this.#limitBackoff *= 2
   }
 
   #grow(): void {
-    if (++this.#served < (this.#size < this.#limit ? BATCHES_BEFORE_GROWTH : this.#limitPatience)) return
+    if (++this.#served < (this.#size < this.#limit ? BATCHES_BEFORE_GROWTH : this.#limitBackoff)) return
     this.#size = this.#size < this.#limit ? Math.min(this.#limit, this.#size * 2) : this.#size * 2
     this.#served = 0
   }

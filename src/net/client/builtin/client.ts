@@ -27,7 +27,7 @@ const LOGIN_REQUIRED = -124
 /** How long to wait for the server to confirm the end of the session. */
 const CLOSE_MS = { responsive: 2000, stalled: 100 } as const
 /** A connection that closes during the login may be a network fault or an election rather than a rejection. */
-const MAX_CUT_LOGINS = 3
+const MAX_INTERRUPTED_LOGINS = 3
 /** A connection that ends sooner counts as a failed attempt, so that the pauses grow. */
 const STABLE_MS = 1000
 
@@ -51,7 +51,7 @@ export class Client {
   #lastZxid = 0n
   /** False if the next connection needs a new session: this one expired, or exists only on a read-only server. */
   #durable: boolean
-  #cutLogins = 0
+  #interruptedLogins = 0
   #pauses = 0
   #onLost: (error: ZkopsError) => void = () => {}
   #onClosed: () => void = () => {}
@@ -67,7 +67,7 @@ export class Client {
     } catch (error) {
       connection.send(CLOSE_FRAME)
       connection.end(connection.lost('the login failed'))
-      if (isCutLogin(error) && attempt < MAX_CUT_LOGINS) return Client.open(options, attempt + 1)
+      if (isInterruptedLogin(error) && attempt < MAX_INTERRUPTED_LOGINS) return Client.open(options, attempt + 1)
       throw error
     }
     return new Client(options, addresses, handshake)
@@ -117,7 +117,7 @@ export class Client {
     this.granted = granted
     this.#durable ||= !granted.readOnly
     this.#connection = connection
-    this.#cutLogins = 0
+    this.#interruptedLogins = 0
     attached.add(connection)
     connection.onEvent = (event) => this.watches.fire(event)
     connection.listener = {
@@ -140,8 +140,8 @@ export class Client {
     clearInterval(this.#heartbeat)
     this.#onClosed()
     if (this.#over.signal.aborted) return
-    const provoked = this.queue.detach(error)
-    this.#reconnect(connection.address, error, provoked).catch((failure) => this.#lose(failure, false))
+    const causedByRequest = this.queue.detach(error)
+    this.#reconnect(connection.address, error, causedByRequest).catch((failure) => this.#lose(failure, false))
   }
 
   get lastZxid(): bigint {
@@ -176,11 +176,11 @@ export class Client {
   }
 
   /** Retries until the session is closed. Expiry cannot be determined locally, because an election renews sessions. */
-  async #reconnect(previous: Address, { message }: ZkopsError, provoked: boolean): Promise<void> {
+  async #reconnect(previous: Address, { message }: ZkopsError, causedByRequest: boolean): Promise<void> {
     const { signal } = this.#over
     const { onConnection } = this.#options
     // A disconnect that a request caused is reported only if the session cannot be resumed at once.
-    const quietRounds = provoked ? 1 : 0
+    const quietRounds = causedByRequest ? 1 : 0
     for (let round = 0; !signal.aborted; round++) {
       if (round === quietRounds) onConnection?.({ type: 'lost', message })
       if (this.#pauses++ > 0) await sleep(backoffMs(this.#pauses - 2), undefined, { signal })
@@ -237,8 +237,8 @@ export class Client {
       signal.throwIfAborted()
       return true
     } catch (error) {
-      const transient = isCutLogin(error)
-        ? ++this.#cutLogins < MAX_CUT_LOGINS
+      const transient = isInterruptedLogin(error)
+        ? ++this.#interruptedLogins < MAX_INTERRUPTED_LOGINS
         : isTransient(error) || isCode(error, 'server.answer', 'server.unimplemented')
       if (transient) connection.end(connection.lost('the session could not be resumed'))
       else close()
@@ -251,5 +251,5 @@ export class Client {
   }
 }
 
-const isCutLogin = (error: unknown): boolean =>
+const isInterruptedLogin = (error: unknown): boolean =>
   isCode(error, 'server.auth-failed') && isCode(error.cause, 'server.connection-loss')

@@ -71,7 +71,7 @@ export class Connection {
   readonly #splitter = new FrameSplitter(HANDSHAKE_LIMIT)
   readonly #replyLimit: number
   #greeted = false
-  #asking: { resolve(frame: Buffer): void; reject(error: ZkopsError): void } | undefined
+  #pendingReply: { resolve(frame: Buffer): void; reject(error: ZkopsError): void } | undefined
 
   constructor({ socket, transport }: OpenSocket, address: Address, secure: boolean, replyLimit: number) {
     this.address = address
@@ -110,10 +110,10 @@ export class Connection {
   }
 
   /** Sends one frame and returns the next reply, which the listener does not see. */
-  ask(frame: Uint8Array): Promise<Buffer> {
+  roundTrip(frame: Uint8Array): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.error !== undefined) return reject(this.error)
-      this.#asking = { resolve, reject }
+      this.#pendingReply = { resolve, reject }
       this.send(frame)
     })
   }
@@ -144,7 +144,7 @@ export class Connection {
     if (this.error !== undefined) return
     this.error = error
     this.#socket.destroy()
-    this.#asking?.reject(error)
+    this.#pendingReply?.reject(error)
     this.listener?.closed(error)
   }
 
@@ -171,8 +171,8 @@ export class Connection {
     }
     this.#greeted = true
     this.#splitter.limit = this.#replyLimit
-    const pending = this.#asking
-    this.#asking = undefined
+    const pending = this.#pendingReply
+    this.#pendingReply = undefined
     if (pending === undefined) this.listener?.reply(frame)
     else pending.resolve(frame)
   }

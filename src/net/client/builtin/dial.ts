@@ -58,7 +58,7 @@ export async function performHandshake(
   }
   onAbort(signal, abandon)
   try {
-    const reply = connection.ask(connectFrame(request, request.lastZxid))
+    const reply = connection.roundTrip(connectFrame(request, request.lastZxid))
     if (signal.aborted) abandon()
     const frame = await reply
     if (frame.length === REPLY_HEADER_BYTES && replyHeader(frame).error === NOT_READ_ONLY)

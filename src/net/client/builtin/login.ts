@@ -24,7 +24,7 @@ export async function sendExclusive<T>(
   what: string,
   subject: string,
 ): Promise<T> {
-  const reply = await connection.ask(requestFrame(xid, request))
+  const reply = await connection.roundTrip(requestFrame(xid, request))
   try {
     const header = replyHeader(reply)
     if (header.error !== 0) throw serverError(header.error, what, subject)

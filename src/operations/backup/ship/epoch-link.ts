@@ -1,7 +1,7 @@
 /* Derives from one member's files the zxid that an epoch continued from. */
 
 import type { EpochLink, Mark } from '../../../backup/format.ts'
-import { epochOf, isFirstOfAll } from '../../../formats/zxid.ts'
+import { epochOf, isInitialZxid } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import type { Listing } from '../source/source.ts'
 
@@ -36,7 +36,7 @@ export function linkAt({ previous, first, keepsTree }: EpochStart, { snapshots, 
     return first.tree === previous.tree ? link(previous.zxid) : undefined
   }
   // A purge deletes the oldest snapshots first. If an older one remains, no snapshot of a sync has been deleted.
-  const isUnpurged = snapshots.length === 0 || (snapshots.length < MIN_RETAINED && isFirstOfAll(logs[0]?.zxid ?? 0n))
+  const isUnpurged = snapshots.length === 0 || (snapshots.length < MIN_RETAINED && isInitialZxid(logs[0]?.zxid ?? 0n))
   return snapshot !== undefined || isUnpurged ? link(previous.zxid) : undefined
 }
 

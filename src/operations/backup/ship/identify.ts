@@ -50,7 +50,7 @@ export async function identify(
 ): Promise<Identified> {
   const heads: (bigint | undefined)[] = []
   for (let files = listing; ; files = await source.list()) {
-    const found = await judge(catalog, source, files, options)
+    const found = await matchTimeline(catalog, source, files, options)
     if (!found.isNew) return found
     const head = found.outline?.subjects.at(-1)?.chain.toZxid
     const isLagging = found.successions.some(({ timeline }) => timeline === found.timeline.id)
@@ -80,7 +80,7 @@ export async function identify(
  * Logs are read later than they are listed, so their last records may follow a snapshot sync that the listing lacks.
  * A source is therefore checked a second time before it is refused as foreign, if it has a new snapshot.
  */
-async function judge(
+async function matchTimeline(
   catalog: Catalog,
   source: Source,
   listing: Listing,
@@ -114,9 +114,12 @@ class TimelineMatcher {
 
   async identify(options: IdentifyOptions): Promise<Identified> {
     const catalog = this.#catalog
-    const stated = options.timeline
-    if (stated !== undefined && (stated > Math.max(1, catalog.timelines.length) || catalog.state(stated).closed)) {
-      throw new ZkopsError('usage', `${catalog.repository.store.location} has no timeline ${stated}`)
+    const specified = options.timeline
+    if (
+      specified !== undefined &&
+      (specified > Math.max(1, catalog.timelines.length) || catalog.state(specified).closed)
+    ) {
+      throw new ZkopsError('usage', `${catalog.repository.store.location} has no timeline ${specified}`)
     }
     const used = catalog.timelines.filter(({ id }) => catalog.history(id).headZxid !== undefined)
     if (used.length === 0) {
@@ -129,7 +132,7 @@ class TimelineMatcher {
       }
     }
     // The usual case needs only the newest logs.
-    const only = used.find(({ id }) => id === (stated ?? this.#live[0]))
+    const only = used.find(({ id }) => id === (specified ?? this.#live[0]))
     if (only !== undefined && this.#live.length === 1 && !options.lost?.size) {
       const content = catalog.content(only.id)
       const outline = await readOutline(
@@ -153,9 +156,9 @@ class TimelineMatcher {
     const subject = outline.subjects.at(-1)
     if (subject === undefined) throw this.#unrelated([], true)
     const candidates = used.map((timeline) =>
-      this.#candidate(timeline, stated === undefined ? subject : { ...subject, position: undefined }),
+      this.#candidate(timeline, specified === undefined ? subject : { ...subject, position: undefined }),
     )
-    const chosen = stated === undefined ? this.#continued(candidates) : this.#stated(candidates, stated)
+    const chosen = specified === undefined ? this.#continued(candidates) : this.#specified(candidates, specified)
     const timeline = chosen?.timeline ?? this.#branch(candidates, subject)
     const rollbacks = candidates.flatMap(({ timeline: { id } }) => mixtureIn(catalog, id, subject.chain.marks) ?? [])
     if (rollbacks.length > 0) await catalog.commit('create', { rollbacks })
@@ -200,10 +203,10 @@ class TimelineMatcher {
       .at(-1)
   }
 
-  #stated(candidates: readonly Candidate[], id: number): Candidate | undefined {
-    const stated = candidates.find(({ timeline }) => timeline.id === id)
-    if (stated?.conflict === undefined) return stated?.verdict === 'continues' ? stated : undefined
-    throw this.#refusal(`transaction ${hex64(stated.conflict)} differs from that of timeline ${id}`)
+  #specified(candidates: readonly Candidate[], id: number): Candidate | undefined {
+    const specified = candidates.find(({ timeline }) => timeline.id === id)
+    if (specified?.conflict === undefined) return specified?.verdict === 'continues' ? specified : undefined
+    throw this.#refusal(`transaction ${hex64(specified.conflict)} differs from that of timeline ${id}`)
   }
 
   /** The timeline that the source starts. Throws if it is unrelated to all others. */

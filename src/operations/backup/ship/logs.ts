@@ -84,7 +84,7 @@ export class LogShipper {
 
   /** False after a truncation, resync or restore of the member, and past the limit. The position is then invalid. */
   isValid(): boolean {
-    return !this.#isCut && (this.#current?.standing() ?? 'same') === 'same'
+    return !this.#isCut && (this.#current?.refreshState() ?? 'same') === 'same'
   }
 
   /** Stores the new records. It stops early at `deadline`, a value of `performance.now()`. */

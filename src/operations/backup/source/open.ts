@@ -72,13 +72,13 @@ async function fromAdmin(
   endpoint: Address,
   target: Target,
   { live, admin: address }: SourceOptions,
-  { ask, signal }: LiveContext,
+  { prompt, signal }: LiveContext,
 ): Promise<Source> {
   const { tls, admin } = await accessOf(target)
   const isHttps = address?.startsWith('https:') ?? false
   const access = { tls, admin: { auth: null, tls: admin?.tls ?? (isHttps ? (tls ?? {}) : null) } }
   return adminSource(endpoint, access, {
-    auth: admin?.auth ?? (await authOf(target, ask)),
+    auth: admin?.auth ?? (await authOf(target, prompt)),
     deadline: performance.now() + (live.timeoutMs ?? SNAPSHOT_TIMEOUT_MS),
     routes: routesOf(target),
     signal,

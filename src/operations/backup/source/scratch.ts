@@ -7,14 +7,14 @@ import { piecesOf } from '../../../io/pieces.ts'
 import { type TemporaryDirectory, temporaryDirectory } from '../../../io/temporary-directory.ts'
 
 export class Scratch {
-  #folder: Promise<TemporaryDirectory> | undefined
+  #directory: Promise<TemporaryDirectory> | undefined
   #count = 0
 
   /** Creates a file whose name ends with `name`, and returns its path. */
   async write(name: string, fill: (write: (bytes: Uint8Array) => void) => Promise<void>): Promise<string> {
     try {
-      const { folder } = await (this.#folder ??= temporaryDirectory('zkops-backup-'))
-      const file = join(folder, `${++this.#count}-${name}`)
+      const { directory } = await (this.#directory ??= temporaryDirectory('zkops-backup-'))
+      const file = join(directory, `${++this.#count}-${name}`)
       const descriptor = openSync(file, 'wx', 0o600)
       await fill((bytes) => writeFileSync(descriptor, bytes)).finally(() => closeSync(descriptor))
       return file
@@ -32,6 +32,6 @@ export class Scratch {
   }
 
   async remove(): Promise<void> {
-    await (await this.#folder?.catch(() => undefined))?.remove()
+    await (await this.#directory?.catch(() => undefined))?.remove()
   }
 }

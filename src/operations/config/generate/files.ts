@@ -28,7 +28,7 @@ export interface ConfInputs {
 
 export interface FileInputs extends Omit<ConfInputs, 'label'> {
   readonly member: NewMember
-  readonly places: MemberPaths
+  readonly paths: MemberPaths
   readonly openFiles: number
   readonly zookeeperHome: string
 }
@@ -69,7 +69,7 @@ export function unitName({ id, onHost }: Pick<NewMember, 'id' | 'onHost'>): stri
 }
 
 export function memberFiles(inputs: FileInputs): readonly NewFile[] {
-  const { release, member, places: paths, openFiles, zookeeperHome } = inputs
+  const { release, member, paths, openFiles, zookeeperHome } = inputs
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir

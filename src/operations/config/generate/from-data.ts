@@ -16,7 +16,7 @@ import { statLogs } from '../../log/stat/stat.ts'
 
 export interface FromDataOptions {
   /** A data directory or its version-2 subdirectory. */
-  readonly place: string
+  readonly location: string
   /** The transaction log directory, if separate. */
   readonly logDir: string | undefined
   /** The servers' `jute.maxbuffer` in bytes. */
@@ -37,7 +37,7 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
   const { nodes, ephemerals, sessions } = opened.tree.counts()
   const dataBytes = opened.tree.approximateDataSize()
   const all = { filter: {}, top: 1, depth: 1, exact: false }
-  const stat = input.logs.length === 0 ? undefined : await statLogs({ ...input, ...all, places: input.logs })
+  const stat = input.logs.length === 0 ? undefined : await statLogs({ ...input, ...all, logPaths: input.logs })
   const { peakMinute: busiest = null, mean = null } = stat?.rates ?? {}
   // Logs that span only seconds contain no complete minute.
   const writesPerSecond = busiest === null ? null : Math.max(Math.round(busiest.txns / 6) / 10, mean ?? 0)
@@ -58,7 +58,7 @@ export async function factsFromData(options: FromDataOptions): Promise<DataFacts
       sessions,
       writesPerSecond,
       txnBytes,
-      from: `${options.place}: ${tree}; ${rate}`,
+      from: `${options.location}: ${tree}; ${rate}`,
     },
     findings: [...opened.findings, ...(stat?.findings ?? [])].filter(({ severity }) => severity !== 'info'),
   }

@@ -106,12 +106,12 @@ const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
 /** Reads the facts that no flag specifies from the data directory, if one is given. Throws `usage`, `input.*`. */
 export async function generateConfig(
   options: GenerateOptions,
-  { place: dataPath, ...reading }: Omit<FromDataOptions, 'place'> & { readonly place: string | undefined },
+  { location, ...reading }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
 ): Promise<Generated> {
-  if (dataPath === undefined) return planGenerate(options)
+  if (location === undefined) return planGenerate(options)
   // Load the tree code only if there is a data directory to read.
   const { factsFromData } = await import('./from-data.ts')
-  const { facts, findings } = await factsFromData({ place: dataPath, ...reading })
+  const { facts, findings } = await factsFromData({ location, ...reading })
   const planned = planGenerate({ ...options, facts: { ...facts, ...given(options.facts) } })
   return { ...planned, change: { ...planned.change, findings: [...findings, ...planned.change.findings] } }
 }
@@ -144,12 +144,12 @@ export function planGenerate(options: GenerateOptions): Generated {
   }
   const generated = members.map((member) => {
     const own = memberPathsOf(member, paths)
-    return { member, places: own, values: valuesFor(member, own, inputs) }
+    return { member, paths: own, values: valuesFor(member, own, inputs) }
   })
   const shared = { release, profile: profile.name, openFiles: openFiles(profile, facts), zookeeperHome }
   const [name, before] = [checkedName(options.name), filesIn(options.output)]
   const kept = withImmutableFields(
-    extraFiles(options.extras, { ...inputs, name, places: paths, made: generated, before }, options.backup),
+    extraFiles(options.extras, { ...inputs, name, paths, generated, before }, options.backup),
     before,
   )
   const files = [
@@ -167,7 +167,7 @@ export function planGenerate(options: GenerateOptions): Generated {
   // Files that no server accepts may have no server list to deploy.
   const deployed =
     fatal === undefined
-      ? planDeployment({ output, made: generated, release, zookeeperHome, extras: kept.files }, options)
+      ? planDeployment({ output, generated, release, zookeeperHome, extras: kept.files }, options)
       : { refusal: fatal, files: [], findings: [], next: [], isUpdate: false }
   const { refusal, next, isUpdate } = deployed
   const findings = [...linted, ...kept.findings, ...deployed.findings]

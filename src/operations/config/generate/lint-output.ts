@@ -79,7 +79,7 @@ function memberVerdict(
     flags: flagSettings(jvm),
     ensemble: readEnsemble([...settings.values(), ...(dynamic?.settings ?? [])]),
     myid: { state: 'id', id },
-    proposed: false,
+    hasNextDynamicFile: false,
     writable: true,
   }
   const flags = new Map([...jvm.properties].map(([name, { value }]) => [name, value]))

@@ -39,7 +39,7 @@ export async function knownLive(live: LiveOptions, name: string, signal: AbortSi
 /** Combines the committed server entries with the settings that each member reports. */
 function serversFrom(membership: Ensemble, members: readonly RunningMember[]): readonly InventoryServer[] {
   const [clientPort = null, ...otherPorts] = new Set(
-    members.flatMap(({ place: endpoint }) => endpoint.clientPort ?? []),
+    members.flatMap(({ address: endpoint }) => endpoint.clientPort ?? []),
   )
   const noDefaults = { clientPort: null, secure: null, admin: undefined, dataDir: null, dataLogDir: null }
   return serversOf(membership, { ...noDefaults, clientHost: null, ownId: null }).map((server) => {
@@ -58,7 +58,7 @@ async function reachable(
   target: Target,
 ): Promise<InventoryServer> {
   const { clientHost, ports } = server
-  const endpoint = members.find(({ id }) => id === server.id)?.place
+  const endpoint = members.find(({ id }) => id === server.id)?.address
   if (endpoint?.clientPort == null || (endpoint.host === clientHost && endpoint.clientPort === ports.client))
     return server
   if (ports.client !== null && (await isListening(clientHost, ports.client, target.timeoutMs, routesOf(target))))
@@ -66,7 +66,7 @@ async function reachable(
   return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
 }
 
-function withOwn(server: InventoryServer, { settings, adminPort, place: endpoint }: RunningMember): InventoryServer {
+function withOwn(server: InventoryServer, { settings, adminPort, address: endpoint }: RunningMember): InventoryServer {
   const { ports } = server
   return {
     ...server,
@@ -131,10 +131,10 @@ function* missingDetailFindings({ votersOnly, silent, members }: RunningConfig):
   if (votersOnly) yield one('the observers of the ensemble are unknown', {})
   if (silent.length > 0)
     yield one(`${silent.join(', ')} did not respond: directories are missing and ports are not verified`, { silent })
-  const withoutSettings = members.filter((member) => member.blind !== null)
+  const withoutSettings = members.filter((member) => member.requiredSetting !== null)
   if (withoutSettings.length === 0) return
   const names = withoutSettings.map(({ name }) => name).join(', ')
   yield one(`the data directories of ${names} are unknown: conf is not whitelisted`, {
-    setting: withoutSettings[0]!.blind,
+    setting: withoutSettings[0]!.requiredSetting,
   })
 }

@@ -16,7 +16,7 @@ export async function withLiveHosts(
 ): Promise<Membership | null> {
   if (membership === null || wildcardEntries(membership).length === 0) return membership
   const context = { ...(await accessOf(target)), deadline: performance.now() + target.timeoutMs, signal }
-  const results = await Promise.allSettled(members.map(({ place }) => configZnode({ ...context, place })))
+  const results = await Promise.allSettled(members.map(({ address }) => configZnode({ ...context, address })))
   signal.throwIfAborted()
   const lists = results.flatMap((result) => (result.status === 'fulfilled' ? (result.value.membership ?? []) : []))
   const reached = members.flatMap(({ id, host }) => (id === null || hostKind(host) !== 'other' ? [] : [{ id, host }]))

@@ -33,7 +33,7 @@ import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { checkedPath } from '../generate/options.ts'
 import { releaseFor } from '../lint.ts'
-import { type GeneratedJoiner, ownFiles, refusedByServer } from './member-files.ts'
+import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
 import { nextSteps } from './next-steps.ts'
 import { DEFAULT_UNIT, homeText, serviceFiles, serviceFindings, unitOf } from './service.ts'
 import { localSource } from './source.ts'
@@ -93,14 +93,14 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
     const lines = [...base.ensemble.servers.values(), ...joiners.map(({ line }) => line)]
     const sharesHost = lines.some((line) => line !== own.line && line.addresses[0]?.host === host)
     const unit = (listed && unitOf(listed)) ?? (sharesHost ? `zookeeper-${own.id}.service` : DEFAULT_UNIT)
-    return { own, places: paths, directory, unit, files: joinerFiles(own, { ...shared, places: paths }) }
+    return { own, paths, directory, unit, files: joinerFiles(own, { ...shared, paths }) }
   })
-  const { places: paths } = generated[0]!
+  const { paths } = generated[0]!
   const inherited = options.dataDir === undefined && paths.dataDir === settingOf(base, 'dataDir')?.value
-  const inputs: JoinerInputs = { ...shared, places: inherited ? { ...paths, dataDir: undefined } : paths }
+  const inputs: JoinerInputs = { ...shared, paths: inherited ? { ...paths, dataDir: undefined } : paths }
   const refused =
     refuseJoiners(inputs, members, running?.settings ?? []) ??
-    generated.flatMap((one) => refusedByServer([one], { places: one.places, release }) ?? [])[0]
+    generated.flatMap((one) => parserRefusal([one], { paths: one.paths, release }) ?? [])[0]
   const inventory = refused === undefined ? listing?.update(generated, options.keepInventory !== true) : undefined
   const service = { base, memberUnit: source.unit, zookeeperHome }
   const drafts = [

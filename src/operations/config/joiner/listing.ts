@@ -61,7 +61,7 @@ export function listingOf({ source, ensemble: name, servers }: Target, given: st
 }
 
 function entryOf(
-  { own: { id, line }, files, places }: GeneratedJoiner,
+  { own: { id, line }, files, paths }: GeneratedJoiner,
   listed: readonly InventoryServer[],
 ): InventoryServer {
   const { member } = loadMember('zoo.cfg', files.find(({ name }) => name === 'zoo.cfg')!.bytes)
@@ -75,7 +75,7 @@ function entryOf(
     ...derived,
     clientHost: forwarded?.clientHost ?? (remoteLoopback ? derived.host : derived.clientHost),
     ports: { ...derived.ports, client: (forwarded ?? derived).ports.client },
-    config: listed.some(({ config }) => config !== null) ? `${places.confDir}/zoo.cfg` : null,
+    config: listed.some(({ config }) => config !== null) ? `${paths.confDir}/zoo.cfg` : null,
   }
   return line.client === null || (yields(server, line) && old?.clientAddress === undefined)
     ? server

@@ -34,7 +34,7 @@ export function launcherOf(files: readonly JoinerFile[]): JvmEnv | null {
 }
 
 export interface GeneratedJoiner extends JoinerOutput {
-  readonly places: JoinerPaths
+  readonly paths: JoinerPaths
   /** The output directory of its files. */
   readonly directory: string
   /** The name of its systemd unit. */
@@ -47,9 +47,9 @@ export interface JoinerOutput {
 }
 
 /** Checks the files with the model of the server's parser. */
-export function refusedByServer(
+export function parserRefusal(
   outputs: readonly JoinerOutput[],
-  { places: paths, release }: Pick<JoinerInputs, 'places' | 'release'>,
+  { paths, release }: Pick<JoinerInputs, 'paths' | 'release'>,
 ): Refusal | undefined {
   for (const { own, files } of outputs) {
     const bytes = (name: JoinerFile['name']) => files.find((file) => file.name === name)?.bytes

@@ -38,7 +38,7 @@ export function unitOf({ id, restart, start }: InventoryServer): string | undefi
 }
 
 export function serviceFiles(joiner: GeneratedJoiner, inputs: ServiceInputs): readonly NewFile[] {
-  const { own, places: memberPaths, files, unit } = joiner
+  const { own, paths: memberPaths, files, unit } = joiner
   const { base, zookeeperHome } = inputs
   const id = String(own.id)
   const copied = copiedUnit(inputs)

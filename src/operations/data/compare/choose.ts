@@ -87,7 +87,7 @@ async function objectionTo(candidate: number, evidence: ChoiceEvidence): Promise
 }
 
 const isDivergent = (member: number, { compared }: ChoiceEvidence): boolean =>
-  compared.verdict.odd.includes(`${member}`)
+  compared.verdict.divergent.includes(`${member}`)
 
 function differ(one: number, other: number, { compared }: ChoiceEvidence): boolean {
   const names = [`${one}`, `${other}`]
@@ -97,7 +97,7 @@ function differ(one: number, other: number, { compared }: ChoiceEvidence): boole
 }
 
 function treeFindings({ members, compared }: ChoiceEvidence, chosen: number | undefined): readonly Finding[] {
-  const { verdict, zxid, odd: divergent, majority, pairs } = compared.verdict
+  const { verdict, zxid, divergent, majority, pairs } = compared.verdict
   const list = (names: readonly string[]): string => names.map((name) => members[Number(name)]!.directory).join(', ')
   const findings = members.flatMap((member, i): readonly Finding[] => {
     const { restored } = compared.trees[i]!

@@ -41,20 +41,20 @@ export function znodesText(paths: readonly string[]): string {
 
 /** An export reads the tree up to any damage, and a salvage keeps the records after it. */
 export function saveCommands(
-  { place, restored, znodes }: MemberTree,
+  { location, restored, znodes }: MemberTree,
   paths: readonly string[],
   name: string,
 ): readonly string[] {
   const exported = paths.filter((path) => restored?.get(path) != null)
-  const logDir = place.logs === place.snapshots ? '' : ` --log-dir ${quoted(place.logs)}`
-  const source = `--from ${quoted(place.snapshots)}${logDir}`
+  const logDir = location.logs === location.snapshots ? '' : ` --log-dir ${quoted(location.logs)}`
+  const source = `--from ${quoted(location.snapshots)}${logDir}`
   return [
     ...(exported.length === 0
       ? []
       : [`zkops znode export ${quoted(commonAncestor(exported))} ${source} --show-secrets --output ${name}.jsonl`]),
     ...(znodes.zxid === restored?.zxid
       ? []
-      : [`zkops log salvage ${quoted(place.logs)} --output ${name}-logs --execute`]),
+      : [`zkops log salvage ${quoted(location.logs)} --output ${name}-logs --execute`]),
   ]
 }
 

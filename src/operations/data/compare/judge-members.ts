@@ -20,7 +20,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
   const majorityOf = (reached: readonly bigint[]): bigint =>
     [...reached].sort((x, y) => (x > y ? -1 : x < y ? 1 : 0))[majority - 1] ?? 0n
   const rows = members.map((member): ComparedDirectory => {
-    const { directory, myid, role, row, reach, place } = member
+    const { directory, myid, role, row, reach, location } = member
     const own = pairs.filter(({ a, b }) => a === member || b === member)
     const others = voters.filter((other) => other !== member)
     const pairWith = (other: ComparedMember) => own.find(({ a, b }) => a === other || b === other)
@@ -36,9 +36,11 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
     // A standalone server commits everything that it logs, in epoch 0.
     const committedTo =
       epochOf(sharedTo) === 0n ? maxOf(sharedTo, minOf(reach.lastZxid, LAST_STANDALONE_ZXID)) : sharedTo
-    const lacks = own.some(({ logs }) => logs.only.some(({ kind, where }) => kind === 'hole' && where !== place.logs))
+    const lacks = own.some(({ logs }) =>
+      logs.only.some(({ kind, where }) => kind === 'hole' && where !== location.logs),
+    )
     const damaged = hasError(reach.findings) || member.start !== 'serves'
-    const side = own[0]?.logs.sides.find(({ where }) => where === place.logs)
+    const side = own[0]?.logs.sides.find(({ where }) => where === location.logs)
     return {
       ...row,
       directory,
@@ -110,8 +112,8 @@ function best(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined
 
 export function electionOrder(a: ComparedDirectory, b: ComparedDirectory): number {
   // For a member that starts, currentEpoch.tmp replaces a currentEpoch that is below the epoch of the data.
-  const [left, right] = [a, b].map(({ currentEpoch, lastZxidEpoch }) => Math.max(currentEpoch ?? 0, lastZxidEpoch))
-  if (left !== right) return left! - right!
+  const [left, chosen] = [a, b].map(({ currentEpoch, lastZxidEpoch }) => Math.max(currentEpoch ?? 0, lastZxidEpoch))
+  if (left !== chosen) return left! - chosen!
   if (a.lastZxid !== b.lastZxid) return a.lastZxid > b.lastZxid ? 1 : -1
   return (a.myid ?? -1) - (b.myid ?? -1)
 }
@@ -147,10 +149,10 @@ function discardedFindings(
   pairs: readonly MemberPair[],
 ): Finding[] {
   const majority = Math.floor(voters.length / 2) + 1
-  return members.flatMap(({ place, directory }): readonly Finding[] => {
+  return members.flatMap(({ location, directory }): readonly Finding[] => {
     const found = pairs.flatMap(({ a, b, logs }) => {
-      const run = logs.only.find(({ dead, where }) => dead && where === place.logs)
-      return run === undefined ? [] : [{ run, passedBy: a.place === place ? b : a }]
+      const run = logs.only.find(({ dead, where }) => dead && where === location.logs)
+      return run === undefined ? [] : [{ run, passedBy: a.location === location ? b : a }]
     })
     const lacking = voters.filter((voter) => found.some(({ passedBy }) => passedBy === voter))
     if (found.length === 0 || voters.length - lacking.length < majority) return []
@@ -166,10 +168,10 @@ function discardedFindings(
 }
 
 /** `differs`: the winner's tree is proven to differ from that of the chosen directory. */
-export function wrongWinner(winner: ComparedDirectory, right: ComparedDirectory, differs: boolean): Finding[] {
-  const chosenDirectory = right.directory
-  const hasAll = electionOrder(winner, right) === 0 || (winner.tail === null && winner.lastZxid >= right.lastZxid)
-  if (winner === right || (winner.sound && hasAll && !differs)) return []
+export function wrongWinner(winner: ComparedDirectory, chosen: ComparedDirectory, differs: boolean): Finding[] {
+  const chosenDirectory = chosen.directory
+  const hasAll = electionOrder(winner, chosen) === 0 || (winner.tail === null && winner.lastZxid >= chosen.lastZxid)
+  if (winner === chosen || (winner.sound && hasAll && !differs)) return []
   return [
     {
       code: 'compare.wrong-winner',
@@ -178,7 +180,7 @@ export function wrongWinner(winner: ComparedDirectory, right: ComparedDirectory,
       file: winner.directory,
       evidence: { sound: winner.sound, currentEpoch: winner.currentEpoch, lastZxid: winner.lastZxid },
       remedy:
-        right.role === 'observer'
+        chosen.role === 'observer'
           ? `Keep this member stopped. ${chosenDirectory} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
           : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'wipe and resync it' : 'run "zkops data doctor" on it'}.`,
     },

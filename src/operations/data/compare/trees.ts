@@ -3,7 +3,7 @@
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { type HistoryComparison, historyTally, type LackingWrite } from '../../../tree/verdict/history.ts'
-import { type DataVerdict, judgeData, type Sameness } from '../../../tree/verdict/verdict.ts'
+import { type DataVerdict, type EqualityVerdict, judgeData } from '../../../tree/verdict/verdict.ts'
 import type { TreeEvidence } from '../../../tree/verdict/znodes.ts'
 import type { ComparedMember } from '../compare.ts'
 import { deletionsOf } from '../deletions.ts'
@@ -34,20 +34,20 @@ type Relation = 'equal' | 'ancestor' | 'once-equal' | 'once-different' | 'differ
 const CONTAINED: HistoryComparison = { differs: false, lacking: [], altered: [], isLinked: true }
 
 /** A member's tree, with the directories that it was read from. */
-type Side = MemberTree & Pick<ComparedMember, 'place'>
+type Side = MemberTree & Pick<ComparedMember, 'location'>
 
 interface ComparedPair {
   /** The writes of the lagging member, compared with the history of the other member. */
   readonly forward: HistoryComparison
   /** The comparison in the opposite direction; undefined if the verdict did not need it. */
   readonly reverse: HistoryComparison | undefined
-  readonly verdict: Sameness
+  readonly verdict: EqualityVerdict
 }
 
 export async function compareTrees(members: readonly ComparedMember[], options: ReadOptions): Promise<MemberTrees> {
   const sides: Side[] = []
-  for (const { place } of members)
-    sides.push({ ...withSharedZnodes(await readMemberTree(place, options), sides), place })
+  for (const { location } of members)
+    sides.push({ ...withSharedZnodes(await readMemberTree(location, options), sides), location })
   const histories = members.map((): (HistoryComparison | undefined)[] => [])
   const evidence: TreeEvidence[] = []
   for (let i = 0; i < sides.length; i++) {
@@ -126,7 +126,7 @@ async function relate(behind: Side, ahead: Side, options: ReadOptions): Promise<
   // After damage, only the stats of the later writes are known.
   if (own === null || last === null || own.zxid < behind.znodes.zxid) return 'unknown'
   if (own.fingerprint === last.fingerprint && last.zxid === ahead.znodes.zxid) return 'equal'
-  const otherAtZxid = last.zxid === own.zxid ? last : await restoreTree(ahead.place, options, own.zxid)
+  const otherAtZxid = last.zxid === own.zxid ? last : await restoreTree(ahead.location, options, own.zxid)
   if (otherAtZxid === null) return 'unknown'
   const isSameZxid = otherAtZxid.zxid === own.zxid
   const isEqual =
@@ -177,10 +177,10 @@ export async function commonDigests(
   findings: Finding[],
 ): Promise<readonly ComparedTree[]> {
   const digests: ComparedTree[] = []
-  for (const { place, restored } of trees) {
-    const { directory } = place
+  for (const { location, restored } of trees) {
+    const { directory } = location
     const isFinal = restored === null || restored.zxid <= zxid
-    const tree = isFinal ? restored : await restoreTree(place, options, zxid)
+    const tree = isFinal ? restored : await restoreTree(location, options, zxid)
     if (tree === null && !isFinal) {
       const message = `cannot restore the tree at ${hex64(zxid)}: no usable snapshot is that old`
       findings.push(

@@ -14,11 +14,11 @@ const READ = 0o4
 const READ_WRITE_SEARCH = 0o7
 
 /** A read-only mount is an error unless there is evidence that the server uses another mount. */
-export function mountFindings(places: ServerPaths, assumeWritable: boolean): readonly Finding[] {
-  const file = readOnlyDirectory(places)
+export function mountFindings(serverPaths: ServerPaths, assumeWritable: boolean): readonly Finding[] {
+  const file = readOnlyDirectory(serverPaths)
   if (file === undefined) return []
   const isForInspection =
-    !isConfiguredHere(places) && (places.layout.relocatedFrom !== undefined || isReadOnlyView(file))
+    !isConfiguredHere(serverPaths) && (serverPaths.layout.relocatedFrom !== undefined || isReadOnlyView(file))
   const severity = assumeWritable ? 'info' : isForInspection ? 'warning' : 'error'
   const message = 'the mount is read-only, so a server cannot start on it; the data was checked as if it were writable'
   return [{ code: 'data.read-only', severity, message, file, remedy: RESOLVER_FINDINGS['data.read-only'].remedy }]

@@ -15,7 +15,7 @@ import { findingsOf } from './judge-findings.ts'
 
 /** One simulated start. */
 export interface Trial {
-  readonly places: ServerPaths
+  readonly serverPaths: ServerPaths
   readonly settings: LoaderSettings
   readonly start: Start
   readonly losses: readonly Loss[]
@@ -47,7 +47,7 @@ export async function tryStarts(options: Options, { releases, role }: ServerFact
   const assumed = releaseFor(assumedReleaseLine(releases.value))
   const first = await tryStart(options, assumed)
   const certain: Trials = { chosen: first, alternatives: [], unknown: undefined }
-  if (first.places.layout.unknowns.length > 0 || isRoutine(first)) return certain
+  if (first.serverPaths.layout.unknowns.length > 0 || isRoutine(first)) return certain
   const isGiven = releases.status === 'given'
   const tried = isGiven && isFaulty(first) ? certain : await tryReleases(options, first, releases.value)
   // For a specified release line, its newest release is predicted. Faults of the others are reported as unknown.
@@ -65,10 +65,10 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
   let chosen = first
   const outcomes = new Map<string, Outcome | null>([[behaviour(first.settings), outcomeOf(first)]])
   const groups = new Map<string, Alternative>()
-  const isSwapped = storeAt(first.places.logs).hasEpochs && !storeAt(first.places.snapshots).hasEpochs
+  const isSwapped = storeAt(first.serverPaths.logs).hasEpochs && !storeAt(first.serverPaths.snapshots).hasEpochs
   for (const release of names.flatMap((name) => releasesIn(releaseFor(name)).toReversed())) {
     if (release.name === SWAPS_DIRECTORIES && !isSwapped) continue
-    const { config, role } = first.places
+    const { config, role } = first.serverPaths
     const key = behaviour(loaderSettings(release, role, systemProperties(config, options.jvmFlags, release)))
     if (!outcomes.has(key)) {
       const trial = await tryStart(options, release)
@@ -91,20 +91,20 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
 }
 
 async function tryStart(options: Options, release: Release): Promise<Trial> {
-  const places = findServerPaths(options, release)
-  const settings = loaderSettings(release, places.role, places.properties)
+  const serverPaths = findServerPaths(options, release)
+  const settings = loaderSettings(release, serverPaths.role, serverPaths.properties)
   const judgeOptions = { settings, signal: options.signal, progress: options.progress }
-  const start = await predictStart(places, judgeOptions)
-  return { places, settings, start, losses: await lossesOf(start, judgeOptions) }
+  const start = await predictStart(serverPaths, judgeOptions)
+  return { serverPaths, settings, start, losses: await lossesOf(start, judgeOptions) }
 }
 
 /** Releases of one format differ only on irregular files and in a few settings, so intact data is loaded once. */
 function isRoutine(trial: Trial): boolean {
-  const { start, losses, places, settings } = trial
+  const { start, losses, serverPaths, settings } = trial
   if (isFaulty(trial)) return false
   if (start.empty) return true
-  const isTuned = [...places.properties.keys()].some((key) => /jute\.maxbuffer|trust\.empty/.test(key))
-  return !isTuned && findingsOf(start, losses, places, settings).length === 0
+  const isTuned = [...serverPaths.properties.keys()].some((key) => /jute\.maxbuffer|trust\.empty/.test(key))
+  return !isTuned && findingsOf(start, losses, serverPaths, settings).length === 0
 }
 
 function isFaulty({ start, losses }: Trial): boolean {

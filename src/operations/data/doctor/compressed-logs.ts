@@ -5,7 +5,7 @@ import { type RemedyContext, shellProposal } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 import { buildCommand } from './without-snapshot.ts'
 
-export function decompressProposals({ losses, start, places, options }: RemedyContext): readonly Proposal[] {
+export function decompressProposals({ losses, start, serverPaths, options }: RemedyContext): readonly Proposal[] {
   const files = losses.flatMap(({ file }) => {
     const plain = /^((?:.*\/)?log\.[0-9a-f]+)\.(?:gz|snappy)$/.exec(file)?.[1]
     return plain === undefined || existsSync(plain) || start.logs.some((log) => log.file === file) ? [] : [file]
@@ -21,5 +21,5 @@ export function decompressProposals({ losses, start, places, options }: RemedyCo
     ]
   }
   const why = 'servers cannot read compressed logs: builds a directory with all of the data, to replace this one'
-  return [shellProposal(buildCommand(places, `--zookeeper ${options.settings.release.line}`), NOTHING, why)]
+  return [shellProposal(buildCommand(serverPaths, `--zookeeper ${options.settings.release.line}`), NOTHING, why)]
 }

@@ -13,12 +13,12 @@ import { isConfiguredHere, readOnlyDirectory } from './access.ts'
  * myid and membership alone, because its host names and other files may exist only where the server runs.
  */
 export async function configRefusal(
-  places: ServerPaths,
+  serverPaths: ServerPaths,
   release: Release,
   signal: AbortSignal,
 ): Promise<Refusal | null> {
-  const { config, role, layout } = places
-  const invalidId = layout.config.status === 'given' ? null : myidRefusal(places, release)
+  const { config, role, layout } = serverPaths
+  const invalidId = layout.config.status === 'given' ? null : myidRefusal(serverPaths, release)
   if (config === null || invalidId !== null) return invalidId
   const { member } = config
   const at = { code: 'data.config', file: member.file }
@@ -33,14 +33,14 @@ export async function configRefusal(
 }
 
 /** The parser reads myid in the same way on every host. A standalone server reads it too, except in 3.4. */
-function myidRefusal(places: ServerPaths, release: Release): Refusal | null {
-  const { dataDir, role, config } = places
+function myidRefusal(serverPaths: ServerPaths, release: Release): Refusal | null {
+  const { dataDir, role, config } = serverPaths
   if (role !== 'quorum' && !isSince(release, '3.5.0')) return null
   const at = { code: 'data.config', file: myidFile(dataDir) }
   const state = diskView({ flags: new Map() }).myid(dataDir)
   if (typeof state === 'string') {
     // A copy of the data may lack the file, and another user may be able to read it.
-    const isRequired = role === 'quorum' && isConfiguredHere(places) && config!.member.ensemble.servers.size > 1
+    const isRequired = role === 'quorum' && isConfiguredHere(serverPaths) && config!.member.ensemble.servers.size > 1
     return state === 'missing' && isRequired ? { ...at, message: 'myid file is missing' } : null
   }
   try {
@@ -53,12 +53,12 @@ function myidRefusal(places: ServerPaths, release: Release): Refusal | null {
 }
 
 /** A server cannot start if the path that its configuration names is read-only. */
-export function mountRefusal(places: ServerPaths, release: Release): Refusal | null {
-  const file = readOnlyDirectory(places)
-  if (file === undefined || !isConfiguredHere(places)) return null
+export function mountRefusal(serverPaths: ServerPaths, release: Release): Refusal | null {
+  const file = readOnlyDirectory(serverPaths)
+  if (file === undefined || !isConfiguredHere(serverPaths)) return null
   const exception = isSince(release, '3.5.0')
     ? 'org.apache.zookeeper.server.persistence.FileTxnSnapLog$DatadirException'
     : 'java.io.IOException'
-  const message = `${exception}: Cannot write to ${file === places.logs ? 'data' : 'snap'} directory ${file}`
+  const message = `${exception}: Cannot write to ${file === serverPaths.logs ? 'data' : 'snap'} directory ${file}`
   return { code: 'data.not-writable', message, file }
 }

@@ -116,7 +116,7 @@ export interface DoctorResult {
 export interface Examination {
   readonly result: DoctorResult
   readonly start: Start
-  readonly places: ServerPaths
+  readonly serverPaths: ServerPaths
   readonly settings: LoaderSettings
   readonly proposals: readonly Proposal[]
   /** The unknown facts on which a repair depends. */
@@ -149,34 +149,34 @@ export function withLogDir<T extends ServerPathOptions>(options: T): T & { reado
 
 /** Like `diagnose`, but also returns the evidence. */
 export async function examine(given: DoctorOptions): Promise<Examination> {
-  const { peers, findings: without } = await peerLogDirectories(given.peers)
+  const { peers, findings: peerFindings } = await peerLogDirectories(given.peers)
   const options = { ...withLogDir(given), peers }
   const { signal, progress, assumeWritable = false } = options
   const evidence = await resolveServer(options.layout, options)
   const trials = await tryStarts(options, evidence)
-  const { places, settings, start: started, losses } = trials.chosen
+  const { serverPaths, settings, start: started, losses } = trials.chosen
   const judgeOptions = { settings, signal, progress }
   const size = treeSizeOf(started.tree)
   const refusal =
-    (await configRefusal(places, settings.release, signal)) ??
+    (await configRefusal(serverPaths, settings.release, signal)) ??
     started.refusal ??
-    heapRefusal(size, places.heapBytes) ??
-    (assumeWritable ? null : mountRefusal(places, settings.release))
+    heapRefusal(size, serverPaths.heapBytes) ??
+    (assumeWritable ? null : mountRefusal(serverPaths, settings.release))
   const start: Start = refusal === null ? started : { ...started, refusal, lastZxid: null }
   const { loss, findings } = await withPeers(refusal === null ? losses : [], options.peers, judgeOptions)
-  const unfinished = await unfinishedRepairs(places, options)
+  const unfinished = await unfinishedRepairs(serverPaths, options)
   const epochAndIdFindings = [
-    ...(await suspiciousEpochFindings(start, places, given.peers, judgeOptions)),
-    ...(await myidFindings(places, given.peers)),
+    ...(await suspiciousEpochFindings(start, serverPaths, given.peers, judgeOptions)),
+    ...(await myidFindings(serverPaths, given.peers)),
   ]
-  const noLogs = await missingLogs(start, places, () => hasQuarantinedLogs(places.dataDir))
+  const noLogs = await missingLogs(start, serverPaths, () => hasQuarantinedLogs(serverPaths.dataDir))
   const harmful = [...epochAndIdFindings, ...(noLogs.losses.length > 0 ? noLogs.findings : [])].filter(
     (one) => !isHarmless(one),
   )
-  const found = { start, losses: loss, doubts: new Set(harmful.map(({ code }) => code)) }
+  const found = { start, losses: loss, harmfulCodes: new Set(harmful.map(({ code }) => code)) }
   const possible = [
     ...unfinished.proposals,
-    ...(await proposalsFor({ ...found, places, given: options, members: given.peers, options: judgeOptions })),
+    ...(await proposalsFor({ ...found, serverPaths, given: options, members: given.peers, options: judgeOptions })),
   ]
   const qualified = qualify(trials, possible, options)
   const { proposals } = qualified
@@ -186,23 +186,23 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
     findings: [
       ...unfinished.findings,
       ...qualified.findings,
-      ...findingsOf(start, loss, places, settings),
+      ...findingsOf(start, loss, serverPaths, settings),
       ...noLogs.findings,
-      ...heapFindings(size, places.heapBytes),
+      ...heapFindings(size, serverPaths.heapBytes),
       ...(await historyFindings(started, judgeOptions, options.checkHistory)),
-      ...mountFindings(places, assumeWritable),
-      ...ownerFindings(places),
+      ...mountFindings(serverPaths, assumeWritable),
+      ...ownerFindings(serverPaths),
       ...epochAndIdFindings,
       ...findings,
-      ...without,
+      ...peerFindings,
     ],
-    remedies: proposals.map(({ does: _, ...remedy }, i) => ({ rank: i + 1, ...remedy })),
+    remedies: proposals.map(({ treatment: _, ...remedy }, i) => ({ rank: i + 1, ...remedy })),
     chain: chainOf(start),
     evidence,
     unknowns: qualified.unknowns,
     alternatives: trials.alternatives,
   }
-  return { result, start, places, settings, proposals, unknowns: qualified.blocking }
+  return { result, start, serverPaths, settings, proposals, unknowns: qualified.blocking }
 }
 
 function predictionOf(start: Start, settings: LoaderSettings): Prediction {
@@ -238,7 +238,7 @@ export function messageOf(
   if (mismatch !== null) return `First digest mismatch on txn: ${mismatch.header}`
   const ofSnapshot = replayed?.snapshotDigest === 'wrong' ? picked?.snapshot?.digest : undefined
   if (ofSnapshot) return `Digests are not matching. Value is Zxid. Value:${ofSnapshot.zxid}`
-  const passed = picked?.passed ?? []
+  const passed = picked?.unloaded ?? []
   const reported = passed.find(({ how }) => how === 'fails') ?? passed.find(({ message }) => message !== null)
   if (reported?.message) return reported.message
   const note = epochs?.outcome === 'serves' ? epochs.notes[0] : undefined
@@ -255,7 +255,7 @@ function chainOf({ picked, replayed }: Start): readonly ChainLink[] {
     return { file, kind: 'snapshot', firstZxid: zxid, lastZxid: zxid, records: 0, state }
   }
   return [
-    ...(picked?.passed ?? []).map(({ file, nameZxid }) => link(file, nameZxid, 'passed')),
+    ...(picked?.unloaded ?? []).map(({ file, nameZxid }) => link(file, nameZxid, 'passed')),
     ...(snapshot ? [link(snapshot.file, snapshot.nameZxid, 'used')] : []),
     ...(replayed?.logs ?? []).map(({ log, tail, records, firstZxid, lastZxid }): ChainLink => {
       const state = tail === 'damaged' ? 'ends-early' : 'used'

@@ -17,7 +17,7 @@ const MAX_FIXES = 8
 /** Returns the corrections, by file, after which the server starts without loss; null if that cannot be verified. */
 export async function provenFixes(
   start: Start,
-  places: ServerPaths,
+  serverPaths: ServerPaths,
   options: JudgeOptions,
 ): Promise<ReadonlyMap<string, readonly ByteFix[]> | null> {
   const fixes = new Map<string, readonly ByteFix[]>()
@@ -28,7 +28,7 @@ export async function provenFixes(
     if (fix === undefined) return null
     fixes.set(file!, [...(fixes.get(file!) ?? []), fix])
     const compared = next.replayed!.digests.compared
-    next = await predictStart(places, { ...options, fixes })
+    next = await predictStart(serverPaths, { ...options, fixes })
     const { digests, snapshotDigest } = next.replayed!
     if (digests.compared === compared || digests.mismatches > 0 || snapshotDigest === 'wrong') return null
   }

@@ -32,7 +32,7 @@ export async function historyFindings(
     const why = start.refusal === null ? 'loads no snapshot' : 'does not start'
     return requested ? [summary(`the older files were not checked, because the server ${why}`)] : []
   }
-  const snapshots = snapshotFilesIn(start.folders.snapshots)
+  const snapshots = snapshotFilesIn(start.listings.snapshots)
     .filter(({ nameZxid }) => nameZxid >= 0n && nameZxid <= loaded.nameZxid)
     .reverse()
   if (!requested && !isSuspicious(snapshots, start.logs)) return []

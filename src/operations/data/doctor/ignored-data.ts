@@ -46,10 +46,10 @@ function withZxid(directory: DirectoryListing): IgnoredDirectory {
   return { ...directory, zxid: zxids.reduce(maxOf, -1n) }
 }
 
-export function elsewhereFindings(start: Start, places: ServerPaths): readonly Finding[] {
+export function elsewhereFindings(start: Start, serverPaths: ServerPaths): readonly Finding[] {
   const { remedy } = DATA_FINDINGS['data.elsewhere']
-  const { snapshots } = places
-  const found = findIgnoredDirectories(start, places).map(({ path: file, zxid }): Finding => {
+  const { snapshots } = serverPaths
+  const found = findIgnoredDirectories(start, serverPaths).map(({ path: file, zxid }): Finding => {
     const message = `data up to at least ${hex64(zxid)} is in a directory that the server does not read: the server reads ${snapshots}`
     return { code: 'data.elsewhere', severity: 'error', message, file, zxid, remedy }
   })
@@ -60,12 +60,12 @@ export function elsewhereFindings(start: Start, places: ServerPaths): readonly F
 
 /** Proposes moving the files into place if nothing conflicts. Otherwise the two histories must be compared first. */
 export function relocationProposals(one: RemedyContext): readonly Proposal[] {
-  const { start, places } = one
-  const [found] = findIgnoredDirectories(start, places)
+  const { start, serverPaths } = one
+  const [found] = findIgnoredDirectories(start, serverPaths)
   if (found === undefined) return []
   const { path, names } = found
-  const { snapshots, logs } = places
-  if (path === places.layout.unusedLogs) {
+  const { snapshots, logs } = serverPaths
+  if (path === serverPaths.layout.unusedLogs) {
     const command = doctorCommand({ ...one.given, logDir: rootOf(path) })
     return [shellProposal(command, NOTHING, 'the logs are in that directory, so dataLogDir must name it')]
   }
@@ -86,5 +86,5 @@ export function relocationProposals(one: RemedyContext): readonly Proposal[] {
     return [shellProposal(`mkdir -p ${missing.map(quoted).join(' ')}`, NOTHING, 'creates the data directories')]
   }
   const why = 'moves the files to the directories that the server reads'
-  return [repairProposal(one, 'data.elsewhere', { kind: 'rename', moves, away: [] }, NOTHING, why)]
+  return [repairProposal(one, 'data.elsewhere', { kind: 'rename', moves, toQuarantine: [] }, NOTHING, why)]
 }

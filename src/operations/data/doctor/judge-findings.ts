@@ -21,12 +21,12 @@ import { spaceFindings } from './space.ts'
 export function findingsOf(
   start: Start,
   losses: readonly Loss[],
-  places: ServerPaths,
+  serverPaths: ServerPaths,
   settings: LoaderSettings,
 ): readonly Finding[] {
   const logs = start.replayed?.logs ?? []
   const logLevelFindings = [
-    ...limitFindings(places.properties, settings),
+    ...limitFindings(serverPaths.properties, settings),
     ...logs.flatMap((read) => [...nameFindings(read.log, read.firstZxid), ...logFindings(read, start)]),
     ...(settings.longNames ? strayLogFindings(start) : []),
   ]
@@ -34,9 +34,9 @@ export function findingsOf(
     ...refusalFindings(start, logLevelFindings),
     ...directoryListingFindings(start),
     ...uncheckedFindings(start, losses),
-    ...elsewhereFindings(start, places),
-    ...spaceFindings(start, places, settings),
-    ...(start.picked?.passed ?? []).filter(({ how }) => how !== 'refuses').map(unloadedSnapshotFinding),
+    ...elsewhereFindings(start, serverPaths),
+    ...spaceFindings(start, serverPaths, settings),
+    ...(start.picked?.unloaded ?? []).filter(({ how }) => how !== 'refuses').map(unloadedSnapshotFinding),
     ...logLevelFindings.map(
       (finding): Finding => (isRefusal(finding, start) ? { ...finding, severity: 'error' } : finding),
     ),
@@ -44,8 +44,8 @@ export function findingsOf(
     ...riskFindings(start, settings),
     ...rootQuotaFindings(start, settings),
     ...replayFindings(start, losses),
-    ...deletedFindings(start, places),
-    ...saveFindings(start, losses, places),
+    ...deletedFindings(start, serverPaths),
+    ...saveFindings(start, losses, serverPaths),
   ]
 }
 
@@ -75,7 +75,7 @@ function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): re
   return [{ code, severity: 'error', message: `the server does not start: ${message}`, ...at }]
 }
 
-function directoryListingFindings({ folders: listings, empty }: Start): readonly Finding[] {
+function directoryListingFindings({ listings, empty }: Start): readonly Finding[] {
   const distinctListings =
     listings.logs.path === listings.snapshots.path ? [listings.snapshots] : [listings.snapshots, listings.logs]
   const hidden = distinctListings.filter(({ state, names }: DirectoryListing) => state === 'there' && names === null)
@@ -116,15 +116,15 @@ const OUTCOME_MESSAGES = {
   refuses: 'a server does not start with this snapshot',
 } as const
 
-function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, needs }: UnloadedSnapshot): Finding {
+function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, requiredLength }: UnloadedSnapshot): Finding {
   if (how === 'unreadable')
     return dataFinding('data.unreadable', 'error', `${OUTCOME_MESSAGES[how]}: ${why}`, { file, zxid: nameZxid })
-  if (needs !== undefined) {
-    const message = `the snapshot is intact, but a znode of ${needs} bytes exceeds jute.maxbuffer: ${OUTCOME_MESSAGES[how]}`
+  if (requiredLength !== undefined) {
+    const message = `the snapshot is intact, but a znode of ${requiredLength} bytes exceeds jute.maxbuffer: ${OUTCOME_MESSAGES[how]}`
     return dataFinding('data.snapshot-oversized', 'error', message, {
       file,
       zxid: nameZxid,
-      evidence: { longest: needs },
+      evidence: { longest: requiredLength },
     })
   }
   const evidence = { server: how, nodesRead: nodes }
@@ -138,15 +138,15 @@ function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, needs }: Unl
 
 function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
   if (replayed === null) return []
-  const { logs, holes, holesOmitted, repeated, digests, snapshotDigest } = replayed
-  const findings = holes
+  const { logs, gaps, gapsOmitted, repeated, digests, snapshotDigest } = replayed
+  const findings = gaps
     .slice(0, 20)
     .map(({ first, last, file, offset, atStart }) =>
       dataFinding(
         'data.hole',
         'error',
         `${hex64(first)} to ${hex64(last)} are missing ${atStart ? 'directly after the snapshot: no release detects this' : 'before this record'}`,
-        { file, offset, zxid: last + 1n, ...(holesOmitted > 0 ? { evidence: { omitted: holesOmitted } } : {}) },
+        { file, offset, zxid: last + 1n, ...(gapsOmitted > 0 ? { evidence: { omitted: gapsOmitted } } : {}) },
       ),
     )
   const logsWithoutDigests = logs.filter(({ dropsDigests }) => dropsDigests)

@@ -11,15 +11,15 @@ import { quarantineSnapshots, type RemedyContext, repairProposal } from './propo
 import { type Move, NOTHING, type Proposal } from './remedy.ts'
 
 /** Renames opened logs that are not named after their first record, and copies that have no original. */
-function misnamed(start: Start, places: ServerPaths): readonly Move[] {
+function misnamed(start: Start, serverPaths: ServerPaths): readonly Move[] {
   const moves: Move[] = []
-  const gaps = start.replayed?.holes ?? []
+  const gaps = start.replayed?.gaps ?? []
   for (const { log, firstZxid } of start.replayed?.logs ?? []) {
     const { stray, nameZxid } = log
     if (firstZxid === null || stray === 'compressed' || (stray === false && nameZxid === firstZxid)) continue
     // The name is correct, but the first records are missing.
     if (gaps.some(({ first, last }) => first <= nameZxid && nameZxid <= last)) continue
-    const to = join(places.logs, makeLogName(firstZxid))
+    const to = join(serverPaths.logs, makeLogName(firstZxid))
     if (to === log.file || existsSync(to) || moves.some((move) => move.to === to)) continue
     moves.push({ from: log.file, to })
   }
@@ -27,16 +27,16 @@ function misnamed(start: Start, places: ServerPaths): readonly Move[] {
 }
 
 /** Finds logs that continue the replayed history, but that the server does not open because of their names. */
-async function continuing({ start, losses, places, options }: RemedyContext): Promise<readonly Move[]> {
+async function unopenedSuccessors({ start, losses, serverPaths, options }: RemedyContext): Promise<readonly Move[]> {
   const opened = new Set((start.replayed?.logs ?? []).map(({ log }) => log.file))
   const next = (start.lastZxid ?? 0n) + 1n
   const moves: Move[] = []
   for (const { file, firstZxid } of losses) {
-    if (firstZxid === null || opened.has(file) || !start.folders.logs.names?.includes(basename(file))) continue
+    if (firstZxid === null || opened.has(file) || !start.listings.logs.names?.includes(basename(file))) continue
     const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? null
     // A new epoch can begin at any higher zxid.
     if (first === null || first <= 0n || (first > next && epochOf(first) === epochOf(next))) continue
-    const to = join(places.logs, makeLogName(first))
+    const to = join(serverPaths.logs, makeLogName(first))
     if (!existsSync(to) && !moves.some((move) => move.to === to)) moves.push({ from: file, to })
   }
   return moves
@@ -60,7 +60,7 @@ async function strayCopies({ start, options }: RemedyContext): Promise<readonly 
 }
 
 /** Renames a snapshot whose name has a higher zxid than its contents. It is `blocked` if the correct name is taken. */
-function overclaiming({ picked }: Start): { moves: readonly Move[]; blocked: readonly string[] } {
+function snapshotsNamedTooHigh({ picked }: Start): { moves: readonly Move[]; blocked: readonly string[] } {
   const snapshot = picked?.snapshot
   if (!snapshot) return { moves: [], blocked: [] }
   const { file, nameZxid, digest, lastZxid, stray } = snapshot
@@ -73,13 +73,13 @@ function overclaiming({ picked }: Start): { moves: readonly Move[]; blocked: rea
 }
 
 /** Finds logs whose names are swapped. */
-async function swappedLogs({ start, losses, places, options }: RemedyContext): Promise<readonly Move[]> {
+async function swappedLogs({ start, losses, serverPaths, options }: RemedyContext): Promise<readonly Move[]> {
   if (losses.length === 0 && start.refusal === null && !start.replayed?.repeated) return []
   const moves: Move[] = []
   for (const { file, nameZxid, stray } of start.logs) {
     const first = (await logEnds(file, options.settings.limit).catch(() => undefined))?.firstZxid ?? nameZxid
     if (stray === false && first > 0n && first !== nameZxid)
-      moves.push({ from: file, to: join(places.logs, makeLogName(first)) })
+      moves.push({ from: file, to: join(serverPaths.logs, makeLogName(first)) })
   }
   const targets = new Set(moves.map(({ to }) => to))
   return moves.every(({ from }) => targets.has(from)) ? moves : []
@@ -90,28 +90,30 @@ export async function logSwapProposals(one: RemedyContext): Promise<readonly Pro
   const why = "the logs have each other's names: each is renamed after its first record"
   return moves.length === 0
     ? []
-    : [repairProposal(one, 'log.swapped', { kind: 'rename', moves, away: [] }, NOTHING, why)]
+    : [repairProposal(one, 'log.swapped', { kind: 'rename', moves, toQuarantine: [] }, NOTHING, why)]
 }
 
 /** Proposes remedies for files that are misplaced in the chain, or wrongly part of it, because of their names. */
 export async function renameProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const copies = await strayCopies(one)
-  const logs = [...misnamed(one.start, one.places), ...(await continuing(one))]
-  const claims = overclaiming(one.start)
+  const logs = [...misnamed(one.start, one.serverPaths), ...(await unopenedSuccessors(one))]
+  const namedTooHigh = snapshotsNamedTooHigh(one.start)
   const files = copies.map(({ log }) => log.file)
   return [
-    ...(claims.moves.length === 0
+    ...(namedTooHigh.moves.length === 0
       ? []
       : [
           repairProposal(
             one,
             'data.snapshot-name',
-            { kind: 'rename', moves: claims.moves, away: [] },
+            { kind: 'rename', moves: namedTooHigh.moves, toQuarantine: [] },
             NOTHING,
             'renames the snapshot to the zxid that it contains, so that no transaction is skipped',
           ),
         ]),
-    ...(claims.blocked.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-name', claims.blocked)]),
+    ...(namedTooHigh.blocked.length === 0
+      ? []
+      : [quarantineSnapshots(one, 'data.snapshot-name', namedTooHigh.blocked)]),
     ...(files.length === 0
       ? []
       : [
@@ -129,7 +131,7 @@ export async function renameProposals(one: RemedyContext): Promise<readonly Prop
           repairProposal(
             one,
             'log.name-mismatch',
-            { kind: 'rename', moves: logs, away: [] },
+            { kind: 'rename', moves: logs, toQuarantine: [] },
             NOTHING,
             'renames the log after its first record, because servers select logs by name',
           ),

@@ -19,9 +19,9 @@ import { type RemedyContext, repairProposal, shellProposal } from './proposals.t
 import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
 /** `wrong` has the misplaced files. An empty or identical file whose name exists in the target is quarantined. */
-export async function unmixProposal(one: RemedyContext, code: string, wrong: string): Promise<Proposal> {
-  const { snapshots, logs } = one.places
-  const { folders: listings } = one.start
+export async function misplacedFilesProposal(one: RemedyContext, code: string, wrong: string): Promise<Proposal> {
+  const { snapshots, logs } = one.serverPaths
+  const { listings } = one.start
   const [kind, from, to] = wrong === logs ? ['snapshot', listings.logs, snapshots] : ['log', listings.snapshots, logs]
   if (!existsSync(to)) {
     return shellProposal(`mkdir -p ${quoted(to)}`, NOTHING, 'the configured directory must exist first')
@@ -48,13 +48,13 @@ export async function unmixProposal(one: RemedyContext, code: string, wrong: str
   const treatment = {
     kind: 'rename',
     moves: [...moves, ...companions(listings, kind)],
-    away: taken.map((move) => move.from),
+    toQuarantine: taken.map((move) => move.from),
   } as const
   return repairProposal(one, code, treatment, NOTHING, 'moves the logs and snapshots to their configured directories')
 }
 
 /** The other moves of the same repair: epoch files found only in the log directory, and the logs of a complete swap. */
-function companions(listings: Start['folders'], kind: string): readonly Move[] {
+function companions(listings: Start['listings'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
   const epochs = EPOCH_FILES.filter((name) => logs.names?.includes(name) && !snapshots.names?.includes(name))
   const swapped = kind === 'snapshot' && isSwapped(listings) ? logsIn(snapshots, true) : []
@@ -64,20 +64,21 @@ function companions(listings: Start['folders'], kind: string): readonly Move[] {
   ]
 }
 
-function isSwapped({ snapshots, logs }: Start['folders']): boolean {
+function isSwapped({ snapshots, logs }: Start['listings']): boolean {
   const hasBoth = snapshotsIn(logs, true).length > 0 && logsIn(snapshots, true).length > 0
   return hasBoth && snapshotsIn(snapshots, true).length + logsIn(logs, true).length === 0
 }
 
 /** Handles a complete swap of the two directories. myid and the epoch files belong with the snapshots. */
-export function directorySwapProposals({ start, places, given }: RemedyContext): readonly Proposal[] {
-  if (!isSwapped(start.folders)) return []
+export function directorySwapProposals({ start, serverPaths, given }: RemedyContext): readonly Proposal[] {
+  if (!isSwapped(start.listings)) return []
   // A 3.4.11 member swaps the files but keeps myid in dataDir, so its configuration is right (ZOOKEEPER-2960).
-  if (existsSync(join(dirname(places.snapshots), 'myid')) && !existsSync(join(dirname(places.logs), 'myid'))) return []
-  const file = places.config?.member.file
+  if (existsSync(join(dirname(serverPaths.snapshots), 'myid')) && !existsSync(join(dirname(serverPaths.logs), 'myid')))
+    return []
+  const file = serverPaths.config?.member.file
   const why = 'dataDir and dataLogDir are swapped'
   if (file === undefined) {
-    const other = { ...given, dir: given.logDir ?? places.logs, logDir: given.dir }
+    const other = { ...given, dir: given.logDir ?? serverPaths.logs, logDir: given.dir }
     return [shellProposal(doctorCommand(other), NOTHING, `${why}: this command passes them in the correct order`)]
   }
   const script =
@@ -88,7 +89,7 @@ export function directorySwapProposals({ start, places, given }: RemedyContext):
 
 /** Describes the first log to be moved that overlaps the logs in the target directory, with both zxid ranges. */
 async function secondHistory({ start, options }: RemedyContext, moves: readonly Move[]): Promise<string | undefined> {
-  const { snapshots, logs } = start.folders
+  const { snapshots, logs } = start.listings
   const targetSpans = await spansOf(logsIn(logs, true), options)
   const incomingLogs = logsIn(snapshots, true).filter(({ file }) => moves.some(({ from }) => from === file))
   for (const one of await spansOf(incomingLogs, options)) {

@@ -19,12 +19,12 @@ import { NOTHING, type Proposal } from './remedy.ts'
 const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1'])
 
 /** `peers` are the paths as the user passed them. Throws `input.*` for an unreadable peer. */
-export async function myidFindings(places: ServerPaths, peers: readonly string[]): Promise<readonly Finding[]> {
-  const { role, dataDir } = places
+export async function myidFindings(serverPaths: ServerPaths, peers: readonly string[]): Promise<readonly Finding[]> {
+  const { role, dataDir } = serverPaths
   const { myid } = await readMemberFiles(dataDir).catch(() => ({ myid: null }))
   if (role !== 'quorum' || myid === null) return []
   const file = myidFile(dataDir)
-  const localMember = memberOnThisHost(places)
+  const localMember = memberOnThisHost(serverPaths)
   if (localMember !== undefined && localMember !== BigInt(myid)) {
     const message = `myid is ${myid}, but this host has the address of server ${localMember}: the server cannot listen on the address of server ${myid}`
     const remedy = `echo ${localMember} > ${quoted(file)}`
@@ -51,11 +51,11 @@ export async function myidFindings(places: ServerPaths, peers: readonly string[]
 }
 
 /** Rewrites an invalid myid if its text or this host's address shows the id. */
-export function rewrittenId(places: ServerPaths): readonly Proposal[] {
-  const id = resolveMyid(places.layout).value ?? memberOnThisHost(places)
+export function rewrittenId(serverPaths: ServerPaths): readonly Proposal[] {
+  const id = resolveMyid(serverPaths.layout).value ?? memberOnThisHost(serverPaths)
   if (id === undefined) return []
   const why = 'myid must contain only the server id, without spaces or a byte order mark'
-  return [shellProposal(`echo ${id} > ${quoted(myidFile(places.dataDir))}`, NOTHING, why)]
+  return [shellProposal(`echo ${id} > ${quoted(myidFile(serverPaths.dataDir))}`, NOTHING, why)]
 }
 
 /** The id of the only member with this host's address; undefined if ambiguous or the files are from another host. */

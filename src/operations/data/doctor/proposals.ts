@@ -14,7 +14,7 @@ import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { damagedLogs, isCovered, lastProven } from './reached.ts'
+import { damagedLogs, isCovered, lastVerifiedZxid } from './reached.ts'
 import { type DoctorArguments, doctorCommand, NOTHING, type Proposal, repairCommand, type Treatment } from './remedy.ts'
 import { membersAt } from './suspicious-epochs.ts'
 
@@ -23,8 +23,8 @@ export interface RemedyContext {
   readonly start: Start
   readonly losses: readonly Loss[]
   /** Codes of harmful findings that do not prevent the start, such as suspicious epoch files. */
-  readonly doubts: ReadonlySet<string>
-  readonly places: ServerPaths
+  readonly harmfulCodes: ReadonlySet<string>
+  readonly serverPaths: ServerPaths
   readonly given: DoctorArguments & { readonly peers: readonly string[] }
   /** The peers as the user passed them. `given.peers` has their log directories. */
   readonly members: readonly string[]
@@ -44,12 +44,12 @@ export function repairProposal(
     command: repairCommand(given, code, treatment.kind === 'patch' ? treatment.peers : []),
     loses,
     why,
-    does: treatment,
+    treatment,
   }
 }
 
 export function shellProposal(command: string, loses: string, why: string): Proposal {
-  return { code: null, command, loses, why, does: null }
+  return { code: null, command, loses, why, treatment: null }
 }
 
 /** If a file's directory lacks search permission, the directory is fixed instead of the file. */
@@ -86,9 +86,9 @@ const ownerOf = (file: string): number | undefined => statSync(file, { throwIfNo
 
 /** The expected owner is that of the parent directory, unless that is root. */
 function ownerFor(file: string): number | undefined {
-  const [around, user] = [ownerOf(dirname(file)), process.getuid?.()]
+  const [parentOwner, user] = [ownerOf(dirname(file)), process.getuid?.()]
   // If root owns both, the current user is assumed to be the service user.
-  return around !== 0 || user === 0 ? around : ownerOf(file) || user
+  return parentOwner !== 0 || user === 0 ? parentOwner : ownerOf(file) || user
 }
 
 export function quarantineShortLogs(one: RemedyContext, code: string, short: readonly NamedLog[]): Proposal {
@@ -137,31 +137,37 @@ export function raiseLimitProposal(
   return shellProposal(doctorCommand(given, flag), NOTHING, why)
 }
 
-export function lowerLimitProposal({ given, places }: RemedyContext): Proposal {
-  const flag = overflowFlag(places.properties)
+export function lowerLimitProposal({ given, serverPaths }: RemedyContext): Proposal {
+  const flag = overflowFlag(serverPaths.properties)
   return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or less`)
 }
 
-export function moreHeap({ given, start }: RemedyContext): Proposal {
+export function raiseHeapProposal({ given, start }: RemedyContext): Proposal {
   const flag = heapFlag(treeSizeOf(start.tree))
   return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or more`)
 }
 
-export async function epochs({ start, places, members, given, options }: RemedyContext): Promise<readonly Proposal[]> {
+export async function epochs({
+  start,
+  serverPaths,
+  members,
+  given,
+  options,
+}: RemedyContext): Promise<readonly Proposal[]> {
   // An earlier remedy quarantines a damaged snapshot.
   if (![undefined, 'data.snapshot-failed'].includes(epochObjection(start)?.code)) return []
-  const { snapshots, logs } = places
-  const others = (await membersAt(members, options)).map(({ place }) => place)
+  const { snapshots, logs } = serverPaths
+  const others = (await membersAt(members, options)).map(({ location }) => location)
   const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
   const all = [{ snapshots, logs }, ...others]
   const logDirs = all.some((one) => one.snapshots !== one.logs) ? all.map((one) => one.logs) : undefined
   const command = repairCommand(given, 'epoch.repair', members)
   const why = 'writes the epoch derived from the data and keeps the old file'
-  return [{ code: 'epoch.repair', command, loses: NOTHING, why, does: { kind: 'epochs', directories, logDirs } }]
+  return [{ code: 'epoch.repair', command, loses: NOTHING, why, treatment: { kind: 'epochs', directories, logDirs } }]
 }
 
-export function resync(one: Pick<RemedyContext, 'places' | 'given'>): readonly Proposal[] {
-  if (one.places.role !== 'quorum' || one.places.config?.member.ensemble.servers.size === 1) return []
+export function resync(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
+  if (one.serverPaths.role !== 'quorum' || one.serverPaths.config?.member.ensemble.servers.size === 1) return []
   const loses =
     'nothing, if a quorum without this member has its writes; otherwise, transactions that only this member has'
   const why =
@@ -172,10 +178,10 @@ export function resync(one: Pick<RemedyContext, 'places' | 'given'>): readonly P
 export function truncated(one: RemedyContext): readonly Proposal[] {
   const { picked } = one.start
   // Without a snapshot or a verified record, nothing would remain.
-  if (picked?.snapshot == null && lastProven(one.start) === 0n) return []
+  if (picked?.snapshot == null && lastVerifiedZxid(one.start) === 0n) return []
   const why =
     'truncates the logs before the damage and quarantines newer snapshots: the result is an earlier state without gaps'
-  const loses = `every transaction after ${hex64(lastProven(one.start))}`
+  const loses = `every transaction after ${hex64(lastVerifiedZxid(one.start))}`
   return [repairProposal(one, 'log.truncate', { kind: 'truncate' }, loses, why)]
 }
 

@@ -16,8 +16,8 @@ export function highestIntactZxid({ replayed, picked }: Start): bigint {
 }
 
 /** The last zxid before the first damage or gap, or the snapshot's zxid if no record follows it. */
-export function lastProven({ picked, replayed }: Start): bigint {
-  const firstGap = replayed?.holes[0]
+export function lastVerifiedZxid({ picked, replayed }: Start): bigint {
+  const firstGap = replayed?.gaps[0]
   const from = picked?.snapshot?.nameZxid ?? 0n
   let last = from
   for (const { log, lastZxid, tail } of replayed?.logs ?? []) {
@@ -33,15 +33,15 @@ export function lastProven({ picked, replayed }: Start): bigint {
 
 /** Whether the loaded snapshot has every transaction of the log, up to the start of the next log. */
 export function isCovered(file: string, { logs, picked, replayed }: Start): boolean {
-  const held = picked?.snapshot?.nameZxid
+  const snapshotZxid = picked?.snapshot?.nameZxid
   const at = logs.findIndex((log) => log.file === file)
-  if (held === undefined || at < 0) return false
+  if (snapshotZxid === undefined || at < 0) return false
   const next = logs[at + 1]
-  if (next !== undefined) return next.nameZxid <= held + 1n
+  if (next !== undefined) return next.nameZxid <= snapshotZxid + 1n
   const end = replayed?.logs.find(({ log }) => log.file === file)?.end
   // The damage is covered too if the snapshot has the intact records after it.
   const later = end === undefined ? null : intactRecordsAfter(end)
-  return later !== null && later.last <= held
+  return later !== null && later.last <= snapshotZxid
 }
 
 /** Lists the logs whose records are followed by anything other than padding or the end of the file. */
@@ -56,7 +56,7 @@ export function isShort({ file }: Pick<NamedLog, 'file'>): boolean {
 }
 
 /** Lists the logs at the end of the chain that are shorter than a header, and so cannot have held transactions. */
-export function lastShort(logs: readonly NamedLog[]): readonly NamedLog[] {
+export function trailingShortLogs(logs: readonly NamedLog[]): readonly NamedLog[] {
   const from = logs.findLastIndex((log) => !isShort(log)) + 1
   return logs.slice(from)
 }

@@ -16,19 +16,19 @@ import { decompressProposals } from './compressed-logs.ts'
 import { provenFixes } from './heal.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
-import { directorySwapProposals, unmixProposal } from './mixed.ts'
+import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
 import { rewrittenId } from './own-id.ts'
 import {
   covered,
   epochs,
   lowerLimitProposal,
-  moreHeap,
   oversized,
   permissionProposal,
   quarantineDirectories,
   quarantineShortLogs,
   quarantineSnapshots,
   type RemedyContext,
+  raiseHeapProposal,
   raiseLimitProposal,
   rebuilt,
   remounted,
@@ -38,7 +38,7 @@ import {
   shellProposal,
   truncated,
 } from './proposals.ts'
-import { damagedLogs, lastShort } from './reached.ts'
+import { damagedLogs, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 import { isPatchable, isRepairable } from './repairable.ts'
 import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'
@@ -48,12 +48,12 @@ import { withoutSnapshot } from './without-snapshot.ts'
 /** Throws `input.*` for an unreadable peer. */
 export async function proposalsFor(one: RemedyContext): Promise<readonly Proposal[]> {
   const { refusal } = one.start
-  const passed = one.start.picked?.passed ?? []
+  const passed = one.start.picked?.unloaded ?? []
   const hidden = passed.filter(({ why }) => why === DENIED).map(({ file }) => file)
   // These snapshots are intact and their data is not lost, so making them loadable precedes any other repair.
   if (hidden.length > 0) return [permissionProposal(hidden)]
   if (one.options.settings.limitOverflows) return [lowerLimitProposal(one)]
-  if (passed.some(({ needs }) => needs !== undefined))
+  if (passed.some(({ requiredLength }) => requiredLength !== undefined))
     return [raiseLimitProposal(one, one.start.oversized!.longest, 'snapshot')]
   const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(one) : []
   if (swapped.length > 0) return [...swapped, ...resync(one)]
@@ -64,20 +64,20 @@ export async function proposalsFor(one: RemedyContext): Promise<readonly Proposa
 }
 
 async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, places, options } = one
+  const { start, serverPaths, options } = one
   const { code, file } = refusal
-  if (code === 'data.heap') return [moreHeap(one)]
+  if (code === 'data.heap') return [raiseHeapProposal(one)]
   if (code.startsWith('data.epoch-')) {
     const damaged = damagedLogs(start)
-    if (damaged.length === 0 && (start.replayed?.holes.length ?? 0) === 0) {
-      const passed = (start.picked?.passed ?? []).map(({ file }) => file)
+    if (damaged.length === 0 && (start.replayed?.gaps.length ?? 0) === 0) {
+      const passed = (start.picked?.unloaded ?? []).map(({ file }) => file)
       const move = passed.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', passed)]
       return [...move, ...(await renameProposals(one)), ...(await epochs(one)), ...resync(one)]
     }
     return [...(await framingRepairs(one, damaged)), ...(await gapRepairs(one)), ...resync(one), ...truncated(one)]
   }
   if (SHORT_LOGS.has(code)) {
-    const short = lastShort(start.logs)
+    const short = trailingShortLogs(start.logs)
     if (short.some((log) => log.file === file)) {
       // Repair the damaged logs first, because a start would silently drop their recoverable records.
       const damaged = damagedLogs(start).filter((one) => !short.some((log) => log.file === one))
@@ -107,7 +107,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     return withoutLog(one, file!)
   }
   if (code === 'log.unknown-type') {
-    const command = `zkops data doctor ${quoted(places.dir)} --server ${DEFAULT_RELEASE_LINE}`
+    const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${DEFAULT_RELEASE_LINE}`
     return [
       shellProposal(command, NOTHING, 'a newer release wrote the record: start the server with that release'),
       ...resync(one),
@@ -130,7 +130,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     const exchange = directorySwapProposals(one)
     if (exchange.length > 0) return exchange
   }
-  if (code === 'data.mixed') return [await unmixProposal(one, code, file!)]
+  if (code === 'data.mixed') return [await misplacedFilesProposal(one, code, file!)]
   if (code === 'data.missing') {
     return [
       shellProposal(
@@ -144,9 +144,9 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
   if (code === 'data.unreadable' && !existsSync(file!)) return withoutLog(one, file!)
   if (code === 'data.not-writable' || code === 'data.unreadable')
     return [remounted(file!) ?? permissionProposal([file!])]
-  if (code === 'data.config' && file === myidFile(places.dataDir)) return rewrittenId(places)
+  if (code === 'data.config' && file === myidFile(serverPaths.dataDir)) return rewrittenId(serverPaths)
   if (code === 'data.config') {
-    const command = `zkops config lint ${quoted(places.config?.member.file ?? places.dir)} --check-files`
+    const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`
     return [shellProposal(command, NOTHING, 'the fault is in the configuration, not in the data')]
   }
   return resync(one)
@@ -154,19 +154,19 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
 
 /** Returns the remedies for a server that starts, but drops transactions or will fail later. */
 async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, losses, doubts } = one
+  const { start, losses, harmfulCodes } = one
   if (start.empty && start.logs.length > 0) return withoutSnapshot(one)
-  const [mixed] = losses.length === 0 ? [] : mixedDirectories(start.folders)
+  const [mixed] = losses.length === 0 ? [] : mixedDirectories(start.listings)
   if (mixed !== undefined) {
     const exchange = directorySwapProposals(one)
-    return exchange.length > 0 ? exchange : [await unmixProposal(one, 'data.mixed', mixed.path)]
+    return exchange.length > 0 ? exchange : [await misplacedFilesProposal(one, 'data.mixed', mixed.path)]
   }
   // The member's epoch would win an election, although it has no data or the others have newer data.
-  if (doubts.has('epoch.without-data') || doubts.has('epoch.current-ahead')) return resync(one)
+  if (harmfulCodes.has('epoch.without-data') || harmfulCodes.has('epoch.current-ahead')) return resync(one)
   const relocations = relocationProposals(one)
   if (relocations.length > 0) return relocations
-  const failed = (start.picked?.passed ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
-  const snapshotNamedDirectories = (start.picked?.passed ?? []).map(({ file }) => file).filter(isDirectorySync)
+  const failed = (start.picked?.unloaded ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
+  const snapshotNamedDirectories = (start.picked?.unloaded ?? []).map(({ file }) => file).filter(isDirectorySync)
   const hidden = damagedLogs(start).filter((file) => isLost(file, losses))
   const unlistable = losses.filter(({ firstZxid, file }) => firstZxid === null && isDirectorySync(file))
   const lossless = [
@@ -179,11 +179,11 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
     ...decompressProposals(one),
     ...(await framingRepairs(one, hidden)),
     ...(losses.length === 0 ? [] : await gapRepairs(one)),
-    ...(doubts.has('epoch.tmp-too-low') ? await epochs(one) : []),
+    ...(harmfulCodes.has('epoch.tmp-too-low') ? await epochs(one) : []),
   ]
   if (losses.length === 0) {
     const repairs = [...lossless, ...(await forRisks(one))]
-    if (doubts.has('data.no-logs')) return [...repairs, save(one.places)]
+    if (harmfulCodes.has('data.no-logs')) return [...repairs, save(one.serverPaths)]
     return repairs.length > 0 ? repairs : forDigestMismatch(one)
   }
   if (unlistable.length > 0) return lossless
@@ -195,8 +195,8 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
     ...lossless,
     ...resync(one),
     ...rebuilt(one),
-    ...((start.replayed?.holes.length ?? 0) > 0 || hidden.length > 0 ? truncated(one) : []),
-    ...(lossless.length === 0 ? [save(one.places)] : []),
+    ...((start.replayed?.gaps.length ?? 0) > 0 || hidden.length > 0 ? truncated(one) : []),
+    ...(lossless.length === 0 ? [save(one.serverPaths)] : []),
   ]
 }
 
@@ -213,7 +213,7 @@ async function framingRepairs(one: RemedyContext, files: readonly string[]): Pro
 }
 
 async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
-  const fixes = await provenFixes(one.start, one.places, one.options)
+  const fixes = await provenFixes(one.start, one.serverPaths, one.options)
   if (fixes === null) return []
   const count = [...fixes.values()].flat().length
   const what = count === 1 ? 'one byte is wrong' : `${count} bytes are wrong`
@@ -236,11 +236,11 @@ async function gapRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
 }
 
 async function patched(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, places, given, options } = one
+  const { start, serverPaths, given, options } = one
   const { settings, signal, progress } = options
   const from = start.picked?.snapshot?.nameZxid ?? 0n
   const logs = logsFrom(start.logs, from + 1n).map(({ file }) => file)
-  const output = join(places.dataDir, UNDO_DIRECTORY, '.work')
+  const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
   const common = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   for (const peer of given.peers) {
     if (!(await isPatchable(logs, [peer], output, common))) continue

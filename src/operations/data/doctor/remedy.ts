@@ -6,8 +6,8 @@ import { quoted } from '../../../support/shell-words.ts'
 /** The file changes that data repair applies. */
 export type Treatment =
   | { readonly kind: 'quarantine'; readonly files: readonly string[] }
-  /** `away` lists files to quarantine, because they would be useless at the destination too. */
-  | { readonly kind: 'rename'; readonly moves: readonly Move[]; readonly away: readonly string[] }
+  /** `toQuarantine` lists files to quarantine, because they would be useless at the destination too. */
+  | { readonly kind: 'rename'; readonly moves: readonly Move[]; readonly toQuarantine: readonly string[] }
   /** Rewrites the logs from their own valid records. */
   | { readonly kind: 'mend'; readonly logs: readonly string[] }
   /** Removes everything before the record at `offset`. */
@@ -43,7 +43,7 @@ export interface Remedy {
 
 /** A remedy before it is ranked. */
 export interface Proposal extends Omit<Remedy, 'rank'> {
-  readonly does: Treatment | null
+  readonly treatment: Treatment | null
 }
 
 export const NOTHING = 'nothing'

@@ -8,7 +8,7 @@ import { isTornRecord } from '../../log/repair/open-end.ts'
 import { planPatch } from '../../log/repair/patch.ts'
 import { type Salvaged, salvageAll } from '../../log/repair/salvaged.ts'
 
-type Options = Omit<ReadLogsOptions, 'places'>
+type Options = Omit<ReadLogsOptions, 'logPaths'>
 
 /** True if every record is verified, and the only remainder is an incomplete record at the end. */
 export async function isRepairable(files: readonly string[], options: Options): Promise<boolean> {
@@ -41,6 +41,6 @@ export async function isPatchable(
   options: Options,
 ): Promise<boolean> {
   if (peers.length === 0 || files.length === 0) return false
-  const { refused, plan, findings } = await planPatch({ ...options, places: files, peers, output })
+  const { refused, plan, findings } = await planPatch({ ...options, logPaths: files, peers, output })
   return refused === null && plan.steps.length > 0 && !findings.some(({ code }) => code === 'log.lost')
 }

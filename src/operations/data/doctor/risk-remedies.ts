@@ -16,9 +16,9 @@ import {
 import { NOTHING, type Proposal } from './remedy.ts'
 
 export async function forRisks(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { risks, folders } = one.start
+  const { risks, listings } = one.start
   const bytes = risks.largeSessions[0]?.bytes ?? 0
-  const directories = unwritable(folders)
+  const directories = unwritable(listings)
   return [
     ...(directories.length === 0 ? [] : [permissionProposal(directories)]),
     ...(bytes > one.options.settings.limit ? [raiseLimitProposal(one, bytes, 'closeSession record')] : []),
@@ -28,20 +28,20 @@ export async function forRisks(one: RemedyContext): Promise<readonly Proposal[]>
 
 /** A mismatch does not show which member is right, so the resync is never the default. */
 export function forDigestMismatch(one: RemedyContext): readonly Proposal[] {
-  const { start, places, members } = one
+  const { start, serverPaths, members } = one
   const { replayed } = start
   if (replayed === null || (replayed.digests.firstMismatch === null && replayed.snapshotDigest !== 'wrong')) return []
-  const compare = ['zkops data compare', ...[places.dir, ...members].map(quoted), '--trees'].join(' ')
+  const compare = ['zkops data compare', ...[serverPaths.dir, ...members].map(quoted), '--trees'].join(' ')
   const comparison = members.length === 0 ? [] : [shellProposal(compare, NOTHING, 'shows which member has other data')]
-  return [save(places), ...comparison, ...resync(one)]
+  return [save(serverPaths), ...comparison, ...resync(one)]
 }
 
 /** Proposed only if the older files lead to the same zxid without loss and with every ACL defined. */
 export async function fromOlderSnapshot(one: RemedyContext, code: string): Promise<readonly Proposal[]> {
-  const { start, places, options } = one
+  const { start, serverPaths, options } = one
   const file = start.picked?.snapshot?.file
   if (file === undefined) return []
-  const older = await predictStart(places, options, file)
+  const older = await predictStart(serverPaths, options, file)
   if (older.lastZxid !== start.lastZxid || older.risks.danglingCount > 0) return []
   return (await lossesOf(older, options)).length > 0 ? [] : [quarantineSnapshots(one, code, [file])]
 }

@@ -18,7 +18,7 @@ interface Write {
   readonly bytes: number
 }
 
-export function spaceFindings(start: Start, places: ServerPaths, settings: LoaderSettings): readonly Finding[] {
+export function spaceFindings(start: Start, serverPaths: ServerPaths, settings: LoaderSettings): readonly Finding[] {
   if (start.refusal !== null) return []
   const byDevice = new Map<number, readonly Write[]>()
   for (const write of writesOf(start, settings)) {
@@ -28,10 +28,10 @@ export function spaceFindings(start: Start, places: ServerPaths, settings: Loade
     const { dev } = statSync(directory)
     byDevice.set(dev, [...(byDevice.get(dev) ?? []), { ...write, directory }])
   }
-  return [...byDevice.values()].flatMap((writes) => shortage(writes, places))
+  return [...byDevice.values()].flatMap((writes) => shortage(writes, serverPaths))
 }
 
-function writesOf({ picked, folders: listings }: Start, { release, role }: LoaderSettings): readonly Write[] {
+function writesOf({ picked, listings }: Start, { release, role }: LoaderSettings): readonly Write[] {
   const log = { directory: listings.logs.path, what: 'a transaction log', bytes: LOG_BYTES }
   if (release.line === '3.4' && role === 'standalone') return [log]
   const bytes = picked?.snapshot ? statSync(picked.snapshot.file).size : 0

@@ -19,7 +19,7 @@ export async function suspiciousEpochFindings(
   if (epochs === null || refusal !== null) return []
   const others = await membersAt(peers, options)
   const reach = { lastZxid: maxOf(0n, BigInt.asIntN(64, lastZxid!)), empty }
-  return suspiciousEpochs({ place: { directory: dir }, files: await readEpochFiles(snapshots), reach }, others)
+  return suspiciousEpochs({ location: { directory: dir }, files: await readEpochFiles(snapshots), reach }, others)
 }
 
 /** Omits the peers for which only logs are available. */

@@ -15,18 +15,18 @@ import { NOTHING, type Proposal } from './remedy.ts'
 /** Proposes trimming the first damaged log if the snapshot has everything that would be removed. Throws `input.*`. */
 export async function trimProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const { start, options } = one
-  const held = start.picked?.snapshot?.nameZxid
+  const snapshotZxid = start.picked?.snapshot?.nameZxid
   const [file] = damagedLogs(start)
   const read = start.replayed?.logs.find(({ log }) => log.file === file)
-  if (held === undefined || file === undefined || isDirectorySync(file) || isCovered(file, start)) return []
+  if (snapshotZxid === undefined || file === undefined || isDirectorySync(file) || isCovered(file, start)) return []
   // The replay reached the snapshot's zxid, so the damage is after it.
-  if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= held) return []
+  if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= snapshotZxid) return []
   const { signal, progress, settings } = options
   const [salvaged] = await salvageAll([logFile(file)], { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
   // Servers cannot read a compressed log, and its record offsets are not file offsets.
   if (salvaged!.survey.bytes !== statSync(file).size) return []
-  const run = salvaged!.chain.findLast(({ firstZxid }) => firstZxid <= held + 1n)
-  if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < held) return []
+  const run = salvaged!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
+  if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < snapshotZxid) return []
   const why = 'removes the damaged start of the log: the loaded snapshot contains all of those transactions'
   return [
     repairProposal(

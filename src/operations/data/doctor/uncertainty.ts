@@ -4,7 +4,7 @@ import { basename } from 'node:path'
 import type { Unknown } from '../../../datadir/resolve/fact.ts'
 import { unknownFinding } from '../../../datadir/resolve/findings.ts'
 import { isFreshRestore, logOnlyFindings } from '../../../datadir/resolve/layout-findings.ts'
-import { isLogHalf } from '../../../datadir/resolve/pairs.ts'
+import { isSeparateLogDir } from '../../../datadir/resolve/pairs.ts'
 import { storeAt } from '../../../datadir/resolve/stores.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { type ExtractedArchive, extractedArchiveOf } from '../../../support/extracted-archives.ts'
@@ -33,7 +33,7 @@ export function qualify(trials: Trials, proposals: readonly Proposal[], given: D
   if (missing.length > 0) {
     const findings = missing.map((one) => unknownFinding(one, 'error'))
     const comparisons = proposals.filter(({ command }) => command.startsWith('zkops data compare '))
-    const readOnly = [...candidateCommands(chosen.places, given), ...comparisons]
+    const readOnly = [...candidateCommands(chosen.serverPaths, given), ...comparisons]
     return { unknowns: missing, blocking: missing, findings, proposals: readOnly }
   }
   const unknowns = unknown === undefined ? [] : [unknown]
@@ -46,21 +46,21 @@ export function qualify(trials: Trials, proposals: readonly Proposal[], given: D
     blocking: mayBeHealthy && safe.length === 0 ? unknowns : [],
     findings: [
       ...unknowns.map((one) => unknownFinding(one)),
-      ...(chosen.start.refusal === null ? [] : logOnlyFindings(chosen.places.layout)),
+      ...(chosen.start.refusal === null ? [] : logOnlyFindings(chosen.serverPaths.layout)),
     ],
-    proposals: withWriteAccess(safe, chosen.places, given),
+    proposals: withWriteAccess(safe, chosen.serverPaths, given),
   }
 }
 
 /** A freshly restored directory has no logs yet, which `data.no-logs` reports. */
-function unknownDirectories({ places, start }: Trial, proposals: readonly Proposal[]): readonly Unknown[] {
+function unknownDirectories({ serverPaths, start }: Trial, proposals: readonly Proposal[]): readonly Unknown[] {
   const needsNoRepair = start.refusal === null && proposals.length === 0
-  return needsNoRepair && isFreshRestore(places.layout) ? [] : places.layout.unknowns
+  return needsNoRepair && isFreshRestore(serverPaths.layout) ? [] : serverPaths.layout.unknowns
 }
 
 function candidateCommands({ layout }: ServerPaths, given: DoctorArguments): readonly Proposal[] {
   const { dataDir, candidates, snapshots } = layout
-  const logDir = isLogHalf(storeAt(snapshots)) ? dataDir.value : given.logDir
+  const logDir = isSeparateLogDir(storeAt(snapshots)) ? dataDir.value : given.logDir
   return candidates.slice(0, 10).map((path) => {
     const [key, named] =
       dataDir.status === 'unknown' ? ['dataDir', { dir: path, logDir }] : ['dataLogDir', { logDir: path }]
@@ -71,13 +71,13 @@ function candidateCommands({ layout }: ServerPaths, given: DoctorArguments): rea
 /** Repairs cannot change an archive or a read-only mount. */
 function withWriteAccess(
   proposals: readonly Proposal[],
-  places: ServerPaths,
+  serverPaths: ServerPaths,
   given: DoctorArguments,
 ): readonly Proposal[] {
   if (proposals.every(({ command }) => command.startsWith('zkops data doctor '))) return proposals
-  const archive = extractedArchiveOf(places.dataDir)
+  const archive = extractedArchiveOf(serverPaths.dataDir)
   if (archive !== undefined) return [extraction(archive, given)]
-  const directory = readOnlyDirectory(places)
+  const directory = readOnlyDirectory(serverPaths)
   const remount = directory === undefined ? undefined : remounted(directory)
   return remount === undefined || remount.command === proposals[0]?.command ? proposals : [remount, ...proposals]
 }

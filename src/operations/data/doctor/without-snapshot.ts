@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { isDirectorySync, snapshotFilesIn, snapshotsIn } from '../../../datadir/startup/listing.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
-import { counterOf, isFirstOfAll } from '../../../formats/zxid.ts'
+import { counterOf, isInitialZxid } from '../../../formats/zxid.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -18,27 +18,27 @@ import {
   resync,
   shellProposal,
 } from './proposals.ts'
-import { isShort, lastShort } from './reached.ts'
+import { isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
 import { isRepairable } from './repairable.ts'
 
 /** Covers both unusable and missing snapshots. */
 export async function withoutSnapshot(one: RemedyContext): Promise<readonly Proposal[]> {
-  const { start, places, given, options } = one
-  const short = lastShort(start.logs)
+  const { start, serverPaths, given, options } = one
+  const short = trailingShortLogs(start.logs)
   if (short.length === start.logs.length && short.length > 0 && start.refusal?.code === 'data.no-snapshot') {
     return [...resync(one), quarantineShortLogs(one, 'log.empty', short)]
   }
   const { digests, lastZxidBlock } = options.settings
   if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
-    const command = `zkops data doctor ${quoted(places.dir)} --server ${options.settings.release.name}`
+    const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${options.settings.release.name}`
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
     return [shellProposal(command, NOTHING, why), ...resync(one)]
   }
   // A server tries at most 100 snapshots, even if an older one is intact.
-  const passed = (start.picked?.passed ?? []).map(({ file }) => file)
-  const { snapshots } = start.folders
+  const passed = (start.picked?.unloaded ?? []).map(({ file }) => file)
+  const { snapshots } = start.listings
   const seen = snapshotsIn(snapshots, options.settings.longNames).length
   if (seen > passed.length && passed.length > 0) {
     return [quarantineSnapshots(one, 'data.snapshot-failed', passed), ...resync(one)]
@@ -50,7 +50,7 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const empty = start.logs.filter(isShort)
   if (empty.length > 0) return [quarantineShortLogs(one, 'log.empty', empty), ...resync(one)]
   const first = start.logs[0]?.nameZxid
-  const complete = first !== undefined && isFirstOfAll(first)
+  const complete = first !== undefined && isInitialZxid(first)
   if (!complete) return resync(one)
   const damaged = await fromDamagedLogs(one)
   if (damaged !== undefined) return [...resync(one), ...damaged]
@@ -62,49 +62,57 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const newest = snapshotFilesIn(snapshots)[0]?.nameZxid ?? 0n
   const isAhead = newest > last && counterOf(newest) !== 0n
   const loses = isAhead ? `${hex64(last + 1n)}..${hex64(newest)}, which exist only in an unusable snapshot` : NOTHING
-  const seed = { code: 'data.seed', command, loses, why, does: { kind: 'seed', zookeeper: line } } as const
+  const seed = { code: 'data.seed', command, loses, why, treatment: { kind: 'seed', zookeeper: line } } as const
   return [seed, ...resync(one)]
 }
 
 /** Undefined if the logs are intact. Output goes to a new directory: no in-place repair starts without a snapshot. */
-async function fromDamagedLogs({ start, places, options }: RemedyContext): Promise<readonly Proposal[] | undefined> {
+async function fromDamagedLogs({
+  start,
+  serverPaths,
+  options,
+}: RemedyContext): Promise<readonly Proposal[] | undefined> {
   const { settings, signal, progress } = options
   const common = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
   const logs = start.logs.map(({ file }) => file).filter((file) => !isDirectorySync(file))
-  const { verdict, files, gaps } = await verifyLogs({ places: logs, ...common })
+  const { verdict, files, gaps } = await verifyLogs({ logPaths: logs, ...common })
   if (verdict !== 'damaged') return undefined
   const damaged = files.filter(({ tail }) => tail === 'damaged').map(({ file }) => file)
   if (damaged.length > 0 && (await isRepairable(damaged, common))) {
     const why =
       'checksums verify every record: writes intact logs, from which zkops data seed can then build a snapshot'
     return [
-      shellProposal(`zkops log salvage ${quoted(places.logs)} --output ${quoted(restoredPath(places))}`, NOTHING, why),
+      shellProposal(
+        `zkops log salvage ${quoted(serverPaths.logs)} --output ${quoted(restoredPath(serverPaths))}`,
+        NOTHING,
+        why,
+      ),
     ]
   }
   const read = files.slice(0, damaged.length === 0 ? undefined : files.findIndex(({ file }) => file === damaged[0]) + 1)
   const last = read.findLast(({ lastZxid }) => lastZxid !== null)?.lastZxid ?? 0n
   const after = minOf(last, gaps.find(({ expectedNormal }) => !expectedNormal)?.after ?? last)
-  const command = buildCommand(places, '--accept-loss')
+  const command = buildCommand(serverPaths, '--accept-loss')
   const why = 'builds a directory from the logs before the damage, to replace this one'
   return [shellProposal(command, `every transaction after ${hex64(after)}`, why)]
 }
 
-async function forOldRelease({ places, options }: RemedyContext): Promise<readonly Proposal[]> {
+async function forOldRelease({ serverPaths, options }: RemedyContext): Promise<readonly Proposal[]> {
   const { settings, signal, progress } = options
   const { line } = settings.release
-  const tree = await restoreTree(places, { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
+  const tree = await restoreTree(serverPaths, { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
   if (tree === null) return []
   const why = `a newer release wrote the snapshots, and ${line} ignores them: builds a directory that ${line} can read, to replace this one`
-  if (tree.isIntact) return [shellProposal(buildCommand(places, `--zookeeper ${line}`), NOTHING, why)]
+  if (tree.isIntact) return [shellProposal(buildCommand(serverPaths, `--zookeeper ${line}`), NOTHING, why)]
   const loses = `the damaged or missing transactions after ${hex64(tree.completeZxid)}, and all that follow damage`
-  return [shellProposal(buildCommand(places, `--zookeeper ${line} --accept-loss`), loses, why)]
+  return [shellProposal(buildCommand(serverPaths, `--zookeeper ${line} --accept-loss`), loses, why)]
 }
 
 /** Builds a new directory beside the examined one. */
-export function buildCommand(places: ServerPaths, flag: string): string {
-  const logDirFlag = places.logs === places.snapshots ? '' : ` --log-dir ${quoted(places.logs)}`
-  const epoch = places.role === 'quorum' ? ' --keep-epoch' : ''
-  return `zkops snapshot build ${quoted(places.dir)}${logDirFlag} ${flag}${epoch} --output ${quoted(restoredPath(places))}`
+export function buildCommand(serverPaths: ServerPaths, flag: string): string {
+  const logDirFlag = serverPaths.logs === serverPaths.snapshots ? '' : ` --log-dir ${quoted(serverPaths.logs)}`
+  const epoch = serverPaths.role === 'quorum' ? ' --keep-epoch' : ''
+  return `zkops snapshot build ${quoted(serverPaths.dir)}${logDirFlag} ${flag}${epoch} --output ${quoted(restoredPath(serverPaths))}`
 }
 
 /** Uses the absolute dataDir, because an argument such as `.` or a zoo.cfg cannot take a suffix. */

@@ -7,12 +7,12 @@
  */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import type { DataPlace } from '../../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { layoutFindings } from '../../../datadir/resolve/layout-findings.ts'
 import { type EpochFiles, numberIn, readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { signedEpochOf, startWith } from '../../../datadir/startup/epoch/start.ts'
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
-import { serverPlaces } from '../../../input/directories.ts'
+import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -20,7 +20,7 @@ import type { Int } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import type { EPOCH_FINDINGS } from './findings.ts'
 
-export interface EpochOptions extends Omit<ReadLogsOptions, 'places'> {
+export interface EpochOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly directories: readonly string[]
   readonly config?: string | undefined
   readonly logDirs?: readonly string[] | undefined
@@ -48,7 +48,7 @@ export interface EpochResult {
 
 /** A member's epochs and data. */
 export interface MemberEpochs {
-  readonly place: DataPlace
+  readonly location: DataLocation
   readonly files: EpochFiles
   readonly reach: Reach
 }
@@ -70,9 +70,9 @@ export async function readMembers(
   depth: ReachOptions['depth'],
 ): Promise<MemberEpochs[]> {
   const members: MemberEpochs[] = []
-  for (const place of await serverPlaces(directories, { config, logDirs })) {
-    const files = await readEpochFiles(place.snapshots)
-    members.push({ place, files, reach: await reachOf(place, { ...options, depth }) })
+  for (const location of await resolveAllServerDirectories(directories, { config, logDirs })) {
+    const files = await readEpochFiles(location.snapshots)
+    members.push({ location, files, reach: await reachOf(location, { ...options, depth }) })
   }
   return members
 }
@@ -81,19 +81,19 @@ export function rowOf(
   member: MemberEpochs,
   others: readonly MemberEpochs[],
 ): { row: EpochRow; findings: readonly Finding[] } {
-  const { place, files, reach } = member
-  const start = startWith(files, reach.lastZxid, 'tmp', place.snapshots)
+  const { location, files, reach } = member
+  const start = startWith(files, reach.lastZxid, 'tmp', location.snapshots)
   const findings = [
     ...reach.findings.filter(({ severity }) => severity === 'error'),
     ...(start.outcome === 'refuses' ? [refusal(member, start.why, start.message)] : suspiciousEpochs(member, others)),
     ...leftovers(member),
-    ...layoutFindings(place.layout),
+    ...layoutFindings(location.layout),
   ]
   const isSuspicious = findings.some(({ severity }) => severity !== 'info')
   const verdict = start.outcome === 'refuses' ? 'refuses' : isSuspicious ? 'suspicious' : 'consistent'
   const number = (value: bigint | null) => (value === null ? null : Number(value))
   const row = {
-    directory: place.directory,
+    directory: location.directory,
     currentEpoch: number(numberIn(files.current)),
     acceptedEpoch: number(numberIn(files.accepted)),
     lastZxid: reach.lastZxid,
@@ -112,27 +112,27 @@ const SUMMARIES = {
   'accepted-behind': 'acceptedEpoch is lower than currentEpoch',
 } as const
 
-function refusal({ place, reach }: MemberEpochs, why: keyof typeof SUMMARIES, message: string): Finding {
+function refusal({ location, reach }: MemberEpochs, why: keyof typeof SUMMARIES, message: string): Finding {
   return {
     code: `epoch.${why}` satisfies keyof typeof EPOCH_FINDINGS,
     severity: 'error',
     message: `${SUMMARIES[why]}: the member refuses to start ("${message}")`,
-    file: place.directory,
+    file: location.directory,
     zxid: reach.lastZxid,
-    remedy: `Write the value derived from the data: zkops epoch repair ${quoted(place.directory)}`,
+    remedy: `Write the value derived from the data: zkops epoch repair ${quoted(location.directory)}`,
   }
 }
 
 /** The parts of a member that the epoch checks need. */
 export interface JudgedEpochs {
-  readonly place: Pick<DataPlace, 'directory'>
+  readonly location: Pick<DataLocation, 'directory'>
   readonly files: EpochFiles
   readonly reach: Pick<Reach, 'lastZxid' | 'empty'>
 }
 
 /** Reports values that a server accepts silently, and their consequences. */
-export function suspiciousEpochs({ place, files, reach }: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
-  const file = place.directory
+export function suspiciousEpochs({ location, files, reach }: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
+  const file = location.directory
   const own = signedEpochOf(reach.lastZxid)
   const [current, accepted, tmp] = [files.current, files.accepted, files.currentTmp].map(numberIn)
   const findings: Finding[] = []
@@ -162,7 +162,7 @@ export function suspiciousEpochs({ place, files, reach }: JudgedEpochs, others: 
     findings.push({
       code: 'epoch.current-ahead',
       severity: 'error',
-      message: `currentEpoch ${current} outranks ${newer.place.directory}, which has newer data, up to ${hex64(newer.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`,
+      message: `currentEpoch ${current} outranks ${newer.location.directory}, which has newer data, up to ${hex64(newer.reach.lastZxid)}: this member would win an election, and the others would discard what it lacks`,
       file,
       zxid: reach.lastZxid,
       remedy:
@@ -195,12 +195,12 @@ export function suspiciousEpochs({ place, files, reach }: JudgedEpochs, others: 
   return findings
 }
 
-function leftovers({ place, files, reach }: MemberEpochs): Finding[] {
+function leftovers({ location, files, reach }: MemberEpochs): Finding[] {
   const current = numberIn(files.current)
   if (files.leftovers.length === 0 || (current !== null && current < signedEpochOf(reach.lastZxid))) return []
   const names = files.leftovers.join(', ')
   const message = `an interrupted write left ${names}, which servers ignore`
-  return [{ code: 'epoch.leftover', severity: 'info', message, file: place.directory }]
+  return [{ code: 'epoch.leftover', severity: 'info', message, file: location.directory }]
 }
 
 /** The highest epoch that a member is known to have been in. */

@@ -19,7 +19,7 @@ import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { startWith } from '../../../datadir/startup/epoch/start.ts'
 import { epochObjection, predictMember } from '../../../datadir/startup/member-start.ts'
-import { serverPlaces } from '../../../input/directories.ts'
+import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import { type Check, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -40,7 +40,7 @@ export interface EpochRepairOptions extends EpochOptions {
 /** Throws `input.*` when a directory or a log cannot be opened. */
 export async function planEpochRepair(options: EpochRepairOptions): Promise<OfflineChange> {
   const locks: RunLocked[] = []
-  for (const { snapshots, logs } of await serverPlaces(options.directories, options)) {
+  for (const { snapshots, logs } of await resolveAllServerDirectories(options.directories, options)) {
     locks.push(await changeLockFor(rootOf(snapshots), [snapshots, logs]))
   }
   const members = await readMembers(options, 'whole')
@@ -48,13 +48,13 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
   const targets = selected.flatMap((member) => {
     const others = members.filter((other) => other !== member)
     return epochWrites(member, others).map((write): Target => {
-      return { ...write, member, file: join(member.place.snapshots, write.name) }
+      return { ...write, member, file: join(member.location.snapshots, write.name) }
     })
   })
   const plan = makePlan({
     kind: 'epoch repair',
     base: {
-      directories: members.map(({ place, reach }) => ({ directory: place.directory, lastZxid: reach.lastZxid })),
+      directories: members.map(({ location, reach }) => ({ directory: location.directory, lastZxid: reach.lastZxid })),
     },
     steps: targets.map(({ file, value, why }) => ({
       action: 'write',
@@ -67,48 +67,48 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
   })
   const touched = members.filter((member) => targets.some((target) => target.member === member))
   for (const member of selected) {
-    const { layout } = member.place
+    const { layout } = member.location
     if (layout === undefined || (isFreshRestore(layout) && !touched.includes(member))) continue
     const unknown = unknownRefusal(layout.unknowns)
     if (unknown !== undefined) return refusedChange(plan, unknown)
   }
   const lockedMembers: LockedMember[] = []
   for (const member of touched) {
-    const root = rootOf(member.place.snapshots)
-    lockedMembers.push({ member, alone: locks[members.indexOf(member)]! })
+    const root = rootOf(member.location.snapshots)
+    lockedMembers.push({ member, runLocked: locks[members.indexOf(member)]! })
     const refused = (await guard(member)) ?? (await unfinishedRefusal(root)) ?? (await unproven(member, options))
     if (refused !== undefined) return refusedChange(plan, refused)
   }
-  const directories = touched.flatMap(({ place }) => [place.snapshots, place.logs])
+  const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
   return { plan, refused: null, findings: [], directories, apply: () => apply(targets, lockedMembers, options.signal) }
 }
 
-function guard({ place }: MemberEpochs): Promise<Refusal | undefined> {
-  return serverOn(place.directory, [place.snapshots, place.logs])
+function guard({ location }: MemberEpochs): Promise<Refusal | undefined> {
+  return serverOn(location.directory, [location.snapshots, location.logs])
 }
 
 /** Returns a refusal if the last zxid, and therefore its epoch, cannot be trusted. */
-async function unproven({ place, reach }: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
-  const { start } = await predictMember(place, options)
+async function unproven({ location, reach }: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
+  const { start } = await predictMember(location, options)
   const reached = start.replayed?.lastZxid
   const objection = epochObjection(start)
   if (objection === undefined && reached === reach.lastZxid) return undefined
-  const why = `${place.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(reached!)}`}`
+  const why = `${location.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(reached!)}`}`
   const counterexample = objection?.file === undefined ? null : { finding: objection.code, file: objection.file }
   return { code: 'refused.unproven', why, counterexample }
 }
 
 interface LockedMember {
   readonly member: MemberEpochs
-  readonly alone: RunLocked
+  readonly runLocked: RunLocked
 }
 
 async function apply(targets: readonly Target[], lockedMembers: readonly LockedMember[], signal: AbortSignal) {
   const undo: string[] = []
   let journal: string | null = null
-  for (const { member, alone } of lockedMembers) {
+  for (const { member, runLocked } of lockedMembers) {
     const own = targets.filter((target) => target.member === member)
-    const bundle = await alone(() => write(member, own, signal))
+    const bundle = await runLocked(() => write(member, own, signal))
     undo.push(undoCommand(bundle))
     journal = bundle.directory
   }
@@ -116,10 +116,10 @@ async function apply(targets: readonly Target[], lockedMembers: readonly LockedM
   for (const { file, value } of targets) {
     verified.push({ check: file, ok: (await readFile(file, 'utf8')) === String(value), detail: `contains ${value}` })
   }
-  for (const { place, reach } of lockedMembers.map(({ member }) => member)) {
-    const start = startWith(await readEpochFiles(place.snapshots), reach.lastZxid, 'tmp', place.snapshots)
+  for (const { location, reach } of lockedMembers.map(({ member }) => member)) {
+    const start = startWith(await readEpochFiles(location.snapshots), reach.lastZxid, 'tmp', location.snapshots)
     const detail = start.outcome === 'serves' ? `a member starts with epoch ${start.current}` : start.message
-    verified.push({ check: `rules of a server for ${place.directory}`, ok: start.outcome === 'serves', detail })
+    verified.push({ check: `rules of a server for ${location.directory}`, ok: start.outcome === 'serves', detail })
   }
   return { stepsDone: targets.length, verified, journal, undo: undo.join(' && ') }
 }
@@ -133,7 +133,7 @@ async function write(member: MemberEpochs, targets: readonly Target[], signal: A
     const target = await realpath(file).catch(() => file)
     changes.push({ kind: 'write', target, bytes: Buffer.from(String(value)) })
   }
-  const bundle = await prepareSwap(rootOf(member.place.snapshots), 'epoch repair', changes, signal)
+  const bundle = await prepareSwap(rootOf(member.location.snapshots), 'epoch repair', changes, signal)
   await applySwap(bundle)
   return bundle
 }

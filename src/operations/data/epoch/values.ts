@@ -33,10 +33,10 @@ export function epochWrites({ files, reach }: MemberEpochs, others: readonly Mem
     write('currentEpoch', own, 'the file contains no valid number; using the epoch of the last zxid')
   } else if (current < own) {
     // Newer servers use currentEpoch.tmp without a repair.
-    const waits = tmp != null && tmp >= own && tmp <= (accepted ?? own)
-    current = waits ? tmp : own
+    const usesTmp = tmp != null && tmp >= own && tmp <= (accepted ?? own)
+    current = usesTmp ? tmp : own
     const why = `the current value ${found} is lower than the epoch of the last zxid`
-    write('currentEpoch', current, waits ? `${why}; using the value from currentEpoch.tmp` : why)
+    write('currentEpoch', current, usesTmp ? `${why}; using the value from currentEpoch.tmp` : why)
   } else if (accepted != null && accepted < current && current > own) {
     const known = others.some((other) => highestOf(other) >= current)
     if (!known) {

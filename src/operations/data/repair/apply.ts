@@ -31,8 +31,8 @@ export async function applyTreatment(
   options: DoctorOptions,
   { unchanged, ...work }: Work & { readonly unchanged: Unchanged },
 ): Promise<Applied> {
-  const { places } = examination
-  await requireNoServer(places)
+  const { serverPaths } = examination
+  await requireNoServer(serverPaths)
   const unsafe = await treated.stillSafe?.()
   if (unsafe !== undefined) {
     const hint = 'No changes were made. Retry when a quorum of the other members is in sync.'
@@ -42,23 +42,23 @@ export async function applyTreatment(
       { hint },
     )
   }
-  const directory = stagingDirectory(places.dataDir)
+  const directory = stagingDirectory(serverPaths.dataDir)
   // Killed runs leave their staging directories behind.
   await removeLeftovers(dirname(directory))
   let bundle: Bundle
-  let { heals } = treated
+  let { mustStartCleanly } = treated
   try {
-    const changes = await treated.make(directory)
+    const changes = await treated.stageChanges(directory)
     if (treated.writes) {
       const after = await simulate(examination, changes, work)
       // Epoch files and short logs are repaired last, once the data is intact.
-      if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) heals = false
-      if (treated.mayLeaveDamage && !after.serves) heals = false
+      if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) mustStartCleanly = false
+      if (treated.mayLeaveDamage && !after.serves) mustStartCleanly = false
       // The start must reach every transaction whose loss was not accepted.
-      const lossless = treated.loses === LOSES_NOTHING && !treated.exactly
+      const lossless = treated.loses === LOSES_NOTHING && !treated.mustReachExactly
       const wanted = lossless ? highestIntactZxid(examination.start) : (treated.reaches ?? 0n)
-      const misses = after.lastZxid! < wanted || (treated.exactly && after.lastZxid! > wanted)
-      if (heals && (!after.serves || after.losses.length > 0 || misses)) {
+      const misses = after.lastZxid! < wanted || (treated.mustReachExactly && after.lastZxid! > wanted)
+      if (mustStartCleanly && (!after.serves || after.losses.length > 0 || misses)) {
         const why = !after.serves
           ? `a server would still not start (${after.reason})`
           : after.losses.length > 0
@@ -69,20 +69,20 @@ export async function applyTreatment(
         })
       }
     }
-    bundle = await prepareSwap(places.dataDir, 'data repair', changes, options.signal)
+    bundle = await prepareSwap(serverPaths.dataDir, 'data repair', changes, options.signal)
   } finally {
     await rm(directory, { recursive: true, force: true })
     await rmdir(dirname(directory)).catch(() => {})
   }
   try {
     // The preparation may have taken a long time, so check again.
-    await requireNoServer(places)
+    await requireNoServer(serverPaths)
     await unchanged()
   } catch (error) {
     await removeBundle(bundle)
     throw error
   }
-  const applied = await finishBundle(bundle, { ...treated, heals }, options)
+  const applied = await finishBundle(bundle, { ...treated, mustStartCleanly }, options)
   return { ...applied, stepsDone: treated.steps.length }
 }
 
@@ -95,7 +95,7 @@ export async function requireNoServer({ dir, snapshots, logs }: ServerPaths): Pr
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(
   bundle: Bundle,
-  expectedOutcome: Pick<Treated, 'reaches' | 'heals'>,
+  expectedOutcome: Pick<Treated, 'reaches' | 'mustStartCleanly'>,
   options: DoctorOptions,
 ): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
@@ -110,7 +110,7 @@ export async function finishBundle(
 
 function checksOf(
   { prediction, loss, remedies }: Examination['result'],
-  { reaches, heals }: Pick<Treated, 'reaches' | 'heals'>,
+  { reaches, mustStartCleanly }: Pick<Treated, 'reaches' | 'mustStartCleanly'>,
 ): readonly Check[] {
   const { server, role, outcome, message, lastZxid, nodes } = prediction
   const serves = outcome === 'serves'
@@ -125,12 +125,12 @@ function checksOf(
     : `${server} does not start yet: ${message}${next}`
   const reached = reaches === null || (lastZxid !== null && lastZxid >= reaches)
   return [
-    { check: 'the next start', ok: heals ? serves && reached : serves ? true : null, detail },
+    { check: 'the next start', ok: mustStartCleanly ? serves && reached : serves ? true : null, detail },
     ...(serves
       ? [
           {
             check: 'what it drops',
-            ok: loss.length === 0 ? true : heals ? false : null,
+            ok: loss.length === 0 ? true : mustStartCleanly ? false : null,
             detail: loss.length === 0 ? 'nothing' : `${loss[0]!.why}${next}`,
           },
         ]

@@ -8,7 +8,7 @@ import type { RepairOptions } from './repair.ts'
 const DISCARDING: ReadonlySet<Treatment['kind'] | undefined> = new Set(['truncate', 'rebuild', 'resync'] as const)
 
 /** Undefined when there is nothing to repair. */
-export function choose({ proposals, places }: Examination, options: RepairOptions): Proposal | undefined {
+export function choose({ proposals, serverPaths }: Examination, options: RepairOptions): Proposal | undefined {
   const { plan, remedy } = options
   const known = proposals.map(({ code }, i) => `${i + 1} (${code ?? 'another command'})`).join(', ')
   const hint =
@@ -26,18 +26,18 @@ export function choose({ proposals, places }: Examination, options: RepairOption
     const found =
       proposals.find(({ code }) => code === remedy) ??
       // A resync can always be requested, because some faults show only in a comparison with other members.
-      resync({ places, given: options }).find(({ code }) => code === remedy)
+      resync({ serverPaths, given: options }).find(({ code }) => code === remedy)
     if (found === undefined && proposals.length > 0) {
       throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
     }
     return found
   }
-  const first = proposals.find(({ does }) => does !== null) ?? proposals[0]
+  const first = proposals.find(({ treatment }) => treatment !== null) ?? proposals[0]
   return first === undefined || options.acceptLoss ? first : (losslessAlternative(first, proposals) ?? first)
 }
 
 /** Finds a higher-ranked remedy that loses nothing, if `chosen` discards data. */
 export function losslessAlternative(chosen: Proposal, proposals: readonly Proposal[]): Proposal | undefined {
-  if (!DISCARDING.has(chosen.does?.kind)) return undefined
+  if (!DISCARDING.has(chosen.treatment?.kind)) return undefined
   return proposals.slice(0, Math.max(0, proposals.indexOf(chosen))).find(({ loses }) => loses === NOTHING)
 }

@@ -32,45 +32,47 @@ export interface EnsembleEvidence extends Objection {
 /** Each check queries the running members again. It throws `usage.*` or `input.*` for an invalid inventory. */
 export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
   return async ({ lastZxid, examination }) => {
-    const { dataDir, dir } = examination.places
+    const { dataDir, dir } = examination.serverPaths
     const { myid } = await readMemberFiles(dataDir)
     const { name, overview, target } = await observeTarget(live, work.signal)
-    const no = (evidence: string) => ({ safe: false, evidence })
-    if (myid === null) return no(`cannot identify this member of ${name}: ${dataDir} has no myid`)
+    const unsafeResult = (evidence: string) => ({ safe: false, evidence })
+    if (myid === null) return unsafeResult(`cannot identify this member of ${name}: ${dataDir} has no myid`)
     const { membership, members } = overview
     const known = await ownMembership(examination, work)
     if (known === null) {
-      return no(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
+      return unsafeResult(`cannot verify that ${dir} belongs to ${name}: pass its zoo.cfg with --config`)
     }
     const voters = membership ?? known
-    const foreignMember = members.find((member) => belongs(member, known) === false)
+    const foreignMember = members.find((member) => isInEnsemble(member, known) === false)
     if (foreignMember !== undefined || similarity(voters, known) <= 0) {
       const memberLabel = foreignMember === undefined ? name : memberName(foreignMember)
-      return no(`${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`)
+      return unsafeResult(
+        `${memberLabel} belongs to a different ensemble than ${dir}, which lists other member addresses`,
+      )
     }
-    if (voters.servers.get(BigInt(myid)) === undefined) return no(`server ${myid} is not a member of ${name}`)
+    if (voters.servers.get(BigInt(myid)) === undefined) return unsafeResult(`server ${myid} is not a member of ${name}`)
     const current = members.filter(
       (member) =>
         idOf(member) !== myid &&
-        belongs(member, known) === true &&
+        isInEnsemble(member, known) === true &&
         (member.answer?.id ?? idOf(member)) === idOf(member) &&
         ['leading', 'following'].includes(stateOf(member)) &&
         (member.answer?.zxid ?? -1n) >= lastZxid,
     )
     if (!isQuorum(voters, new Set(idsOf(current)))) {
-      return no(
+      return unsafeResult(
         `${name} has ${votersOf(voters).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${listed(current)} (no quorum)`,
       )
     }
     try {
-      const tree = await readMemberTree(examination.places, work)
+      const tree = await readMemberTree(examination.serverPaths, work)
       const objections = await objectionsTo(current, { tree, myid, lastZxid }, target, work)
       const holders = current.filter((member) => !objections.has(member))
       const leader = current.find((member) => stateOf(member) === 'leading' && objections.has(member))
       if (leader !== undefined || !isQuorum(voters, new Set(idsOf(holders)))) {
         const all = [...objections.values()]
         const lacking = all.every((one) => one.lacking) ? all.flatMap((one) => one.lacking!) : undefined
-        return { ...no((leader === undefined ? all[0]! : objections.get(leader)!).evidence), lacking }
+        return { ...unsafeResult((leader === undefined ? all[0]! : objections.get(leader)!).evidence), lacking }
       }
       return {
         safe: true,
@@ -78,7 +80,7 @@ export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
       }
     } catch (error) {
       if (!isKind(error, 'input') && !isKind(error, 'server')) throw error
-      return no(`cannot compare the znodes of this member with ${name}: ${error.message}`)
+      return unsafeResult(`cannot compare the znodes of this member with ${name}: ${error.message}`)
     }
   }
 }
@@ -93,12 +95,12 @@ const listed = (members: readonly ObservedMember[]): string =>
  * Whether the server belongs to the `known` ensemble; undefined if that cannot be determined. The check uses the
  * membership that the server reports, or its quorum port in 3.4. If it reports neither, its host must match.
  */
-function belongs(member: ObservedMember, known: Ensemble): boolean | undefined {
-  const { answer, place } = member
+function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefined {
+  const { answer, address } = member
   if (answer === null) return undefined
   if (answer.membership !== null) return similarity(answer.membership, known) > 0
   const addresses = known.servers.get(BigInt(idOf(member) ?? -1))?.addresses ?? []
   const port = answer.settings.get('quorumPort')
   if (port !== undefined) return addresses.some(({ quorumPort }) => quorumPort === Number(port))
-  return addresses.some(({ host }) => normalizeHost(host) === normalizeHost(place.host)) || undefined
+  return addresses.some(({ host }) => normalizeHost(host) === normalizeHost(address.host)) || undefined
 }

@@ -72,7 +72,7 @@ export async function objectionsTo(
     members: servers,
     auth: access.auth,
     leaving: [],
-    gaining: [],
+    newVoters: [],
     signal: work.signal,
   })
   const objections = new Map<ObservedMember, Objection>()
@@ -99,12 +99,12 @@ export async function objectionsTo(
 
 function historyOnServer(
   tree: MemberTree,
-  { place, answer }: ObservedMember,
+  { address, answer }: ObservedMember,
   access: SessionAccess,
   work: Work,
 ): Promise<HistoryComparison> {
-  const connect = clientAddress(place, access.tls !== null)
-  if (connect === null) throw new ZkopsError('server.no-port', `the client port of ${place.host} is unknown`)
+  const connect = clientAddress(address, access.tls !== null)
+  if (connect === null) throw new ZkopsError('server.no-port', `the client port of ${address.host} is unknown`)
   return withSession({ ...access, connect, signal: work.signal }, async (session) => {
     await session.sync('/')
     const server: ServerTree = {

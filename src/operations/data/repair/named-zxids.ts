@@ -10,16 +10,16 @@ import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Examination } from '../doctor/doctor.ts'
 
-export async function namedZxids(examination: Pick<Examination, 'places' | 'start'>): Promise<readonly bigint[]> {
-  const existingZxids = snapshotFilesIn(examination.start.folders.snapshots).map(({ nameZxid }) => nameZxid)
+export async function namedZxids(examination: Pick<Examination, 'serverPaths' | 'start'>): Promise<readonly bigint[]> {
+  const existingZxids = snapshotFilesIn(examination.start.listings.snapshots).map(({ nameZxid }) => nameZxid)
   return [...existingZxids, ...(await quarantinedZxids(examination))]
 }
 
 export async function quarantinedZxids({
-  places,
+  serverPaths,
   start,
-}: Pick<Examination, 'places' | 'start'>): Promise<readonly bigint[]> {
-  const bundles = await listBundles(places.dataDir)
+}: Pick<Examination, 'serverPaths' | 'start'>): Promise<readonly bigint[]> {
+  const bundles = await listBundles(serverPaths.dataDir)
   const since = await lastWritten(start, bundles)
   const zxids: bigint[] = []
   for (const { time, kind, entries } of bundles) {
@@ -34,12 +34,12 @@ export async function quarantinedZxids({
 }
 
 /** The time at which a server last wrote a file. Losses from before that start are treated as accepted. */
-async function lastWritten({ folders }: Examination['start'], bundles: readonly Bundle[]): Promise<number> {
+async function lastWritten({ listings }: Examination['start'], bundles: readonly Bundle[]): Promise<number> {
   const writtenByRepairs = new Set(
     bundles.flatMap(({ entries }) => entries.filter(({ fresh }) => fresh !== null).map(nameOf)),
   )
   let last = 0
-  for (const { path, names } of new Set([folders.snapshots, folders.logs])) {
+  for (const { path, names } of new Set([listings.snapshots, listings.logs])) {
     for (const name of (names ?? []).filter((one) => /^(log|snapshot)\./.test(one) && !writtenByRepairs.has(one))) {
       last = Math.max(last, (await lstatOf(`${path}/${name}`))?.mtimeMs ?? 0)
     }

@@ -9,10 +9,10 @@ import type { Examination } from '../doctor/doctor.ts'
 import type { Work } from './treated.ts'
 
 /** Returns null if no file has the membership. Throws `input.*` if a snapshot cannot be read. */
-export async function ownMembership({ places, start }: Examination, work: Work): Promise<Ensemble | null> {
-  const configured = places.config?.member.ensemble
+export async function ownMembership({ serverPaths, start }: Examination, work: Work): Promise<Ensemble | null> {
+  const configured = serverPaths.config?.member.ensemble
   if (configured !== undefined && configured.servers.size > 0) return configured
-  for (const snapshot of snapshotFilesIn(start.folders.snapshots)) {
+  for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {
     const found = await configIn(snapshot, work)
     if (found !== null) return found
   }

@@ -38,7 +38,7 @@ import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { planSeed } from './seed.ts'
 import { treatRebuild, treatResync } from './treat-all.ts'
-import { treatFraming, treatHeal, treatPatch, treatTrim } from './treat-logs.ts'
+import { treatByteFixes, treatFraming, treatPatch, treatTrim } from './treat-logs.ts'
 import { treatNames } from './treat-names.ts'
 import { treatTruncate } from './treat-truncate.ts'
 import { recheckProof, type Treated, type Work } from './treated.ts'
@@ -74,22 +74,22 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   if (unknown !== undefined) return { change: refusedChange(noRepair(examination), unknown), typed: null }
   const chosen = choose(examination, options)
   if (chosen === undefined) return { change: nothing(examination), typed: null }
-  if (chosen.does === null) return { change: elsewhere(chosen, examination), typed: null }
-  const { places, settings } = examination
+  if (chosen.treatment === null) return { change: elsewhere(chosen, examination), typed: null }
+  const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: Work = { juteMaxbuffer, signal: options.signal, progress: options.progress }
-  if (chosen.does.kind === 'epochs') {
-    const { directories, logDirs } = chosen.does
+  if (chosen.treatment.kind === 'epochs') {
+    const { directories, logDirs } = chosen.treatment
     return { change: await planEpochRepair({ ...work, directories, logDirs, firstOnly: true }), typed: null }
   }
-  if (chosen.does.kind === 'seed') {
-    const { zookeeper } = chosen.does
-    const place = { directory: places.dir, snapshots: places.snapshots, logs: places.logs }
-    const change = await planSeed({ ...work, place, zookeeper, acceptLoss: options.acceptLoss })
+  if (chosen.treatment.kind === 'seed') {
+    const { zookeeper } = chosen.treatment
+    const location = { directory: serverPaths.dir, snapshots: serverPaths.snapshots, logs: serverPaths.logs }
+    const change = await planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
     return { change, typed: change.typed ?? null }
   }
-  const treated = await treat(chosen.does, examination, work, options)
-  return planWithConsent(chosen, treated, examination, options, { ...work, alone: runLocked })
+  const treated = await treat(chosen.treatment, examination, work, options)
+  return planWithConsent(chosen, treated, examination, options, { ...work, runLocked })
 }
 
 async function treat(
@@ -99,7 +99,7 @@ async function treat(
   options: RepairOptions,
 ): Promise<Treated> {
   const proof = await proofOf(options, work)
-  const dirPath = stagingDirectory(examination.places.dataDir)
+  const dirPath = stagingDirectory(examination.serverPaths.dataDir)
   switch (treatment.kind) {
     case 'quarantine':
     case 'rename':
@@ -109,7 +109,7 @@ async function treat(
     case 'trim':
       return treatTrim(treatment, examination, work)
     case 'heal':
-      return treatHeal(treatment.fixes, examination, work)
+      return treatByteFixes(treatment.fixes, examination, work)
     case 'patch':
       return treatPatch(treatment.logs, treatment.peers, examination, work, dirPath)
     case 'truncate':
@@ -133,7 +133,7 @@ async function proven(treated: Treated, examination: Examination, proof: Ensembl
   if (proof === undefined || !isLoss(loses) || loses.lastZxid === null) return treated
   const member = { lastZxid: loses.lastZxid, examination }
   const { safe, evidence: message } = await proof(member)
-  const { dir: file } = examination.places
+  const { dir: file } = examination.serverPaths
   const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, file }
   const withEvidence = { ...treated, findings: [...findings, finding] }
   return safe ? { ...withEvidence, loses: LOSES_NOTHING, stillSafe: recheckProof(proof, member) } : withEvidence
@@ -145,12 +145,12 @@ async function planWithConsent(
   treated: Treated,
   examination: Examination,
   options: RepairOptions,
-  { alone: runLocked, ...work }: Work & { readonly alone: RunLocked },
+  { runLocked, ...work }: Work & { readonly runLocked: RunLocked },
 ): Promise<RepairChange> {
   const { code } = chosen
   const command = chosen.command + (options.live === undefined ? '' : targetFlags(options.live))
   const { steps, loses, findings } = treated
-  const typed = isLoss(loses) ? rangeOf(loses, examination.places.dir) : null
+  const typed = isLoss(loses) ? rangeOf(loses, examination.serverPaths.dir) : null
   const plan = makePlan({
     kind: 'data repair',
     base: baseOf(examination, code, treated),
@@ -158,12 +158,13 @@ async function planWithConsent(
     loses,
     undo: 'The original files are kept in zkops-undo next to version-2; zkops data undo restores them.',
   })
-  const { places } = examination
-  const refused = treated.refused ?? (await serverOn(places.dir, [places.snapshots, places.logs])) ?? null
+  const { serverPaths } = examination
+  const refused =
+    treated.refused ?? (await serverOn(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ?? null
   if (refused !== null) return { change: refusedChange(plan, refused, findings), typed }
   const provable =
-    places.role === 'quorum' &&
-    ['resync', 'truncate'].includes(chosen.does?.kind ?? '') &&
+    serverPaths.role === 'quorum' &&
+    ['resync', 'truncate'].includes(chosen.treatment?.kind ?? '') &&
     (options.live ?? options.proof) === undefined
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
@@ -173,16 +174,16 @@ async function planWithConsent(
   }
   const better = losslessAlternative(chosen, examination.proposals)
   const notes = better === undefined ? [] : [`another remedy loses nothing: ${better.command} (${better.why})`]
-  const directories = [places.snapshots, places.logs]
+  const directories = [serverPaths.snapshots, serverPaths.logs]
   return { change: { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply }, typed }
 }
 
-function baseOf({ places, result }: Examination, remedy: string | null, { reaches }: Pick<Treated, 'reaches'>) {
+function baseOf({ serverPaths, result }: Examination, remedy: string | null, { reaches }: Pick<Treated, 'reaches'>) {
   const { server, role, outcome, reason, lastZxid } = result.prediction
   return {
-    directory: places.dir,
-    snapshots: places.snapshots,
-    logs: places.logs,
+    directory: serverPaths.dir,
+    snapshots: serverPaths.snapshots,
+    logs: serverPaths.logs,
     server,
     role,
     remedy,
@@ -210,8 +211,8 @@ function elsewhere({ command, loses, why }: Proposal, examination: Examination):
 
 /** Plans the remaining steps of an interrupted change, if there is one. */
 async function planFinish(examination: Examination, options: RepairOptions): Promise<OfflineChange | undefined> {
-  const { places } = examination
-  const [bundle] = await unfinishedBundles(places.dataDir)
+  const { serverPaths } = examination
+  const [bundle] = await unfinishedBundles(serverPaths.dataDir)
   if (bundle === undefined) return undefined
   const { state } = await bundleState(bundle)
   const plan = makePlan({
@@ -235,12 +236,12 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const elsewhere = await staleOutsideTarget(bundle)
   const refused =
     elsewhere === undefined
-      ? await serverOn(places.dir, [places.snapshots, places.logs])
+      ? await serverOn(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
       : { code: 'refused.changed', why: staleTargetReason(bundle, elsewhere), counterexample: { file: elsewhere } }
   if (refused !== undefined) return refusedChange(plan, refused, [finding])
   const apply = async () => {
-    await requireNoServer(places)
-    return finishBundle(bundle, { reaches: null, heals: false }, options)
+    await requireNoServer(serverPaths)
+    return finishBundle(bundle, { reaches: null, mustStartCleanly: false }, options)
   }
-  return { plan, refused: null, findings: [finding], directories: [places.snapshots, places.logs], apply }
+  return { plan, refused: null, findings: [finding], directories: [serverPaths.snapshots, serverPaths.logs], apply }
 }

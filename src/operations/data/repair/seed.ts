@@ -17,13 +17,13 @@ import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
-import type { DataPlace } from '../../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { logOnlyFindings, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { listDirectory, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { reachOf } from '../../../datadir/startup/reach.ts'
 import { createLikeParent } from '../../../datadir/version-directory.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
-import { isFirstOfAll } from '../../../formats/zxid.ts'
+import { isInitialZxid } from '../../../formats/zxid.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import {
   type Applied,
@@ -48,7 +48,7 @@ import { staging } from './simulate.ts'
 import type { Work } from './treated.ts'
 
 export interface SeedOptions extends Work {
-  readonly place: DataPlace
+  readonly location: DataLocation
   /** The release line that will read the snapshot. */
   readonly zookeeper?: string | undefined
   readonly acceptLoss?: boolean
@@ -61,31 +61,32 @@ export interface SeedChange extends OfflineChange {
 
 /** Throws `input.*` for an unreadable file or directory. */
 export async function planSeed(options: SeedOptions): Promise<SeedChange> {
-  const { place } = options
-  const root = rootOf(place.snapshots)
-  const runLocked = await changeLockFor(root, [place.snapshots, place.logs])
-  const dirPath = listDirectory(place.snapshots)
+  const { location } = options
+  const root = rootOf(location.snapshots)
+  const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
+  const dirPath = listDirectory(location.snapshots)
   if (dirPath.state === 'there' && dirPath.names === null) {
-    throw new ZkopsError('input.unreadable', `cannot list ${place.snapshots}`, { file: place.snapshots })
+    throw new ZkopsError('input.unreadable', `cannot list ${location.snapshots}`, { file: location.snapshots })
   }
   const snapshots = snapshotFilesIn(dirPath)
-  const none = emptyPlan('data seed', baseOf(place))
-  const no = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
-  const blocked = (await serverOn(place.directory, [place.snapshots, place.logs])) ?? (await unfinishedRefusal(root))
-  if (blocked !== undefined) return no(blocked)
+  const none = emptyPlan('data seed', baseOf(location))
+  const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
+  const blocked =
+    (await serverOn(location.directory, [location.snapshots, location.logs])) ?? (await unfinishedRefusal(root))
+  if (blocked !== undefined) return refuse(blocked)
   for (const snapshot of snapshots) {
-    const { whole } = await examineSnapshot(snapshot, { ...options, digest: false })
-    if (!whole) continue
+    const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
+    if (!isIntact) continue
     const why = `${snapshot.file} is intact: there is nothing to seed`
-    return no({ code: 'refused.has-snapshot', why, counterexample: { file: snapshot.file } })
+    return refuse({ code: 'refused.has-snapshot', why, counterexample: { file: snapshot.file } })
   }
-  const unknown = unknownRefusal(place.layout?.unknowns)
-  if (unknown !== undefined) return no(unknown)
+  const unknown = unknownRefusal(location.layout?.unknowns)
+  if (unknown !== undefined) return refuse(unknown)
   const built = await build(options, join(stagingDirectory(root), 'built'))
-  if (built.refused !== null) return no(built.refused, built.findings)
+  if (built.refused !== null) return refuse(built.refused, built.findings)
   const { fromZxid, toZxid } = built.plan.base.proof as BuildProof
-  const incomplete = notComplete(place, fromZxid)
-  if (incomplete !== undefined) return no(incomplete)
+  const incomplete = notComplete(location, fromZxid)
+  if (incomplete !== undefined) return refuse(incomplete)
   const [step] = built.plan.steps
   const name = basename(step!.target)
   const toQuarantine = snapshots.filter(({ file }) => basename(file) !== name).map(({ file }) => file)
@@ -94,13 +95,13 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     toZxid,
     snapshots.map(({ nameZxid }) => nameZxid),
   )
-  const typed = isLoss(loses) ? rangeOf(loses, place.directory) : null
+  const typed = isLoss(loses) ? rangeOf(loses, location.directory) : null
   const refused = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, commandOf(options))
   const plan = makePlan({
     kind: 'data seed',
-    base: { ...baseOf(place), proof: built.plan.base.proof },
+    base: { ...baseOf(location), proof: built.plan.base.proof },
     steps: [
-      { action: 'write', target: join(place.snapshots, name), detail: step!.detail, reversible: true },
+      { action: 'write', target: join(location.snapshots, name), detail: step!.detail, reversible: true },
       ...toQuarantine.map((file) => ({
         action: 'move away',
         target: file,
@@ -115,8 +116,8 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     plan,
     refused,
     typed,
-    directories: [place.snapshots, place.logs],
-    findings: [...logOnlyFindings(place.layout), ...built.findings],
+    directories: [location.snapshots, location.logs],
+    findings: [...logOnlyFindings(location.layout), ...built.findings],
     apply: async () => {
       if (refused !== null) throw new ZkopsError('refused.loss', refused.why)
       return runLocked((unchanged) => apply(plan, name, toQuarantine, root, { ...options, unchanged }))
@@ -124,7 +125,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   }
 }
 
-function commandOf({ place: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
+function commandOf({ location: { snapshots, logs }, zookeeper, juteMaxbuffer }: SeedOptions): string {
   return [
     `zkops data seed ${quoted(rootOf(snapshots))} --log-dir ${quoted(logs)}`,
     ...(zookeeper === undefined ? [] : [`--zookeeper ${quoted(zookeeper)}`]),
@@ -132,12 +133,12 @@ function commandOf({ place: { snapshots, logs }, zookeeper, juteMaxbuffer }: See
   ].join(' ')
 }
 
-function baseOf({ directory, snapshots, logs }: DataPlace): Plan['base'] {
+function baseOf({ directory, snapshots, logs }: DataLocation): Plan['base'] {
   return { directory, snapshots, logs }
 }
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
-async function build({ place, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
+async function build({ location, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
   const empty = await staging(() => temporaryDirectory('zkops-seed-'))
   try {
     const common = {
@@ -149,16 +150,16 @@ async function build({ place, zookeeper, ...work }: SeedOptions, output: string)
       compression: 'none',
       acceptLoss: false,
       keepEpoch: true,
-      allTheSame: `zkops snapshot build ${quoted(place.logs)} --accept-loss --output DIR builds a snapshot from the usable records anyway`,
+      allTheSame: `zkops snapshot build ${quoted(location.logs)} --accept-loss --output DIR builds a snapshot from the usable records anyway`,
     } as const
-    return await planBuild({ ...common, place: empty.folder, logDir: place.logs })
+    return await planBuild({ ...common, location: empty.directory, logDir: location.logs })
   } finally {
     await empty.remove()
   }
 }
 
 /** Refuses logs that do not begin with the first transaction, because the resulting tree would be incomplete. */
-function notComplete({ logs }: DataPlace, fromZxid: bigint | null): Refusal | undefined {
+function notComplete({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
   if (fromZxid === null) {
     return {
       code: 'refused.no-logs',
@@ -166,7 +167,7 @@ function notComplete({ logs }: DataPlace, fromZxid: bigint | null): Refusal | un
       counterexample: null,
     }
   }
-  if (isFirstOfAll(fromZxid)) return undefined
+  if (isInitialZxid(fromZxid)) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: earlier transactions are missing`
   return { code: 'refused.incomplete', why, counterexample: { firstZxid: fromZxid } }
 }
@@ -178,9 +179,9 @@ async function apply(
   root: string,
   { unchanged, ...options }: SeedOptions & { readonly unchanged: Unchanged },
 ): Promise<Applied> {
-  const { place, signal } = options
+  const { location, signal } = options
   const noServer = async () => {
-    const server = await serverOn(place.directory, [place.snapshots, place.logs])
+    const server = await serverOn(location.directory, [location.snapshots, location.logs])
     if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
   }
   await noServer()
@@ -193,18 +194,18 @@ async function apply(
     // The build may have taken a long time, so check again.
     await noServer()
     await unchanged()
-    await createLikeParent(place.snapshots)
+    await createLikeParent(location.snapshots)
     const bundle = await prepareSwap(
       root,
       'data seed',
       [
-        { kind: 'put', target: join(place.snapshots, name), source, own: true },
+        { kind: 'put', target: join(location.snapshots, name), source, own: true },
         ...toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
       ],
       signal,
     )
     await applySwap(bundle)
-    const reach = await reachOf(place, { ...options, depth: 'whole' })
+    const reach = await reachOf(location, { ...options, depth: 'whole' })
     const ok = reach.snapshot !== null && basename(reach.snapshot.file) === name
     const check = { check: 'the next start', ok, detail: `loads ${name} and reaches ${hex64(reach.lastZxid)}` }
     return {

@@ -24,19 +24,19 @@ export interface Simulated {
 }
 
 export async function simulate(
-  { places, settings }: Pick<Examination, 'places' | 'settings'>,
+  { serverPaths, settings }: Pick<Examination, 'serverPaths' | 'settings'>,
   changes: readonly FileChange[],
   { signal, progress }: Work,
 ): Promise<Simulated> {
   const stage = await staging(() => temporaryDirectory('zkops-repair-'))
   try {
-    const snapshots = join(stage.folder, 'data/version-2')
-    const hasSeparateLogDir = places.logs !== places.snapshots
-    const logs = hasSeparateLogDir ? join(stage.folder, 'logs/version-2') : snapshots
-    await staging(() => stageDirectory(places.snapshots, snapshots, changes))
-    if (hasSeparateLogDir) await staging(() => stageDirectory(places.logs, logs, changes))
+    const snapshots = join(stage.directory, 'data/version-2')
+    const hasSeparateLogDir = serverPaths.logs !== serverPaths.snapshots
+    const logs = hasSeparateLogDir ? join(stage.directory, 'logs/version-2') : snapshots
+    await staging(() => stageDirectory(serverPaths.snapshots, snapshots, changes))
+    if (hasSeparateLogDir) await staging(() => stageDirectory(serverPaths.logs, logs, changes))
     const judgeOptions = { settings, signal, progress }
-    const start = await predictStart({ ...places, dataDir: dirname(snapshots), snapshots, logs }, judgeOptions)
+    const start = await predictStart({ ...serverPaths, dataDir: dirname(snapshots), snapshots, logs }, judgeOptions)
     const losses = await lossesOf(start, judgeOptions)
     return {
       serves: start.refusal === null,

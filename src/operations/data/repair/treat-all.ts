@@ -28,12 +28,12 @@ import {
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
 export async function treatRebuild(examination: Examination, work: Work, stagingPath: string): Promise<Treated> {
-  const { start, places, settings, result } = examination
+  const { start, serverPaths, settings, result } = examination
   const plan = (output: string) =>
     planBuild({
       ...work,
-      place: places.snapshots,
-      logDir: places.logs,
+      location: serverPaths.snapshots,
+      logDir: serverPaths.logs,
       at: {},
       output,
       sessions: 'keep',
@@ -47,26 +47,26 @@ export async function treatRebuild(examination: Examination, work: Work, staging
   if (change.refused !== null) return refusedTreatment(change.refused, missing, change.findings)
   const name = basename(steps.find(({ target }) => basename(target).startsWith('snapshot.'))!.target)
   const zxid = base.zxid as bigint
-  const held = (await namedZxids(examination)).reduce(maxOf, highestIntactZxid(start))
-  const old = [...snapshotsIn(start.folders.snapshots, true), ...logsIn(start.folders.logs, true)]
+  const highestKnownZxid = (await namedZxids(examination)).reduce(maxOf, highestIntactZxid(start))
+  const old = [...snapshotsIn(start.listings.snapshots, true), ...logsIn(start.listings.logs, true)]
   const toQuarantine = old.map(({ file }) => file).filter((file) => basename(file) !== name)
   return {
     steps: [
-      { action: 'write', target: join(places.snapshots, name), detail: steps[0]!.detail, reversible: true },
+      { action: 'write', target: join(serverPaths.snapshots, name), detail: steps[0]!.detail, reversible: true },
       ...toQuarantine.map((file) => quarantineStep(file, `replaced by ${name}`)),
     ],
-    loses: joined(missing, result.loss, zxid < held ? [zxid + 1n, held] : []),
+    loses: joined(missing, result.loss, zxid < highestKnownZxid ? [zxid + 1n, highestKnownZxid] : []),
     findings: [],
     refused: null,
     reaches: zxid,
-    heals: true,
+    mustStartCleanly: true,
     writes: true,
-    make: async (directory) => {
+    stageChanges: async (directory) => {
       const output = join(directory, 'built')
       await (await plan(output)).apply()
       const put: FileChange = {
         kind: 'put',
-        target: join(places.snapshots, name),
+        target: join(serverPaths.snapshots, name),
         source: join(output, 'version-2', name),
         own: true,
       }
@@ -107,8 +107,8 @@ export async function treatResync(
   work: Work,
   proof: EnsembleProof | undefined,
 ): Promise<Treated> {
-  const { start, places, settings } = examination
-  const { snapshots, logs } = start.folders
+  const { start, serverPaths, settings } = examination
+  const { snapshots, logs } = start.listings
   const files = [...new Set([snapshots, logs].map(({ path }) => path))].flatMap((path) => {
     const names = (path === snapshots.path ? snapshots : logs).names ?? []
     return names
@@ -154,16 +154,16 @@ export async function treatResync(
         message:
           proofResult?.evidence ??
           `safe only if a quorum without this member has its writes up to ${hex64(last)} and stays up until it has rejoined; a higher zxid does not prove that, but --connect checks it`,
-        file: places.dir,
+        file: serverPaths.dir,
         remedy:
           'Start the member with -Dzookeeper.db.autocreate=false (3.6 and later), so that it does not vote before it has the data. Remove the flag once the member is following.',
       },
     ],
     refused: null,
     reaches: null,
-    heals: false,
+    mustStartCleanly: false,
     writes: false,
     ...(proven && { stillSafe: recheckProof(proof!, { lastZxid: last, examination }, proofResult?.lacking) }),
-    make: () => Promise.resolve(toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))),
+    stageChanges: () => Promise.resolve(toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))),
   }
 }

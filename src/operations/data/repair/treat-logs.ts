@@ -34,7 +34,11 @@ export function swapped(
   ]
 }
 
-export function taken(names: readonly string[], logs: readonly string[], stagingDir: string): string | undefined {
+export function findNameConflict(
+  names: readonly string[],
+  logs: readonly string[],
+  stagingDir: string,
+): string | undefined {
   const own = new Set(logs.map((file) => basename(file)))
   return names.find((name) => !own.has(name) && existsSync(join(stagingDir, name)))
 }
@@ -45,32 +49,36 @@ export function nameTaken(name: string): Treated {
 }
 
 /** Repairs only the framing around verified records. */
-export async function treatFraming(logs: readonly string[], { places }: Examination, work: Work): Promise<Treated> {
+export async function treatFraming(
+  logs: readonly string[],
+  { serverPaths }: Examination,
+  work: Work,
+): Promise<Treated> {
   const salvaged = await salvageAll(logs.map(logFile), work)
   const drafts = draftsOf(salvaged)
   const names = drafts.map(({ name }) => name)
-  const other = taken(names, logs, places.logs)
+  const other = findNameConflict(names, logs, serverPaths.logs)
   if (other !== undefined) return nameTaken(other)
   return {
-    steps: stepsOf(drafts, [], places.logs),
+    steps: stepsOf(drafts, [], serverPaths.logs),
     loses: LOSES_NOTHING,
     findings: salvaged.flatMap(salvageFindings).filter(({ code }) => code === 'log.mended'),
     refused: null,
     reaches: drafts.at(-1)?.lastZxid ?? null,
-    heals: true,
+    mustStartCleanly: true,
     writes: true,
-    make: async (stagingDir) => {
+    stageChanges: async (stagingDir) => {
       const output = join(stagingDir, 'logs')
       await writeDrafts(drafts, [], { ...work, output })
-      return swapped(logs, names, output, places.logs)
+      return swapped(logs, names, output, serverPaths.logs)
     },
   }
 }
 
 /** Replaces the logs with copies that have the corrected bytes. */
-export function treatHeal(
+export function treatByteFixes(
   fixes: ReadonlyMap<string, readonly ByteFix[]>,
-  { places }: Examination,
+  { serverPaths }: Examination,
   { signal }: Work,
 ): Treated {
   const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
@@ -85,25 +93,25 @@ export function treatHeal(
     findings: [],
     refused: null,
     reaches: null,
-    heals: true,
+    mustStartCleanly: true,
     writes: true,
-    make: copies(drafts, [...fixes.keys()], places.logs, signal),
+    stageChanges: copies(drafts, [...fixes.keys()], serverPaths.logs, signal),
   }
 }
 
 /** Removes the beginning of a log that the snapshot covers. Every later byte is kept, even if it is damaged. */
 export function treatTrim(
   { file, offset, firstZxid }: Treatment & { readonly kind: 'trim' },
-  { places }: Examination,
+  { serverPaths }: Examination,
   { signal }: Work,
 ): Treated {
   const name = makeLogName(firstZxid)
-  if (taken([name], [file], places.logs) !== undefined) return nameTaken(name)
+  if (findNameConflict([name], [file], serverPaths.logs) !== undefined) return nameTaken(name)
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
   const detail = `${basename(file)} from ${hex64(firstZxid)} on (byte ${offset})`
   return {
     steps: [
-      { action: 'write', target: join(places.logs, name), detail, reversible: true },
+      { action: 'write', target: join(serverPaths.logs, name), detail, reversible: true },
       ...(name === basename(file)
         ? []
         : [quarantineStep(file, `the snapshot contains everything before ${hex64(firstZxid)}`)]),
@@ -112,10 +120,10 @@ export function treatTrim(
     findings: [],
     refused: null,
     reaches: null,
-    heals: true,
+    mustStartCleanly: true,
     mayLeaveDamage: true,
     writes: true,
-    make: copies([{ name, pieces }], [file], places.logs, signal),
+    stageChanges: copies([{ name, pieces }], [file], serverPaths.logs, signal),
   }
 }
 
@@ -125,7 +133,7 @@ function copies(
   logs: readonly string[],
   into: string,
   signal: AbortSignal,
-): Treated['make'] {
+): Treated['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
     const directory = await newDirectory(output)
@@ -161,12 +169,12 @@ export async function treatPatch(
   work: Work,
   stagingDir: string,
 ): Promise<Treated> {
-  const { places } = examination
-  const plan = (output: string) => planPatch({ ...work, places: logs, peers, output })
+  const { serverPaths } = examination
+  const plan = (output: string) => planPatch({ ...work, logPaths: logs, peers, output })
   const change = await plan(join(stagingDir, 'logs'))
   const written = change.plan.steps.filter(({ action }) => action === 'write')
   const names = written.map(({ target }) => basename(target))
-  const other = taken(names, logs, places.logs)
+  const other = findNameConflict(names, logs, serverPaths.logs)
   if (change.refused !== null) return refusedTreatment(change.refused, LOSES_NOTHING, change.findings)
   if (other !== undefined) return nameTaken(other)
   const isLossless = !change.findings.some(({ code }) => code === 'log.lost')
@@ -174,18 +182,18 @@ export async function treatPatch(
   const open = loses.firstZxid !== null && loses.lastZxid === null
   const known = open ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
   return {
-    steps: written.map(({ n: _, ...step }) => ({ ...step, target: join(places.logs, basename(step.target)) })),
+    steps: written.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
     // Dropping bytes that are not records loses nothing.
     loses: isLossless ? LOSES_NOTHING : known,
     findings: change.findings.filter(({ code }) => code === 'log.patched' || code === 'log.lost'),
     refused: null,
     reaches: null,
-    heals: isLossless,
+    mustStartCleanly: isLossless,
     writes: true,
-    make: async (stagingPath) => {
+    stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       await (await plan(output)).apply()
-      return swapped(logs, names, output, places.logs)
+      return swapped(logs, names, output, serverPaths.logs)
     },
   }
 }

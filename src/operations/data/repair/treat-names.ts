@@ -19,7 +19,7 @@ const BAD_SNAPSHOT: ReadonlySet<unknown> = new Set(['data.snapshot-refused', 'da
 
 /** Simulates a start with the files moved, to determine the effect in advance. */
 export async function treatNames(given: MoveTreatment, examination: Examination, work: Work): Promise<Treated> {
-  const { does: treatment, after } = await withNext(given, examination, work)
+  const { treatment, after } = await withNext(given, examination, work)
   const renames = treatment.kind === 'rename' ? treatment.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (taken !== undefined) {
@@ -33,19 +33,19 @@ export async function treatNames(given: MoveTreatment, examination: Examination,
   const isNext = after.reason?.startsWith('data.epoch-') || after.reason !== start.refusal?.code
   const isFixed = after.serves || isNext || after.file !== nameOf(start.refusal?.file)
   const last = after.lastZxid ?? wanted
-  const toQuarantine = treatment.kind === 'quarantine' ? treatment.files : treatment.away
+  const toQuarantine = treatment.kind === 'quarantine' ? treatment.files : treatment.toQuarantine
   const steps = [...renames.map(renameStep), ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
-  const common = { steps, findings: [], writes: false, make: () => Promise.resolve(changes) }
+  const common = { steps, findings: [], writes: false, stageChanges: () => Promise.resolve(changes) }
   // Files without data may be quarantined even if that alone does not fix the start.
   const areAllEmpty =
     treatment.kind === 'quarantine' && treatment.files.every((file) => isShort({ file }) || isDirectorySync(file))
   if (!isFixed && !areAllEmpty) {
     const why = `a server would still not start after this repair: ${after.reason}${after.file === null ? '' : ` (${after.file})`}`
     const refused = { code: 'refused.no-help', why, counterexample: { reason: after.reason, file: after.file } }
-    return { ...common, loses: LOSES_NOTHING, refused, reaches: null, heals: false }
+    return { ...common, loses: LOSES_NOTHING, refused, reaches: null, mustStartCleanly: false }
   }
   // Another fault prevents the start. It is reported after the repair.
-  if (!after.serves) return { ...common, loses: LOSES_NOTHING, refused: null, reaches: null, heals: false }
+  if (!after.serves) return { ...common, loses: LOSES_NOTHING, refused: null, reaches: null, mustStartCleanly: false }
   const before = examination.result.loss
   const isNew = (loss: Loss) =>
     !before.some((one) => one.firstZxid === loss.firstZxid && one.lastZxid === loss.lastZxid)
@@ -55,7 +55,13 @@ export async function treatNames(given: MoveTreatment, examination: Examination,
   const lostZxids = [...lossBounds, ...short].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
   const lossless = lostZxids.length === 0 && added.length === 0
   const loses = lossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? wanted)
-  return { ...common, loses, refused: null, reaches: after.lastZxid, heals: lossless && after.losses.length === 0 }
+  return {
+    ...common,
+    loses,
+    refused: null,
+    reaches: after.lastZxid,
+    mustStartCleanly: lossless && after.losses.length === 0,
+  }
 }
 
 /** Also quarantines older snapshots that make the start fail, so that their loss is confirmed only once. */
@@ -63,13 +69,13 @@ async function withNext(
   treatment: MoveTreatment,
   examination: Examination,
   work: Work,
-): Promise<{ does: MoveTreatment; after: Simulated }> {
+): Promise<{ treatment: MoveTreatment; after: Simulated }> {
   const after = await simulate(examination, changesOf(treatment), work)
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
-  const next = join(examination.places.snapshots, name ?? '')
+  const next = join(examination.serverPaths.snapshots, name ?? '')
   const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
   if (treatment.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || treatment.files.includes(next))
-    return { does: treatment, after }
+    return { treatment, after }
   return withNext({ ...treatment, files: [...treatment.files, next] }, examination, work)
 }
 
@@ -81,7 +87,7 @@ function changesOf(treatment: MoveTreatment): readonly FileChange[] {
       // A file that is the destination of another move is replaced, not removed.
       ...(treatment.moves.some((move) => move.to === from) ? [] : [{ kind: 'remove', target: from } as const]),
     ]),
-    ...treatment.away.map((target): FileChange => ({ kind: 'remove', target })),
+    ...treatment.toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
   ]
 }
 
@@ -91,9 +97,11 @@ async function reachedBy(treatment: MoveTreatment, examination: Examination): Pr
   const now = start.lastZxid !== null && start.lastZxid > 0n ? start.lastZxid : 0n
   if (treatment.kind === 'rename')
     return treatment.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : now
-  const moved = snapshotFilesIn(start.folders.snapshots).filter(({ file }) => treatment.files.includes(file))
-  const overclaims = moved.some(({ file }) => file === start.picked?.snapshot?.file && start.refusal === null)
-  if (overclaims) return 0n
+  const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => treatment.files.includes(file))
+  const isLoadedSnapshotMoved = moved.some(
+    ({ file }) => file === start.picked?.snapshot?.file && start.refusal === null,
+  )
+  if (isLoadedSnapshotMoved) return 0n
   const zxids = [...moved.map(({ nameZxid }) => nameZxid), ...(await quarantinedZxids(examination))]
   return zxids.reduce(maxOf, now)
 }

@@ -9,25 +9,25 @@ import { hex64 } from '../../../support/hex.ts'
 import { planChop } from '../../log/repair/chop.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { highestIntactZxid, lastProven } from '../doctor/reached.ts'
+import { highestIntactZxid, lastVerifiedZxid } from '../doctor/reached.ts'
 import { namedZxids } from './named-zxids.ts'
-import { cutLoss, nameTaken, swapped, taken } from './treat-logs.ts'
+import { cutLoss, findNameConflict, nameTaken, swapped } from './treat-logs.ts'
 import { quarantineStep, refusedTreatment, type Treated, type Work } from './treated.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
 export async function treatTruncate(examination: Examination, work: Work, directory: string): Promise<Treated> {
-  const { start, places, settings } = examination
-  const cut = lastProven(start)
+  const { start, serverPaths: logPaths, settings } = examination
+  const cut = lastVerifiedZxid(start)
   const read = new Map((start.replayed?.logs ?? []).map((one) => [one.log.file, one]))
   const truncatedLogs: string[] = []
   const droppedLogs: string[] = []
   const covered: string[] = []
   // The last zxid of each additional log that would restore the truncated transactions.
   const copies = new Map<string, bigint>()
-  const dead = start.logs.map(({ file }) => file).filter((file) => !existsSync(file))
+  const danglingLogs = start.logs.map(({ file }) => file).filter((file) => !existsSync(file))
   for (const log of start.logs) {
     const { file, nameZxid } = log
-    if (dead.includes(file)) continue
+    if (danglingLogs.includes(file)) continue
     const one = read.get(file)
     if (nameZxid <= cut && (one === undefined || isCopy(log, start.logs))) {
       const last = one === undefined ? await lastIntactZxid(log, { settings, signal: work.signal }) : one.lastZxid
@@ -42,8 +42,8 @@ export async function treatTruncate(examination: Examination, work: Work, direct
       covered.push(file)
     }
   }
-  const snapshots = snapshotsIn(start.folders.snapshots, true).filter(({ nameZxid }) => nameZxid > cut)
-  const plan = (places: readonly string[], output: string) => planChop({ ...work, places, toZxid: cut, output })
+  const snapshots = snapshotsIn(start.listings.snapshots, true).filter(({ nameZxid }) => nameZxid > cut)
+  const plan = (logPaths: readonly string[], output: string) => planChop({ ...work, logPaths, toZxid: cut, output })
   const touched = [...truncatedLogs, ...droppedLogs].sort(
     (a, b) => start.logs.findIndex(({ file }) => file === a) - start.logs.findIndex(({ file }) => file === b),
   )
@@ -52,8 +52,8 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   if (cuts?.refused) return refusedTreatment(cuts.refused, loses, cuts.findings)
   const written = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
   const names = written.map(({ target }) => basename(target))
-  const all = [...truncatedLogs, ...covered, ...droppedLogs, ...dead, ...copies.keys()]
-  const other = taken(names, all, places.logs)
+  const all = [...truncatedLogs, ...covered, ...droppedLogs, ...danglingLogs, ...copies.keys()]
+  const other = findNameConflict(names, all, logPaths.logs)
   if (other !== undefined) return nameTaken(other)
   const { runs, znodes } = await omittedRecords([...covered, ...touched].map(logFile), cut, work)
   const known = [
@@ -64,11 +64,11 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   ]
   return {
     steps: [
-      ...written.map((step) => ({ ...step, target: join(places.logs, basename(step.target)) })),
+      ...written.map((step) => ({ ...step, target: join(logPaths.logs, basename(step.target)) })),
       ...[...copies.keys()].map((file) =>
         quarantineStep(file, `a server would replay transactions after ${hex64(cut)} from this file`),
       ),
-      ...dead.map((file) => quarantineStep(file, 'broken symbolic link')),
+      ...danglingLogs.map((file) => quarantineStep(file, 'broken symbolic link')),
       ...covered.map((file) =>
         quarantineStep(file, `damaged, and the snapshot contains everything up to ${hex64(cut)}`),
       ),
@@ -79,14 +79,14 @@ export async function treatTruncate(examination: Examination, work: Work, direct
     findings: [],
     refused: null,
     reaches: cut,
-    exactly: true,
-    heals: true,
+    mustReachExactly: true,
+    mustStartCleanly: true,
     writes: true,
-    make: async (stagingPath) => {
+    stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       if (truncatedLogs.length > 0) await (await plan(truncatedLogs, output)).apply()
       return [
-        ...swapped(all, names, output, places.logs),
+        ...swapped(all, names, output, logPaths.logs),
         ...snapshots.map(({ file }): FileChange => ({ kind: 'remove', target: file })),
       ]
     },

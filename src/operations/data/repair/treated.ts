@@ -25,9 +25,9 @@ export interface Treated {
   /** The zxid that a start must reach after the repair; null if it is not known in advance. */
   readonly reaches: bigint | null
   /** The start must not get past `reaches`, which would mean that truncated transactions were replayed. */
-  readonly exactly?: boolean
+  readonly mustReachExactly?: boolean
   /** After the repair, the server must start and drop nothing. */
-  readonly heals: boolean
+  readonly mustStartCleanly: boolean
   /** The repair is useful even if other damage still prevents the start. */
   readonly mayLeaveDamage?: boolean
   /** Whether `make` writes files. */
@@ -35,12 +35,12 @@ export interface Treated {
   /** Checks again, just before data is discarded, that the other members have it. Returns the reason if not. */
   readonly stillSafe?: () => Promise<string | undefined>
   /** Returns the changes. New files are written to the given directory, which does not exist yet. */
-  make(stagingDir: string): Promise<readonly FileChange[]>
+  stageChanges(stagingDir: string): Promise<readonly FileChange[]>
 }
 
 export function refusedTreatment(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): Treated {
-  const none = { steps: [], reaches: null, heals: false, writes: false } as const
-  return { ...none, loses, findings, refused, make: () => Promise.resolve([]) }
+  const none = { steps: [], reaches: null, mustStartCleanly: false, writes: false } as const
+  return { ...none, loses, findings, refused, stageChanges: () => Promise.resolve([]) }
 }
 
 export function quarantineStep(file: string, why: string): Step {

@@ -19,7 +19,7 @@ import {
   unreadableBundles,
 } from '../../../change/files/undo-bundle.ts'
 import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo-files.ts'
-import { bundleState, changedBeside } from '../../../change/files/undo-state.ts'
+import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { serverLayout, singleLayout } from '../../../input/directories.ts'
 import { emptyPlan, idleChange, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
@@ -30,7 +30,7 @@ import { quoted } from '../../../support/shell-words.ts'
 
 export interface UndoTarget {
   /** A bundle's id, its directory, or the data directory; in any order. */
-  readonly words: readonly string[]
+  readonly args: readonly string[]
   readonly config?: string | undefined
 }
 
@@ -61,7 +61,7 @@ export async function listUndo(undoTarget: UndoTarget): Promise<UndoListing> {
   for (const bundle of await listBundles(directory)) {
     const { state } = await bundleState(bundle)
     const changed =
-      state === 'other' || ((await staleOutsideTarget(bundle)) ?? (await changedBeside(bundle))) !== undefined
+      state === 'other' || ((await staleOutsideTarget(bundle)) ?? (await findChangedSibling(bundle))) !== undefined
     bundles.push({
       id: bundle.id,
       kind: bundle.kind,
@@ -135,25 +135,25 @@ async function apply(bundle: Bundle) {
 }
 
 /** Resolves the arguments to a data directory and a bundle id. No id means the newest bundle. */
-async function resolveUndoTarget({ words, config }: UndoTarget): Promise<{ directory: string; id?: string }> {
+async function resolveUndoTarget({ args, config }: UndoTarget): Promise<{ directory: string; id?: string }> {
   let directory = config
   let id: string | undefined
-  const pathArguments = words.filter((word) => !isBundleId(word))
-  if (pathArguments.length > 1 || words.length - pathArguments.length > 1) {
+  const pathArguments = args.filter((arg) => !isBundleId(arg))
+  if (pathArguments.length > 1 || args.length - pathArguments.length > 1) {
     throw new ZkopsError(
       'usage',
-      `invalid arguments "${words.join(' ')}": expected at most one bundle and one data directory`,
+      `invalid arguments "${args.join(' ')}": expected at most one bundle and one data directory`,
       {
         hint: 'List the bundles: zkops data undo --list DIR',
       },
     )
   }
-  for (const word of words) {
-    if (isBundleId(word)) id = word
-    else if (basename(dirname(resolve(word))) === UNDO_DIRECTORY && isBundleId(basename(resolve(word)))) {
-      id = basename(resolve(word))
-      directory = dirname(dirname(resolve(word)))
-    } else directory = word
+  for (const arg of args) {
+    if (isBundleId(arg)) id = arg
+    else if (basename(dirname(resolve(arg))) === UNDO_DIRECTORY && isBundleId(basename(resolve(arg)))) {
+      id = basename(resolve(arg))
+      directory = dirname(dirname(resolve(arg)))
+    } else directory = arg
   }
   // A repair can change the files from which a layout is inferred, so a directory with bundles is used directly.
   const own = rootOf(directory ?? '.')

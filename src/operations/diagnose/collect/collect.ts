@@ -45,7 +45,7 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
   if (save !== undefined) checkTarget(save)
   const { target } = await findTarget(live)
   const ensemble = collectableName(target)
-  const { folder: directory } = await temporaryDirectory('zkops-bundle-')
+  const { directory } = await temporaryDirectory('zkops-bundle-')
   registerTemporaryName(directory, save ?? ensemble)
   progress.start(`collecting from the members of ${ensemble}`, target.servers.length, 'items')
   const surveyLimits = { timeoutMs: live.timeoutMs ?? SURVEY_TIMEOUT_MS, signal }
@@ -90,8 +90,8 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
 
 function collectableName({ ensemble, servers }: Target): string {
   if (ensemble !== null && servers.some(canCollect)) return ensemble
-  const lack = servers.length === 0 ? 'lists its servers' : 'sets exec'
-  throw new ZkopsError('usage', `--collect requires an ensemble in zkops.yaml that ${lack}`, {
+  const requirement = servers.length === 0 ? 'lists its servers' : 'sets exec'
+  throw new ZkopsError('usage', `--collect requires an ensemble in zkops.yaml that ${requirement}`, {
     hint: `List the servers in the inventory, add a line such as "${SUDO_EXEC}", and pass --ensemble. See zkops help collect.`,
   })
 }

@@ -24,7 +24,7 @@ export async function loggedCause(
 ): Promise<DiagnosisFinding | undefined> {
   const limits = { timeoutMs: TIMEOUT_MS, signal }
   const surveyed = await surveyMember(server, limits)
-  const { folder: directory, remove } = await temporaryDirectory('zkops-logs-')
+  const { directory, remove } = await temporaryDirectory('zkops-logs-')
   try {
     const request = { ...limits, writer: bundleWriter(directory, secretsOf(surveyed)), sinceMs, logBytes: LOG_BYTES }
     const logs = (await collectMember(surveyed, request)).logs.filter(({ older }) => !older)

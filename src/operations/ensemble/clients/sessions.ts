@@ -113,7 +113,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   refuseKeeper(ensemble.members)
   const first = await connectionsOfAll(ensemble)
   const dumped = options.heavy ? await dumpOfOne(ensemble) : null
-  const dump = dumped?.told.dump ?? null
+  const dump = dumped?.report.dump ?? null
   const reports = dump === null ? first : await connectionsOfAll(ensemble)
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const all = sessionsOf(flattenConnections(reports), dump, options.session === undefined ? FEW_PATHS : MANY_PATHS)
@@ -122,7 +122,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     checkReading({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
   }
   const known = new Set(flattenConnections(first).flatMap(({ connection }) => connection.session ?? []))
-  const isComplete = ensemble.isWhole && [...first, ...reports].every(({ untold }) => untold.length === 0)
+  const isComplete = ensemble.isComplete && [...first, ...reports].every(({ unreported }) => unreported.length === 0)
   const disconnected = isComplete ? all.filter((one) => isDisconnectedOwner(one) && !known.has(one.id)) : []
   const wanted = all.filter((one) => isWanted(one, options, path))
   const { shown, omitted } = topOf(wanted.sort(byRelevance), options.top)
@@ -141,7 +141,9 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
       ...unreportedFindings('connections', reports),
       ...(dumped === null || dump !== null
         ? []
-        : unreportedFindings('sessions and ephemerals', [{ member: dumped.member, untold: dumped.told.untold }])),
+        : unreportedFindings('sessions and ephemerals', [
+            { member: dumped.member, unreported: dumped.report.unreported },
+          ])),
       ...ensemble.findings,
     ],
   }
@@ -158,7 +160,7 @@ function memberOf({ member, via, connections }: MemberConnections): SessionsMemb
 
 interface Dumped {
   readonly member: ObservedMember
-  readonly told: DumpReport
+  readonly report: DumpReport
 }
 
 const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
@@ -170,8 +172,8 @@ async function dumpOfOne({ members, one }: QueryableEnsemble): Promise<Dumped | 
     .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
   let last: Dumped | null = null
   for (const member of candidates) {
-    last = { member, told: await one(member, readDump) }
-    if (last.told.dump !== null) return last
+    last = { member, report: await one(member, readDump) }
+    if (last.report.dump !== null) return last
   }
   return last
 }

@@ -116,7 +116,7 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
         [...(paths?.shown ?? []).flatMap(herdAt), ...ensemble.members.flatMap(herdFromMetrics)],
         ensemble.target,
       ),
-      ...unreportedFindings('watches', heavy ? index!.told : summaries),
+      ...unreportedFindings('watches', heavy ? index!.reports : summaries),
       ...ensemble.findings,
     ],
   }
@@ -152,7 +152,7 @@ interface WatchIndex {
   readonly byPath: ReadonlyMap<string, number>
   /** The member and the watch count of each session. */
   readonly bySession: ReadonlyMap<bigint, { readonly member: string; readonly watches: number }>
-  readonly told: Parameters<typeof unreportedFindings>[1]
+  readonly reports: Parameters<typeof unreportedFindings>[1]
 }
 
 /** Beyond this many paths or sessions, known ones are still counted but new ones are ignored. */
@@ -163,16 +163,16 @@ async function collectWatches({ all }: QueryableEnsemble, only: string | undefin
   const bySession = new Map<bigint, { member: string; watches: number }>()
   const reports = await all(async (member, queryOptions) => {
     const key = memberKey(member)
-    const { untold } = await readWatches(member, queryOptions, (path, session) => {
+    const { unreported } = await readWatches(member, queryOptions, (path, session) => {
       if (only !== undefined && path !== only) return
       if (byPath.size < MAX_KEYS || byPath.has(path)) byPath.set(path, (byPath.get(path) ?? 0) + 1)
       const known = bySession.get(session)
       if (known !== undefined) known.watches++
       else if (bySession.size < MAX_KEYS) bySession.set(session, { member: key, watches: 1 })
     })
-    return { member, untold }
+    return { member, unreported }
   })
-  return { byPath, bySession, told: reports }
+  return { byPath, bySession, reports }
 }
 
 function pathsOf(byPath: ReadonlyMap<string, number>): readonly WatchedPath[] {

@@ -9,11 +9,11 @@ export interface TopHistory {
   readonly members: ReadonlyMap<string, readonly number[]>
 }
 
-const MOST = 240
+const MAX_SAMPLES = 240
 
 export const NO_HISTORY: TopHistory = { requests: [], writes: [], latency: [], members: new Map() }
 
-export function remembered(history: TopHistory, sample: TopSample): TopHistory {
+export function appendSample(history: TopHistory, sample: TopSample): TopHistory {
   return {
     requests: appended(history.requests, sample.requestsPerS),
     writes: appended(history.writes, sample.writesPerS),
@@ -31,5 +31,5 @@ export const topKey = ({ id, host, clientPort }: TopMember): string => (id === n
 
 /** An unknown value is recorded as 0. */
 function appended(values: readonly number[], value: number | null): readonly number[] {
-  return [...values, value ?? 0].slice(-MOST)
+  return [...values, value ?? 0].slice(-MAX_SAMPLES)
 }

@@ -25,17 +25,17 @@ export function firstView(options: Pick<TopView, 'sort' | 'filter' | 'clients'>)
 }
 
 export interface Viewport {
-  /** The number of lines per page. `beyond` is the maximum scroll offset. */
+  /** The number of lines per page. `hiddenLines` is the maximum scroll offset. */
   readonly page: number
-  readonly beyond: number
+  readonly hiddenLines: number
 }
 
 const MAX_FILTER = 40
 
 /** `key` is a character or the name of a special key. */
-export function pressed(view: TopView, key: string, { page, beyond }: Viewport): TopView {
+export function pressed(view: TopView, key: string, { page, hiddenLines }: Viewport): TopView {
   if (view.typing) return typed(view, key)
-  const to = (scroll: number): TopView => ({ ...view, scroll: Math.max(0, Math.min(beyond, scroll)) })
+  const to = (scroll: number): TopView => ({ ...view, scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
   switch (key) {
     case 'q':
       return { ...view, quit: true }
@@ -68,7 +68,7 @@ export function pressed(view: TopView, key: string, { page, beyond }: Viewport):
     case 'home':
       return to(0)
     case 'end':
-      return to(beyond)
+      return to(hiddenLines)
     default:
       return view
   }

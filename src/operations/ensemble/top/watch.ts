@@ -21,7 +21,7 @@ import type { ObserveOptions } from '../../../net/observe/model.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { type PollOptions, pollEnsemble } from '../poll.ts'
 import { type EnsembleStatus, statusOf } from '../status.ts'
-import { NO_HISTORY, remembered, type TopHistory } from './history.ts'
+import { appendSample, NO_HISTORY, type TopHistory } from './history.ts'
 import { NO_RATES, type Rates, ratesBetween, type TimedResponse } from './rates.ts'
 
 export interface TopMember extends MemberStatus {
@@ -51,7 +51,7 @@ export interface TopSample extends Omit<EnsembleStatus, 'members'> {
 }
 
 export interface TopUpdate {
-  readonly look: TopSample
+  readonly sample: TopSample
   readonly history: TopHistory
   readonly everyMs: number
 }
@@ -60,7 +60,7 @@ export interface TopOptions extends PollOptions {
   /** Called for each sample. */
   readonly wantsClients: () => boolean
   /** The connections of a member that has more than this are not listed. */
-  readonly mostConnections: number
+  readonly maxConnections: number
 }
 
 const SHORT_WAIT_MS = 1000
@@ -68,45 +68,45 @@ const MAX_CLIENTS = 200
 
 export async function* watchTop(options: TopOptions, signal: AbortSignal): AsyncGenerator<TopUpdate> {
   const poller = createCachingPoller(Math.min(SHORT_WAIT_MS, options.everyMs), SHORT_WAIT_MS)
-  let known: ReadonlyMap<string, Known> = new Map()
+  let known: ReadonlyMap<string, MemberRates> = new Map()
   let connected: readonly MemberConnections[] = []
   let history = NO_HISTORY
-  for await (const sample of pollEnsemble({ ...options, ask: poller.ask }, signal)) {
+  for await (const sample of pollEnsemble({ ...options, query: poller.query }, signal)) {
     const now = performance.now()
-    known = learned(known, sample, poller)
+    known = updateRates(known, sample, poller)
     const queried = options.wantsClients() ? await queryConnections(sample, options, poller, signal) : null
-    const clients = queried === null ? null : clientsOf(connected, queried.told)
-    connected = queried?.told ?? []
+    const clients = queried === null ? null : clientsOf(connected, queried.reports)
+    connected = queried?.reports ?? []
     const top = topSample(sample, known, now, clients, queried?.others ?? [])
-    history = remembered(history, top)
-    yield { look: top, history, everyMs: options.everyMs }
+    history = appendSample(history, top)
+    yield { sample: top, history, everyMs: options.everyMs }
   }
 }
 
-interface Known {
-  readonly moment: TimedResponse
+interface MemberRates {
+  readonly response: TimedResponse
   readonly rates: Rates
 }
 
-function learned(
-  before: ReadonlyMap<string, Known>,
+function updateRates(
+  before: ReadonlyMap<string, MemberRates>,
   sample: ObservedTarget,
   poller: CachingPoller,
-): Map<string, Known> {
+): Map<string, MemberRates> {
   return new Map(
-    sample.overview.members.flatMap((member): [string, Known][] => {
+    sample.overview.members.flatMap((member): [string, MemberRates][] => {
       const { answer } = member
       if (answer === null) return []
       const key = memberKey(member)
       const previous = before.get(key)
-      if (previous?.moment.answer === answer) return [[key, previous]]
+      if (previous?.response.answer === answer) return [[key, previous]]
       const timedResponse = { answer, atMs: poller.answeredAt(answer) ?? performance.now() }
       return [
         [
           key,
           {
-            moment: timedResponse,
-            rates: previous === undefined ? NO_RATES : ratesBetween(previous.moment, timedResponse),
+            response: timedResponse,
+            rates: previous === undefined ? NO_RATES : ratesBetween(previous.response, timedResponse),
           },
         ],
       ]
@@ -116,7 +116,7 @@ function learned(
 
 function topSample(
   sample: ObservedTarget,
-  known: ReadonlyMap<string, Known>,
+  known: ReadonlyMap<string, MemberRates>,
   now: number,
   clients: readonly TopClient[] | null,
   others: TopSample['clientsMissing'],
@@ -126,7 +126,7 @@ function topSample(
   const rates = all.map((one) => one?.rates ?? NO_RATES)
   const members = overview.members.map((member, i): TopMember => {
     const { requestsPerS, writesPerS, timed } = rates[i]!
-    const at = all[i]?.moment.atMs
+    const at = all[i]?.response.atMs
     return {
       ...memberStatus(member, overview),
       requestsPerS,
@@ -169,7 +169,7 @@ function meanOf(all: readonly Rates['timed'][]): number | null {
 /** Queries only the members that responded in this sample, so that a hung member is not queried repeatedly. */
 async function queryConnections(
   sample: ObservedTarget,
-  { mostConnections }: TopOptions,
+  { maxConnections }: TopOptions,
   poller: CachingPoller,
   signal: AbortSignal,
 ) {
@@ -179,7 +179,7 @@ async function queryConnections(
   await Promise.all(
     sample.overview.members.map(async (one) => {
       const member = memberKey(one)
-      if ((one.answer?.metrics.get('num_alive_connections') ?? 0) > mostConnections) {
+      if ((one.answer?.metrics.get('num_alive_connections') ?? 0) > maxConnections) {
         others.push({ member, why: 'too-many' })
         return
       }
@@ -191,7 +191,7 @@ async function queryConnections(
       else reports.push({ member, atMs: performance.now(), connections })
     }),
   )
-  return { told: reports, others: others.sort((a, b) => (a.member < b.member ? -1 : 1)) }
+  return { reports, others: others.sort((a, b) => (a.member < b.member ? -1 : 1)) }
 }
 
 const NOT_QUERIED = { via: null, connections: [] } as const

@@ -70,13 +70,13 @@ export interface CanaryResult {
 }
 
 /** Throws `usage.*`, `input.*` and `environment.native-client`. Member failures are part of the result. */
-export async function runCanary(options: CanaryOptions, { ask, signal }: LiveContext): Promise<CanaryResult> {
+export async function runCanary(options: CanaryOptions, { prompt, signal }: LiveContext): Promise<CanaryResult> {
   checkPath(options.parent)
   const found = await findTarget(options)
   const { target } = found
   const limits = canaryLimits(target.thresholds, options)
   const { timeoutMs } = target
-  const access = await sessionAccess(target, ask)
+  const access = await sessionAccess(target, prompt)
   const started = performance.now()
   const observed = await assessEnsemble(found, { login: async () => access.auth, keeper: true, signal })
   const { name, overview } = observed
@@ -160,13 +160,13 @@ async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome>
   const best = tried
     .filter(({ held }) => held !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
-  return { tried, removed, end: await removeBy(best, plan.parent) }
+  return { tried, removed, end: await removeParentVia(best, plan.parent) }
 }
 
 const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })
 
 /** Tries at most two members, because more would take too long. */
-async function removeBy(members: readonly TrialResult[], parent: CanaryParent): Promise<ParentEnd | 'unknown'> {
+async function removeParentVia(members: readonly TrialResult[], parent: CanaryParent): Promise<ParentEnd | 'unknown'> {
   for (const { held } of members.slice(0, 2)) {
     const end = await ignoringZkopsErrors(() => removeParent(held!.session, parent))
     if (end !== undefined) return end

@@ -51,14 +51,14 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
   const out = untestableError(member)
   if (out !== undefined) return failed('state', out)
   const at = sessionEndpoint(member, options.tls)
-  if (at === null) return failed('session', noClientPort({ place: member.place }))
+  if (at === null) return failed('session', noClientPort({ address: member.address }))
   const started = performance.now()
   try {
-    const connect = hostPort({ host: member.place.host, port: at.port })
+    const connect = hostPort({ host: member.address.host, port: at.port })
     const held = await holdSession({ ...options, connect, tls: at.tls })
     // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
-    const mayBeOther = member.place.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
+    const mayBeOther = member.address.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
     if (at.tls !== null && mayBeOther && id !== null && serverOf(held.session) !== id % 256) {
       await held.close()
       return failed('session', unknownSecurePort(id))
@@ -155,7 +155,7 @@ export function canaryMember(
   hasManyRounds: boolean,
 ): CanaryMember {
   const steps = rounds.length === 0 ? null : stepTimes(rounds)
-  const { host, clientPort, securePort, role } = member.place
+  const { host, clientPort, securePort, role } = member.address
   return {
     id: idOf(member),
     host,

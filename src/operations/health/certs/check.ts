@@ -106,7 +106,7 @@ export async function checkCertificates(options: CertsOptions, now = Date.now())
     criticalMs: options.criticalMs,
     trusted: material?.ca === undefined ? null : caCertificatesIn(material.ca),
     servername: material?.servername ?? null,
-    unasked: target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasQuorumPort(wanted, id)),
+    unchecked: target === null ? [] : target.servers.map(({ id }) => id).filter((id) => !hasQuorumPort(wanted, id)),
   })
   return {
     ensemble: target === null ? null : targetName(target),

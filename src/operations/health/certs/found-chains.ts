@@ -15,7 +15,7 @@ export interface CertificateCase {
   /** The name that the user expects instead of the host. */
   readonly servername: string | null
   /** The members whose quorum and election ports were not checked. */
-  readonly unasked: readonly number[]
+  readonly unchecked: readonly number[]
 }
 
 /** A certificate chain and where it was found. */

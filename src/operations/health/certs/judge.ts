@@ -153,7 +153,7 @@ function* silentPorts({ ports }: CertificateCase): Generator<Finding> {
 }
 
 function* uncheckedPorts(
-  { unasked: ids, ports, stores }: CertificateCase,
+  { unchecked: ids, ports, stores }: CertificateCase,
   seen: readonly FoundChain[],
 ): Generator<Finding> {
   if (seen.length === 0 && stores.length === 0 && ports.length === 0) {

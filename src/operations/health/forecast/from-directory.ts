@@ -5,7 +5,7 @@ import { type Member, numberOf, settingOf } from '../../../config/member.ts'
 import { NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import type { ReadableSnapshot, ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
-import type { DataPlace } from '../../../datadir/resolve/input.ts'
+import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../../datadir/resolve/layout.ts'
 import { hasData, storeAt } from '../../../datadir/resolve/stores.ts'
 import { findSnapshots, type SnapshotFile } from '../../../datadir/snapshot-files.ts'
@@ -16,7 +16,7 @@ import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'
-import { HEAP_SHARE, SYNC_ASSUMES, SYNC_RESERVE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
+import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_RESERVE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
 import { autopurgeOf } from '../autopurge.ts'
 import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
@@ -71,7 +71,11 @@ interface Trees {
   readonly oldMs: number | null
 }
 
-async function treesOf(paths: DataPlace, times: readonly ZxidTime[], options: DirectoryOptions): Promise<Trees | null> {
+async function treesOf(
+  paths: DataLocation,
+  times: readonly ZxidTime[],
+  options: DirectoryOptions,
+): Promise<Trees | null> {
   const snapshot = await currentTree(paths, options)
   if (snapshot === null) return null
   const quiet = { ...options, progress: noProgress }
@@ -88,10 +92,10 @@ async function treesOf(paths: DataPlace, times: readonly ZxidTime[], options: Di
 }
 
 /** The latest data tree with the logs replayed or, if that fails, the newest intact snapshot. Null if there is none. */
-async function currentTree(paths: DataPlace, options: ReadSnapshotOptions): Promise<ReadableSnapshot | null> {
+async function currentTree(paths: DataLocation, options: ReadSnapshotOptions): Promise<ReadableSnapshot | null> {
   for (const logs of [[paths.logs], []]) {
     try {
-      return (await usableSnapshot({ ...options, kind: 'directory', place: paths.snapshots, logs })).snapshot
+      return (await usableSnapshot({ ...options, kind: 'directory', location: paths.snapshots, logs })).snapshot
     } catch (error) {
       if (!isKind(error, 'input')) throw error
     }
@@ -99,7 +103,7 @@ async function currentTree(paths: DataPlace, options: ReadSnapshotOptions): Prom
   return null
 }
 
-async function oldestFirst({ snapshots }: DataPlace): Promise<readonly SnapshotFile[]> {
+async function oldestFirst({ snapshots }: DataLocation): Promise<readonly SnapshotFile[]> {
   return (await findSnapshots(snapshots)).toReversed()
 }
 
@@ -139,7 +143,7 @@ function syncInput(trees: Trees, member: Member | null): ForecastInput {
     limit: limitMs / SYNC_RESERVE,
     unit: 'ms',
     trend: growthOf(trees, needed),
-    assumes: `${assumption}${SYNC_ASSUMES}`,
+    assumes: `${assumption}${SYNC_ASSUMPTIONS}`,
   }
 }
 
@@ -153,7 +157,7 @@ function heapInputs(trees: Trees, member: Member | null): readonly ForecastInput
 }
 
 async function diskInputs(
-  paths: DataPlace,
+  paths: DataLocation,
   times: readonly ZxidTime[],
   member: Member | null,
 ): Promise<readonly ForecastInput[]> {

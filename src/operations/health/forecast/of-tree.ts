@@ -5,7 +5,7 @@ import type { TrendPoint } from '../../../ensemble/state/state.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import {
   HEAP_SHARE,
-  SYNC_ASSUMES,
+  SYNC_ASSUMPTIONS,
   SYNC_RESERVE,
   snapshotBytes,
   syncMs,
@@ -39,7 +39,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
       limit: limit / SYNC_RESERVE,
       unit: 'ms',
       trend: trend(needed),
-      assumes: SYNC_ASSUMES,
+      assumes: SYNC_ASSUMPTIONS,
     })
   } else unseen.push({ what: 'init-limit', why: `no member reports its initLimit: ${ENABLE_QUERIES}` })
   const heaps = members.flatMap((member) => heapOf(member) ?? [])

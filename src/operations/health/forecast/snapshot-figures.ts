@@ -17,7 +17,7 @@ export interface SnapshotFigures {
 }
 
 /** The number of counters to track. */
-const MOST = 10
+const MAX_COUNTERS = 10
 /** A lower counter is centuries away from overflow. */
 const MIN_COUNTER = 1000
 
@@ -61,7 +61,7 @@ class Highest implements Counters {
   see(batch: NodeBatch, row: number, _pathBytes: number, counter: number): void {
     if (counter < this.least) return
     this.found.set(textOf(pathAt(batch, row)) || '/', counter)
-    if (this.found.size <= MOST) return
+    if (this.found.size <= MAX_COUNTERS) return
     const [lowest] = [...this.found].reduce((a, b) => (b[1] < a[1] ? b : a))
     this.found.delete(lowest)
     this.least = Math.min(...this.found.values())

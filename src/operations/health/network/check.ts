@@ -62,7 +62,7 @@ export interface NetworkCheck {
 
 export interface NetworkOptions extends LiveOptions {
   /** Run no commands on the members. */
-  readonly hereOnly: boolean
+  readonly localOnly: boolean
 }
 
 export async function checkNetwork(options: NetworkOptions, signal: AbortSignal): Promise<NetworkCheck> {
@@ -71,12 +71,12 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   const { overview } = await observeFound(found, { observers: true, signal })
   const current = overview.members.filter((member) => !isFormerMember(member, overview.membership))
   const listed = networkMembers({ ...overview, members: current }, found.target)
-  const servers = options.hereOnly
+  const servers = options.localOnly
     ? []
     : found.target.servers.filter(({ id, exec }) => exec !== null && listed.some((member) => member.id === id))
   const members = await Promise.all(listed.map((member) => withObserverMaster(member, overview, servers, signal)))
   const names = namesIn(members)
-  const direct = options.hereOnly ? members : await directMembers(members, routesOf(found.target))
+  const direct = options.localOnly ? members : await directMembers(members, routesOf(found.target))
   const context: Context = { members, direct, names, timeoutMs: found.target.timeoutMs, signal }
   const seen = await Promise.all([
     ...(direct.length === 0 && servers.length > 0 ? [] : [probeFromHere(context)]),
@@ -85,11 +85,11 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   if (signal.aborted) throw interrupted()
   const leader = overview.leader === null ? null : memberKey(overview.leader)
   const secondLeader = (await observeFound(found, { signal })).overview.leader
-  const steady = leader !== null && secondLeader !== null && memberKey(secondLeader) === leader ? leader : null
+  const stableLeader = leader !== null && secondLeader !== null && memberKey(secondLeader) === leader ? leader : null
   const judged = judgeLinks(
     seen.flatMap(({ links }) => links),
     members,
-    steady,
+    stableLeader,
   )
   const compared = compareNames(
     names,
@@ -122,7 +122,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     at: overview.at.toISOString(),
     tookMs: Math.round(performance.now() - started),
     verdict: findings.some(({ severity }) => severity !== 'info') ? 'faulty' : 'ok',
-    leader: steady,
+    leader: stableLeader,
     members,
     views: seen.map(({ view }) => view),
     links: judged.links,

@@ -13,7 +13,7 @@ export const avgLatency = memberRule(
     remedy: 'Check fsync times first, then JVM pauses, then the clients that send the requests.',
     source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
     limits: { warn: 50, critical: 200, unit: 'ms' },
-    remembers: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
+    storedMetrics: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
   },
   function* (member, view, limits) {
     const latency = latencyOf(member, view, REQUESTS, limits)
@@ -38,7 +38,7 @@ export const avgLatency = memberRule(
 function lowerBound(member: ObservedMember, view: HealthView, overall: number): number | null {
   const all = metric(member, 'packets_received')
   const recent = view.delta(member, 'packets_received')
-  const previous = hasRecentRun(member, view) ? view.remembered(member)!.metrics.avg_latency : undefined
+  const previous = hasRecentRun(member, view) ? view.lastSample(member)!.metrics.avg_latency : undefined
   if (all === null || recent === null || recent < REQUESTS.enough || previous === undefined) return null
   return Math.max(0, ((overall - 1) * all - previous * (all - recent)) / recent)
 }

@@ -42,7 +42,7 @@ const NO_CLIENT_PORT: MissingData = {
 }
 
 function missingDataOf(member: ObservedMember): readonly MissingData[] {
-  const { place, answer } = member
-  if (member.unreachable !== undefined && (place.clientPort ?? place.securePort) !== null) return []
-  return answer?.blind ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
+  const { address, answer } = member
+  if (member.unreachable !== undefined && (address.clientPort ?? address.securePort) !== null) return []
+  return answer?.missingData ?? (stateOf(member) === 'unknown' ? [NO_CLIENT_PORT] : [])
 }

@@ -26,7 +26,7 @@ export const certificateExpiry = rule(
       yield {
         severity: invalid ? 'error' : severity,
         message: `the certificate of ${subject} ${description} (${where})`,
-        member: members.find(({ place }) => place.id === id),
+        member: members.find(({ address }) => address.id === id),
         evidence: { where, subject, validTo: expiry, daysLeft: rounded(daysLeft) },
       }
     }

@@ -11,7 +11,7 @@ export const digestMismatches = memberRule(
       'The first zxid at which the digest differs from the majority; otherwise the number of mismatches since the previous run.',
     remedy: 'Keep the data of every member until all znodes are compared: zkops ensemble divergence --trees',
     source: 'digest_mismatches_count (3.6 and later) and, if it is not 0, the digest lists and the znodes',
-    remembers: ['digest_mismatches_count'],
+    storedMetrics: ['digest_mismatches_count'],
     expectedInMaintenance: false,
   },
   function* (member, view) {

@@ -13,7 +13,7 @@ export const elections = memberRule(
     evidence: 'The number of elections.',
     remedy: 'If nothing was restarted, search the server log for "LOOKING" and read the preceding lines.',
     source: 'looking_count (3.6 and later), or the epoch of the zxid',
-    remembers: ['looking_count'],
+    storedMetrics: ['looking_count'],
     counts: ['looking_count'],
   },
   function* (member, view) {
@@ -33,10 +33,10 @@ export const elections = memberRule(
 function epochChange(member: ObservedMember, view: HealthView): readonly Issue[] {
   const { leader, members, before, expected } = view
   const zxid = member.answer?.zxid ?? null
-  if (before === null || zxid === null || expected.alone) return []
+  if (before === null || zxid === null || expected.singleMember) return []
   if (member !== (leader ?? members.find(({ answer }) => answer?.zxid != null))) return []
   if (leader !== null && before.leader !== null && idOf(leader) !== before.leader) return []
-  const previous = Math.max(...members.map((one) => view.remembered(one)?.metrics.epoch ?? 0))
+  const previous = Math.max(...members.map((one) => view.lastSample(one)?.metrics.epoch ?? 0))
   const epoch = Number(epochOf(zxid))
   if (previous === 0 || epoch <= previous) return []
   const message = `the epoch rose from ${previous} to ${epoch} ${view.since(member)}: a leader election interrupted service on all members`

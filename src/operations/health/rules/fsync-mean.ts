@@ -10,7 +10,7 @@ export const fsyncMean = memberRule(
     remedy: 'Put the transaction logs on a dedicated device (dataLogDir).',
     source: 'the change in the sum and count of fsynctime (3.6 and later)',
     limits: { warn: 20, critical: 100, unit: 'ms' },
-    remembers: countersOf(FSYNCS),
+    storedMetrics: countersOf(FSYNCS),
   },
   function* (member, view, limits) {
     const issue = slowIssue(latencyOf(member, view, FSYNCS, limits), 'an fsync', limits)

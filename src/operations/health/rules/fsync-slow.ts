@@ -10,7 +10,7 @@ export const fsyncSlow = limitRule(
     source:
       'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; on 3.5 only through the AdminServer)',
     limits: { warn: 1, critical: 5, unit: '' },
-    remembers: ['fsync_threshold_exceed_count'],
+    storedMetrics: ['fsync_threshold_exceed_count'],
     counts: ['fsync_threshold_exceed_count'],
   },
   (member, view) => {

@@ -12,7 +12,7 @@ export const jvmPause = limitRule(
     remedy: 'Check the garbage collection log, and make sure that the heap fits in memory without swapping.',
     source: 'jvm_pause_time_ms (3.6.2 and later, with jvm.pause.monitor=true)',
     limits: { warn: 1000, critical: 5000, unit: 'ms' },
-    remembers: ['sum_jvm_pause_time_ms', 'max_jvm_pause_time_ms'],
+    storedMetrics: ['sum_jvm_pause_time_ms', 'max_jvm_pause_time_ms'],
     counts: ['sum_jvm_pause_time_ms'],
   },
   (member, view) => {

@@ -16,7 +16,7 @@ export const memberDown = rule(
     for (const member of members) {
       if (stateOf(member) !== 'down') continue
       const why = member.failures.at(-1)?.message ?? 'no query was sent'
-      const subject = member.place.role === 'observer' ? 'the observer' : 'the server'
+      const subject = member.address.role === 'observer' ? 'the observer' : 'the server'
       yield {
         severity: 'warning',
         member,

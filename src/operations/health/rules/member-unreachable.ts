@@ -30,7 +30,7 @@ function unresolvedIssues({ members }: Overview): readonly Issue[] {
     .map((member) => ({
       severity: 'warning',
       member,
-      message: `${memberName(member)} is reachable only through exec: ${member.place.host} does not resolve on this host`,
+      message: `${memberName(member)} is reachable only through exec: ${member.address.host} does not resolve on this host`,
     }))
 }
 
@@ -53,9 +53,10 @@ function silentIssues(overview: Overview): readonly Issue[] {
     })
 }
 
-function configuredCause({ place, failures }: ObservedMember): string | undefined {
-  if (place.loopbackOnly && place.clientPort !== null) return 'its client address is the loopback interface of its host'
-  if (place.hidden) return 'the configured addresses are not routed from this host'
-  const wrongGuess = place.guessed && failures.at(-1)?.code === 'server.other'
-  return wrongGuess || (place.clientPort ?? place.securePort) === null ? 'its client port is unknown' : undefined
+function configuredCause({ address, failures }: ObservedMember): string | undefined {
+  if (address.loopbackOnly && address.clientPort !== null)
+    return 'its client address is the loopback interface of its host'
+  if (address.unroutable) return 'the configured addresses are not routed from this host'
+  const wrongGuess = address.guessed && failures.at(-1)?.code === 'server.other'
+  return wrongGuess || (address.clientPort ?? address.securePort) === null ? 'its client port is unknown' : undefined
 }

@@ -23,12 +23,12 @@ export const noAnswer = rule(
   },
   function* ({ members, membership, expected, isEnsemble }) {
     if (members.some(({ answer, unreachable }) => answer !== null || unreachable === 'tls')) return
-    if (expected.alone && members.every(({ unreachable }) => unreachable !== undefined)) return
+    if (expected.singleMember && members.every(({ unreachable }) => unreachable !== undefined)) return
     const first =
       (members.find(({ unreachable }) => unreachable === undefined) ?? members[0])?.failures.at(-1)?.message ??
       'no query was sent'
-    const cutOff = !expected.alone && isCutOff({ members, membership })
-    if (!expected.alone && !cutOff && isSingleServerUnresponsive({ members, membership })) {
+    const cutOff = !expected.singleMember && isCutOff({ members, membership })
+    if (!expected.singleMember && !cutOff && isSingleServerUnresponsive({ members, membership })) {
       const remedy = 'Check that server and the end of its log. List all members in --connect to check the others.'
       return yield {
         severity: 'error',
@@ -37,15 +37,15 @@ export const noAnswer = rule(
         remedy,
       }
     }
-    const subject = expected.alone ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
+    const subject = expected.singleMember ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
     yield {
       severity: 'error',
       message: `${subject}; ${first}`,
-      member: expected.alone ? members[0] : undefined,
+      member: expected.singleMember ? members[0] : undefined,
       evidence: { asked: members.length },
-      remedy: cutOff ? CUT_OFF_HINT : isEnsemble && !expected.alone ? `${REMEDY} ${RECOVER_HINT}` : REMEDY,
+      remedy: cutOff ? CUT_OFF_HINT : isEnsemble && !expected.singleMember ? `${REMEDY} ${RECOVER_HINT}` : REMEDY,
       // The other members may still be serving.
-      expectedInMaintenance: expected.alone,
+      expectedInMaintenance: expected.singleMember,
     }
   },
 )

@@ -11,7 +11,7 @@ export const readLatency = memberRule(
     remedy: 'Check JVM pauses and CPU load, and search for znodes with very many children.',
     source: 'the change in the sum and count of readlatency (3.6 and later)',
     limits: { warn: 20, critical: 200, unit: 'ms' },
-    remembers: countersOf(READS),
+    storedMetrics: countersOf(READS),
   },
   function* (member, view, limits) {
     const issue =

@@ -11,7 +11,7 @@ export const rejectedConnections = memberRule(
     evidence: 'The number of connections since the previous run.',
     remedy: 'Find the client that opens too many connections; raise the limit only if it needs them.',
     source: 'connection_rejected, and connection_drop_count for connections dropped by clients (3.6 and later)',
-    remembers: ['connection_rejected', 'connection_drop_count'],
+    storedMetrics: ['connection_rejected', 'connection_drop_count'],
   },
   function* (member, view) {
     const dropped = view.delta(member, 'connection_drop_count') ?? 0

@@ -15,11 +15,11 @@ export const restarted = memberRule(
     remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
     source:
       'process counters that decreased since the previous run (3.6 and later); otherwise packets_received, if the leader is unchanged',
-    remembers: [...PROCESS, ROLE],
+    storedMetrics: [...PROCESS, ROLE],
   },
   function* (member, view) {
     const now = member.answer!.metrics
-    const previous = view.remembered(member)?.metrics
+    const previous = view.lastSample(member)?.metrics
     const leader = view.leader === null ? null : idOf(view.leader)
     const hasProcessCounters = PROCESS.some((name) => now.has(name))
     const counters = hasProcessCounters ? PROCESS : leader === view.before?.leader ? [ROLE] : []

@@ -13,9 +13,9 @@ export const roleDiffers = memberRule(
   function* (member) {
     const state = stateOf(member)
     const votes = state === 'leading' || state === 'following'
-    if (member.place.role === null || !(votes || state === 'observing')) return
-    if ((member.place.role === 'participant') === votes) return
-    const message = `the server is ${state}, but its configured role is ${member.place.role}`
-    yield { severity: 'warning', message, evidence: { role: member.place.role, state } }
+    if (member.address.role === null || !(votes || state === 'observing')) return
+    if ((member.address.role === 'participant') === votes) return
+    const message = `the server is ${state}, but its configured role is ${member.address.role}`
+    yield { severity: 'warning', message, evidence: { role: member.address.role, state } }
   },
 )

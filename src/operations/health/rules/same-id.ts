@@ -17,7 +17,7 @@ export const sameId = rule(
     )
     for (const [id, same] of groups) {
       if (same.length < 2) continue
-      const addresses = same.map(({ place }) => hostText(place.host, place.clientPort ?? place.securePort))
+      const addresses = same.map(({ address }) => hostText(address.host, address.clientPort ?? address.securePort))
       const message = `${addresses.join(' and ')} both answer as server ${id}`
       yield {
         severity: 'warning',

@@ -10,14 +10,14 @@ export const sessionsCollapse = rule(
     evidence: 'The previous and the current session count.',
     remedy: 'Expect a reconnection storm. Check for JVM pauses and network problems at that time.',
     source: 'global_sessions of the leader (3.6 and later)',
-    remembers: ['global_sessions'],
+    storedMetrics: ['global_sessions'],
     limits: { warn: 50, critical: null, unit: '%' },
   },
-  function* ({ leader, remembered, members, before }, { warn }) {
+  function* ({ leader, lastSample, members, before }, { warn }) {
     if (leader === null || warn === null) return
     const now = metric(leader, 'global_sessions')
     // A member that did not respond in the previous run has an older count.
-    const last = members.map(remembered).filter((memory) => memory?.at === before?.at)
+    const last = members.map(lastSample).filter((memory) => memory?.at === before?.at)
     const previous = Math.max(0, ...last.map((memory) => memory?.metrics.global_sessions ?? 0))
     if (now === null || previous < MIN_SESSIONS) return
     const lost = ((previous - now) * 100) / previous

@@ -8,7 +8,7 @@ export const snapshotErrors = memberRule(
     evidence: 'The number of failures since the previous run.',
     remedy: 'Free disk space or check the device before the next restart. Without snapshots, the logs keep growing.',
     source: 'snapshot_error_count (3.9 and later)',
-    remembers: ['snapshot_error_count'],
+    storedMetrics: ['snapshot_error_count'],
     expectedInMaintenance: false,
   },
   function* (member, view) {

@@ -9,7 +9,7 @@ export const unrecoverableErrors = memberRule(
     evidence: 'The number of threads.',
     remedy: 'Search the server log for "Severe unrecoverable error", and restart only this member.',
     source: 'unrecoverable_error_count (3.6 and later)',
-    remembers: ['unrecoverable_error_count'],
+    storedMetrics: ['unrecoverable_error_count'],
     expectedInMaintenance: false,
   },
   function* (member, view) {

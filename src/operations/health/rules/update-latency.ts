@@ -12,7 +12,7 @@ export const updateLatency = memberRule(
     remedy: 'Check the fsync times of all voters. The slowest member of the majority determines the write latency.',
     source: 'the change in the sum and count of updatelatency (3.6 and later), or a session, which a quorum must log',
     limits: { warn: 100, critical: 1000, unit: 'ms' },
-    remembers: countersOf(WRITES),
+    storedMetrics: countersOf(WRITES),
   },
   function* (member, view, limits) {
     const { member: probed, ms = 0 } = view.measured?.write ?? {}

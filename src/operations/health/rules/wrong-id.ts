@@ -10,12 +10,12 @@ export const wrongId = memberRule(
     source: 'serverId from conf or the AdminServer',
     expectedInMaintenance: false,
   },
-  function* ({ place, answer }) {
+  function* ({ address, answer }) {
     const reportedId = answer?.id ?? null
-    if (reportedId === null || place.id === null || reportedId === place.id) return
+    if (reportedId === null || address.id === null || reportedId === address.id) return
     // A standalone server reports id 0 whatever its myid is.
     if (answer?.state === 'standalone' && reportedId === 0) return
     const message = `the server reports id ${reportedId}`
-    yield { severity: 'error', message, evidence: { expected: place.id, said: reportedId } }
+    yield { severity: 'error', message, evidence: { expected: address.id, said: reportedId } }
   },
 )

@@ -13,7 +13,7 @@ export const zxidBack = memberRule(
     expectedInMaintenance: false,
   },
   function* (member, view) {
-    const highest = view.remembered(member)?.highestZxid
+    const highest = view.lastSample(member)?.highestZxid
     const now = member.answer?.zxid ?? null
     // A member without any transaction reports 0, or the first zxid of the leader's epoch.
     if (highest == null || now === null || now >= BigInt(highest)) return

@@ -12,12 +12,12 @@ export const zxidLag = memberRule(
       "Check the member's fsync times and network. If the lag exceeds commitLogCount, it will need a full snapshot after a restart.",
     source: 'zxids of the same epoch; members are queried at slightly different times',
     limits: { warn: 1000, critical: 500, unit: '' },
-    remembers: ['lag'],
+    storedMetrics: ['lag'],
   },
   function* (member, view, { warn, critical }) {
     const lag = lagOf(member, view)
     if (lag === null || !['following', 'observing'].includes(stateOf(member))) return
-    const before = view.remembered(member)?.metrics.lag ?? null
+    const before = view.lastSample(member)?.metrics.lag ?? null
     const grows = before !== null && lag > before
     const isFar = warn !== null && lag >= warn
     // A sample may fall between a write and its commit on this member, so only a growing lag counts.

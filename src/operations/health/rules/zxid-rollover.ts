@@ -13,7 +13,7 @@ export const zxidRollover = rule(
     remedy: 'Restart the leader off-peak. A new epoch resets the counter to 0.',
     source: 'ZOOKEEPER-1277, Leader.propose',
     limits: { warn: 80, critical: 95, unit: '%' },
-    remembers: ['counter', 'epoch'],
+    storedMetrics: ['counter', 'epoch'],
   },
   function* (view, limits) {
     const { leader } = view
@@ -21,7 +21,7 @@ export const zxidRollover = rule(
     if (leader === null || zxid === null) return
     const counter = Number(counterOf(zxid))
     const percent = (counter * 100) / ALL
-    const previous = view.remembered(leader)?.metrics
+    const previous = view.lastSample(leader)?.metrics
     const elapsedMs = view.elapsedMs(leader) ?? 0
     const sameEpoch = previous?.epoch === Number(epochOf(zxid))
     const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0

@@ -93,7 +93,7 @@ export interface CompareLogsResult {
 /** Throws `input.*` if a side cannot be opened or decompressed, or has no logs. */
 export async function compareLogs(
   inputs: readonly [ComparedInput, ComparedInput],
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<CompareLogsResult> {
   const a = await Side.open(inputs[0], options)
   // The sides advance together, so only the first one reports progress.

@@ -71,9 +71,9 @@ export class Side {
   /** Throws `input.*`. */
   static async open(
     { where, data, sameAt = -1n }: ComparedInput,
-    options: Omit<ReadLogsOptions, 'places'>,
+    options: Omit<ReadLogsOptions, 'logPaths'>,
   ): Promise<Side> {
-    const input = await openInput({ ...options, places: [where] }, 'logs')
+    const input = await openInput({ ...options, logPaths: [where] }, 'logs')
     const open = await openLogs(input)
     const separateSnapshots = data === undefined ? [] : (await listLogs(await versionDirectoryIn(data))).snapshots
     const side = new Side(where, open, [...open.snapshots, ...separateSnapshots], sameAt)

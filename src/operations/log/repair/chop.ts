@@ -39,7 +39,7 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   const { output } = options
   // The zxids are compared as signed values.
   const toZxid = BigInt.asIntN(64, options.toZxid)
-  await keepStdin(options.places, options.signal)
+  await keepStdin(options.logPaths, options.signal)
   const { logs, snapshots, read } = await openLogs(options)
   const order = orderCheck(snapshots)
   const findings: Finding[] = []

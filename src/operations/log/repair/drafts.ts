@@ -33,7 +33,7 @@ export interface FileDraft {
   readonly pieces: readonly Piece[]
 }
 
-export interface WriteOptions extends Omit<ReadLogsOptions, 'places'> {
+export interface WriteOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly output: string
 }
 
@@ -91,7 +91,7 @@ export async function writePieces(
 async function verifyDrafts(logs: readonly LogDraft[], outputDirectory: string, options: WriteOptions): Promise<Check> {
   const { files, findings } = await verifyLogs({
     ...options,
-    places: logs.map(({ name }) => join(outputDirectory, name)),
+    logPaths: logs.map(({ name }) => join(outputDirectory, name)),
   })
   const wrong = findings.find(({ code, severity }) => severity === 'error' && !EXPECTED_CODES.has(code))
   const matchesPlan = (log: LogDraft): boolean => {

@@ -18,7 +18,7 @@ export interface PeerFill extends Fill {
   readonly to: number
 }
 
-type Options = Omit<ReadLogsOptions, 'places'>
+type Options = Omit<ReadLogsOptions, 'logPaths'>
 
 /** Finds the peer's copies of the damaged end. Returns undefined if it has none or its history differs. */
 export async function fillEnd(peer: string, end: OpenEnd, options: Options): Promise<PeerFill | undefined> {
@@ -52,7 +52,7 @@ async function follow(peer: string, damaged: Damaged, options: Options): Promise
     records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previous!, to }
   const reader = await openRanges(damaged.file, options.signal)
   try {
-    const { read } = await openLogs(await openInput({ ...options, places: [peer] }, 'logs'))
+    const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
     for await (const part of read()) {
       if (part.kind !== 'records' || zxidAt(part, part.count - 1) < after) continue
       for (let i = 0; i < part.count; i++) {

@@ -18,13 +18,13 @@ import type { Salvaged } from './salvaged.ts'
 export interface Ordered {
   readonly salvaged: readonly Salvaged[]
   /** Whether a log that every release would read was skipped. */
-  readonly fewer: boolean
+  readonly skippedAny: boolean
   readonly findings: readonly Finding[]
   readonly refused: Refusal | undefined
 }
 
 /** Throws `input.*`. */
-export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOptions, 'places'>): Promise<Ordered> {
+export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOptions, 'logPaths'>): Promise<Ordered> {
   const salvaged: Salvaged[] = []
   const findings: Finding[] = []
   let skippedAny = false
@@ -37,15 +37,15 @@ export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOp
     }
     for (const other of others) {
       const refused = await divergenceRefusal(other.survey.log.file, log.file, options)
-      if (refused !== undefined) return { salvaged: all, fewer: skippedAny, findings, refused }
+      if (refused !== undefined) return { salvaged: all, skippedAny, findings, refused }
     }
     const within = others.some((other) => lastOf(other) >= lastOf(one))
     if (!within && log.stray === false)
-      return { salvaged: all, fewer: skippedAny, findings, refused: overlapRefusal(others[0]!, one) }
+      return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, one) }
     skippedAny ||= log.stray === false
     findings.push(skippedLogFinding(others[0]!, one))
   }
-  return { salvaged, fewer: skippedAny, findings, refused: undefined }
+  return { salvaged, skippedAny, findings, refused: undefined }
 }
 
 const firstOf = ({ chain }: Salvaged): bigint => chain[0]?.firstZxid ?? -1n
@@ -68,7 +68,7 @@ function overlaps(a: Salvaged, b: Salvaged): boolean {
 async function divergenceRefusal(
   a: string,
   b: string,
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<Refusal | undefined> {
   const compared = await compareLogs([{ where: a }, { where: b }], { ...options, progress: noProgress })
   if (compared.compared.different === 0) return undefined

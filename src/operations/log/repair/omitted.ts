@@ -19,7 +19,7 @@ export interface Omitted extends Pick<Loss, 'znodes' | 'bytes'> {
 export async function omittedRecords(
   logs: readonly LogFile[],
   cut: bigint,
-  baseOptions: Omit<ReadLogsOptions, 'places'>,
+  baseOptions: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<Omitted> {
   const { all, options } = await salvageWithRaisedLimit(logs, baseOptions)
   const znodes = new Set<string>()
@@ -32,7 +32,7 @@ export async function omittedRecords(
       runs.push(run)
       bytes += run.to - run.from
       if (znodes.size >= MAX_ZNODES && run.firstZxid > counted) continue
-      bytes -= await addPaths(znodes, { most: MAX_ZNODES, cut: counted }, survey.log.file, run, options)
+      bytes -= await addPaths(znodes, { maxPaths: MAX_ZNODES, cut: counted }, survey.log.file, run, options)
     }
   }
   baseOptions.progress.finish()

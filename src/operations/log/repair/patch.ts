@@ -42,8 +42,8 @@ type PeerMatch =
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
-  await keepStdin([...baseOptions.places, ...baseOptions.peers], baseOptions.signal)
-  const { logs, snapshots } = await findLogs(baseOptions.places)
+  await keepStdin([...baseOptions.logPaths, ...baseOptions.peers], baseOptions.signal)
+  const { logs, snapshots } = await findLogs(baseOptions.logPaths)
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
   const ordered = await inOrder(all, options)
   const { salvaged } = ordered
@@ -167,12 +167,13 @@ async function findPeerMatches(
     const left = await payloadAt(gap.left, options.signal)
     matchers.push(gapMatcher(peer, gap, left, await payloadAt(gap.right, options.signal)))
   }
-  const { read } = await openLogs(await openInput({ ...options, places: [peer] }, 'logs'))
+  const { read } = await openLogs(await openInput({ ...options, logPaths: [peer] }, 'logs'))
   for await (const part of read()) {
     if (part.kind !== 'records') continue
     const first = zxidAt(part, 0)
     const last = zxidAt(part, part.count - 1)
-    for (const [i, { after, before }] of gaps.entries()) if (last >= after && first <= before) matchers[i]!.look(part)
+    for (const [i, { after, before }] of gaps.entries())
+      if (last >= after && first <= before) matchers[i]!.scanBatch(part)
   }
   return new Map(gaps.map((gap, i) => [gap, matchers[i]!.offer()]))
 }
@@ -202,7 +203,7 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
     } else stop('diverged', `record ${hex64(zxid)} differs: the histories diverged`)
   }
   return {
-    look(batch: LogBatch) {
+    scanBatch(batch: LogBatch) {
       for (let i = 0; i < batch.count && outcome === undefined; i++) {
         const zxid = zxidAt(batch, i)
         if (zxid < gap.after || zxid > gap.before) continue

@@ -11,12 +11,12 @@ import { openSource } from '../../../io/byte-source.ts'
 import type { Run } from './runs.ts'
 
 /**
- * Adds the paths of records after the zxid `cut` to `znodes` until it has `most` entries. Returns the size in bytes of
+ * Adds the paths of records after the zxid `cut` to `znodes` until it has `maxPaths` entries. Returns the size in bytes of
  * the records up to `cut`. Throws `input.*`.
  */
 export async function addPaths(
   znodes: Set<string>,
-  { most: maxPaths, cut }: { readonly most: number; readonly cut: bigint },
+  { maxPaths, cut }: { readonly maxPaths: number; readonly cut: bigint },
   file: string,
   run: Run,
   options: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,

@@ -17,7 +17,7 @@ import type { Piece } from './drafts.ts'
 
 /** A record whose payload is verified but whose framing needs repair. */
 export interface FramingRepair
-  extends Pick<RepairedRecord, 'offset' | 'bytesThere' | 'head' | 'payloadBytes' | 'wrong'> {
+  extends Pick<RepairedRecord, 'offset' | 'storedBytes' | 'head' | 'payloadBytes' | 'wrong'> {
   readonly zxid: bigint
 }
 
@@ -35,7 +35,7 @@ export interface Run {
   readonly last: RecordLocation
   readonly firstZxid: bigint
   readonly lastZxid: bigint
-  readonly mends: readonly FramingRepair[]
+  readonly repairs: readonly FramingRepair[]
 }
 
 export interface Survey {
@@ -54,7 +54,7 @@ export interface Survey {
 export async function surveyFile(
   kernel: Kernel,
   log: LogFile,
-  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'places'>,
+  { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<Survey> {
   const source = await openSource(log.file, signal)
   try {
@@ -87,7 +87,7 @@ function tooManyPieces(file: string): ZkopsError {
   })
 }
 
-type OpenRun = { -readonly [K in keyof Run]: Run[K] } & { mends: FramingRepair[] }
+type OpenRun = { -readonly [K in keyof Run]: Run[K] } & { repairs: FramingRepair[] }
 
 function runBuilder(file: string) {
   const runs: Run[] = []
@@ -99,7 +99,7 @@ function runBuilder(file: string) {
   const start = (first: RecordLocation, zxid: bigint) => {
     if (runs.length === MAX_RUNS) throw tooManyPieces(file)
     const from = first.offset
-    open = { from, to: from, records: 0, first, last: first, firstZxid: zxid, lastZxid: zxid, mends: [] }
+    open = { from, to: from, records: 0, first, last: first, firstZxid: zxid, lastZxid: zxid, repairs: [] }
     runs.push(open)
   }
   /** Closes the open run at the record before row `i`. */
@@ -130,9 +130,9 @@ function runBuilder(file: string) {
       }
       close(part, count, zxidAt(part, count - 1))
       if (part.kind === 'mended') {
-        const { offset, bytesThere: storedBytes, head, payloadBytes, wrong } = part as RepairedRecord
+        const { offset, storedBytes, head, payloadBytes, wrong } = part as RepairedRecord
         open!.to = offset + storedBytes
-        open!.mends.push({ offset, bytesThere: storedBytes, head, payloadBytes, wrong, zxid: open!.lastZxid })
+        open!.repairs.push({ offset, storedBytes, head, payloadBytes, wrong, zxid: open!.lastZxid })
       }
     },
     cut() {
@@ -150,7 +150,7 @@ function zxidOf(high: number, low: number): bigint {
 export function piecesOf(file: string, run: Run): Piece[] {
   const pieces: Piece[] = []
   let at = run.from
-  for (const { offset, bytesThere: storedBytes, head, payloadBytes } of run.mends) {
+  for (const { offset, storedBytes, head, payloadBytes } of run.repairs) {
     if (offset > at) pieces.push({ kind: 'range', file, from: at, to: offset })
     pieces.push({ kind: 'bytes', bytes: head })
     pieces.push({ kind: 'range', file, from: offset + 12, to: offset + 12 + payloadBytes })
@@ -168,5 +168,5 @@ export function isStandardHeader(header: LogHeader | null): boolean {
 
 /** Whether the log needs no repair. Trailing padding is allowed. */
 export function isIntactLog({ header, runs, damages, broken }: Survey): boolean {
-  return header !== null && broken === null && damages.length === 0 && runs.every(({ mends }) => mends.length === 0)
+  return header !== null && broken === null && damages.length === 0 && runs.every(({ repairs }) => repairs.length === 0)
 }

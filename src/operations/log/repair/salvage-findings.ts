@@ -31,7 +31,7 @@ function headerFindings({ log: { file }, header }: Survey, chain: readonly Run[]
 }
 
 function repairFindings({ log: { file } }: Survey, chain: readonly Run[]): Finding[] {
-  return chain.flatMap(({ mends: repairs }) =>
+  return chain.flatMap(({ repairs }) =>
     repairs.map(({ offset, zxid, wrong }) => ({
       code: 'log.mended',
       severity: 'info' as const,

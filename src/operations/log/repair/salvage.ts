@@ -32,8 +32,8 @@ export interface SalvageOptions extends ReadLogsOptions {
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> {
-  await keepStdin(baseOptions.places, baseOptions.signal)
-  const { logs, snapshots } = await findLogs(baseOptions.places)
+  await keepStdin(baseOptions.logPaths, baseOptions.signal)
+  const { logs, snapshots } = await findLogs(baseOptions.logPaths)
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
   const ordered = await inOrder(all, options)
   const { salvaged } = ordered
@@ -56,7 +56,7 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const logDrafts = draftsOf(salvaged)
   const others = quarantineDrafts(salvaged)
   const damaged = salvaged.some(({ survey, rejected }) => !isIntactLog(survey) || rejected.length > 0)
-  const needed = damaged || misnamed.length > 0 || ordered.fewer
+  const needed = damaged || misnamed.length > 0 || ordered.skippedAny
   const blocked = await obstacle(options.output)
   const refused = ordered.refused ?? refusalOf(blocked, logDrafts, needed)
   const plan = makePlan({

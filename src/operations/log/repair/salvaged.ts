@@ -26,7 +26,7 @@ export interface Salvaged {
 /** Scans each log and selects its usable runs. */
 export async function salvageAll(
   logs: readonly LogFile[],
-  options: Omit<ReadLogsOptions, 'places'>,
+  options: Omit<ReadLogsOptions, 'logPaths'>,
 ): Promise<readonly Salvaged[]> {
   const kernel = createKernel()
   const salvaged: Salvaged[] = []
@@ -42,7 +42,7 @@ export async function salvageAll(
  * Like `salvageAll`, but raises jute.maxbuffer if intact records show that the servers used a larger one. The returned
  * `options` contain the raised limit, and a finding reports it.
  */
-export async function salvageWithRaisedLimit<T extends Omit<ReadLogsOptions, 'places'>>(
+export async function salvageWithRaisedLimit<T extends Omit<ReadLogsOptions, 'logPaths'>>(
   logs: readonly LogFile[],
   baseOptions: T,
 ): Promise<{ readonly all: readonly Salvaged[]; readonly options: T; readonly findings: readonly Finding[] }> {

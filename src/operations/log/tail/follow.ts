@@ -37,12 +37,12 @@ const STUCK_MS = 3000
  */
 export async function* followLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | TailNote> {
   await requireFollowable(options)
-  const follower = new Follower(await logLocation(options.place), options)
+  const follower = new Follower(await logLocation(options.location), options)
   try {
     yield* follower.start()
     let pauseMs = FIRST_PAUSE_MS
     for (;;) {
-      for await (const part of follower.look()) {
+      for await (const part of follower.poll()) {
         pauseMs = FIRST_PAUSE_MS
         yield part
       }
@@ -55,7 +55,7 @@ export async function* followLogs(options: TailLogOptions): AsyncGenerator<DumpB
 }
 
 class Follower {
-  private readonly place: LogLocation
+  private readonly location: LogLocation
   private readonly options: TailLogOptions
   private readonly live: LiveLogOptions
   private readonly select: (batch: LogBatch, maxRecords: number) => number
@@ -65,7 +65,7 @@ class Follower {
   private stuck: { readonly offset: number; readonly since: number } | undefined
 
   constructor(location: LogLocation, options: TailLogOptions) {
-    this.place = location
+    this.location = location
     this.options = options
     this.live = { kernel: createKernel(), juteMaxbuffer: options.juteMaxbuffer, signal: options.signal }
     this.select = recordSelector(options.filter)
@@ -74,11 +74,11 @@ class Follower {
 
   /** Yields the last existing records. */
   async *start(): AsyncGenerator<DumpBatch | TailNote> {
-    const { place: location, options } = this
+    const { location, options } = this
     const logs = await location.list()
     location.keep(logs)
     const newest = location.single ? logs[0] : logs.at(-1)
-    if (newest === undefined) return yield note([waitingFinding(options.place)])
+    if (newest === undefined) return yield note([waitingFinding(options.location)])
     this.current = new LiveLog(newest, this.live)
     const last = keepLast(options.lines)
     for await (const batch of this.current.read()) {
@@ -96,14 +96,14 @@ class Follower {
   }
 
   /** Yields the records and changes since the previous poll. */
-  async *look(): AsyncGenerator<DumpBatch | TailNote> {
+  async *poll(): AsyncGenerator<DumpBatch | TailNote> {
     for (;;) {
-      const logs = await this.place.list()
+      const logs = await this.location.list()
       yield* this.changes(logs)
       yield* this.records()
       const next = logs.find((log) => this.current === undefined || isNewer(log, this.current.log))
-      if (next !== undefined) yield* this.goOn(next)
-      this.place.keep(logs)
+      if (next !== undefined) yield* this.switchToLog(next)
+      this.location.keep(logs)
       if (next !== undefined && this.current?.log === next) continue
       yield* this.stuckEnd()
       return
@@ -114,11 +114,11 @@ class Follower {
   private async *changes(logs: readonly LogFile[]): AsyncGenerator<TailNote> {
     const before = this.current
     if (before === undefined) return
-    const fileState = before.standing()
+    const fileState = before.refreshState()
     if (fileState === 'same' || (fileState === 'removed' && (await this.isPurged(before, logs)))) return
     before.close()
     this.current = await this.reopened(before, fileState)
-    this.order = orderCheck(this.place.snapshots)
+    this.order = orderCheck(this.location.snapshots)
     if (before.lastZxid !== null) yield note([changeFinding(before, fileState, this.current?.lastZxid ?? null)])
   }
 
@@ -126,12 +126,12 @@ class Follower {
   private async isPurged({ log }: LiveLog, logs: readonly LogFile[]): Promise<boolean> {
     const hasNewer = (listing: readonly LogFile[]) => listing.some((other) => isNewer(other, log))
     // The successor may have been created after the listing.
-    return hasNewer(logs) || hasNewer(await this.place.list())
+    return hasNewer(logs) || hasNewer(await this.location.list())
   }
 
   /** A rewritten log is read from its start. After a truncation or removal, reading resumes at the end. */
   private async reopened(before: LiveLog, fileState: FileState): Promise<LiveLog | undefined> {
-    const left = fileState === 'removed' ? this.place.known().at(-1) : before.log
+    const left = fileState === 'removed' ? this.location.known().at(-1) : before.log
     const log = left === undefined ? undefined : openLive(left, this.live)
     if (fileState !== 'rewritten') for await (const _ of log?.read() ?? []);
     return log
@@ -147,7 +147,7 @@ class Follower {
     }
   }
 
-  private async *goOn(log: LogFile): AsyncGenerator<TailNote> {
+  private async *switchToLog(log: LogFile): AsyncGenerator<TailNote> {
     const next = openLive(log, this.live)
     if (next === undefined) return
     const before = this.current
@@ -175,7 +175,7 @@ class Follower {
   }
 }
 
-async function requireFollowable({ place: location, signal }: TailLogOptions): Promise<void> {
+async function requireFollowable({ location, signal }: TailLogOptions): Promise<void> {
   if (location !== '-' && (await isDirectory(location))) return
   const source = await openSource(location, signal)
   await source.close()
@@ -202,7 +202,7 @@ async function lastOf(
 ): Promise<readonly LogBatch[]> {
   if (logs.length === 0 || maxRecords <= 0) return []
   try {
-    const open = await openLogs({ ...options, places: logs.map(({ file }) => file) })
+    const open = await openLogs({ ...options, logPaths: logs.map(({ file }) => file) })
     return (await lastRecords(open, maxRecords, options)).records
   } catch (error) {
     // A log was purged after the listing.

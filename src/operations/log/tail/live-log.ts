@@ -81,14 +81,14 @@ export class LiveLog {
         end += length + 13
         rows = 1
       }
-      if (rows > 0) yield this.passed(rows, end)
+      if (rows > 0) yield this.consume(rows, end)
       else if (this.stop !== STOP.needMore || count < bytes) return
       // A length field is untrusted, so the read size grows only after a full read.
       if (count === bytes && (rows === 0 || bytes < MAX_READ)) bytes *= 2
     }
   }
 
-  private passed(count: number, end: number): LogBatch {
+  private consume(count: number, end: number): LogBatch {
     const { kernel } = this.options
     const batch = batchOf({ kernel, base: this.offset - FIRST_FREE }, this.header!, count)
     const last = batch.table[2 * count - 2]!
@@ -115,7 +115,7 @@ export class LiveLog {
   }
 
   /** Switches to a replacement file with the same name. It counts as `same` if it has the last record read. */
-  standing(): FileState {
+  refreshState(): FileState {
     const named = this.file.named()
     if (named === 'removed') return 'removed'
     if (named === 'replaced') {

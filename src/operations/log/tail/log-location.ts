@@ -41,6 +41,6 @@ export async function logLocation(path: string): Promise<LogLocation> {
   }
 }
 
-export function isNewer(log: LogFile, than: LogFile): boolean {
-  return log.nameZxid !== undefined && than.nameZxid !== undefined && log.nameZxid > than.nameZxid
+export function isNewer(log: LogFile, other: LogFile): boolean {
+  return log.nameZxid !== undefined && other.nameZxid !== undefined && log.nameZxid > other.nameZxid
 }

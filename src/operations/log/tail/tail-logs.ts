@@ -8,7 +8,7 @@ import { lastRecords } from './last-records.ts'
 export interface TailLogOptions
   extends Pick<DumpLogOptions, 'filter' | 'decode' | 'juteMaxbuffer' | 'signal' | 'progress'> {
   /** A log, a directory of logs, a data directory. */
-  readonly place: string
+  readonly location: string
   /** The number of trailing records to print. */
   readonly lines: number
   /** Keeps printing new records until the signal aborts. */
@@ -26,7 +26,7 @@ export interface TailNote {
 /** Throws `input.*` if the path is missing, or if it has no logs and `follow` is off. */
 export async function* tailLogs(options: TailLogOptions): AsyncGenerator<DumpBatch | TailNote> {
   if (options.follow) return yield* followLogs(options)
-  const open = await openLogs({ ...options, places: [options.place] })
+  const open = await openLogs({ ...options, logPaths: [options.location] })
   const { records, ends, unmatched } = await lastRecords(open, options.lines, options)
   for (const record of records) yield* withDecoder(record, options)
   for (const { findings, readable } of ends) yield { kind: 'note', findings, readable }

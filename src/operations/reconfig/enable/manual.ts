@@ -24,7 +24,7 @@ export const NO_EXECUTOR: Refusal = {
 export function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
   const steps = inOrder(restarts.map(({ member }) => member)).flatMap((member): readonly ManualStep[] => {
     const { edits, file, propertiesSeen } = restarts.find((restart) => restart.member === member)!
-    const { id, name, state, place } = member
+    const { id, name, state, address } = member
     const step = (instruction: string, lines: readonly string[] = []): ManualStep => ({
       server: id,
       instruction,
@@ -39,7 +39,7 @@ export function manualSteps(restarts: readonly Restart[], { servers, flags }: Ta
       ...(state === 'standalone' ? [step(myid)] : []),
       ...(lines.length === 0
         ? []
-        : [step(`On ${name} (${place.host}), set these lines in ${config}${caution}:`, lines)]),
+        : [step(`On ${name} (${address.host}), set these lines in ${config}${caution}:`, lines)]),
       step(`Restart ${name}${state === 'leading' ? ', the leader,' : ''} and wait until srvr reports a Mode.`),
     ]
   })

@@ -98,8 +98,8 @@ async function firstView(found: FoundTarget, signal: AbortSignal): Promise<RollV
     throw noAnswerError(targetName(found.target), overview, found.target.flags)
   }
   const only = overview.members.length === 1 ? overview.members[0] : undefined
-  if (only?.answer?.state !== 'standalone' || only.place.id !== null) return first
-  return viewOf({ ...overview, members: [{ ...only, place: { ...only.place, id: only.answer.id || 1 } }] })
+  if (only?.answer?.state !== 'standalone' || only.address.id !== null) return first
+  return viewOf({ ...overview, members: [{ ...only, address: { ...only.address, id: only.answer.id || 1 } }] })
 }
 
 function releaseRefusal({ overview }: RollView): Refusal | null {

@@ -56,8 +56,8 @@ export function planServerList(own: MemberSurvey, survey: Survey, listed: readon
 }
 
 /** The entry has no client address, so clientPort and secureClientPort stay in effect. */
-function firstEntry({ id, place }: RollMember, listed: readonly InventoryServer[]): string {
-  const { host, ports } = listed.find((server) => server.id === id) ?? { host: place.host, ports: DEFAULT_PORTS }
+function firstEntry({ id, address }: RollMember, listed: readonly InventoryServer[]): string {
+  const { host, ports } = listed.find((server) => server.id === id) ?? { host: address.host, ports: DEFAULT_PORTS }
   return peerAddress({ host, quorumPort: ports.quorum, electionPort: ports.election })
 }
 

@@ -35,7 +35,7 @@ export interface Survey {
 
 const PREFIX = 'zookeeper.DigestAuthenticationProvider.'
 
-export const observed = ({ place, answer }: RollMember): ObservedMember => ({ place, answer, failures: [] })
+export const observed = ({ address, answer }: RollMember): ObservedMember => ({ address, answer, failures: [] })
 
 /** Without an `env`, only the members' ports are used. */
 export async function surveyMembers(
@@ -55,7 +55,7 @@ export async function surveyMembers(
     const live = await sessions
       .at(observed(member), async (session) => ({
         writable: await probeWriteAccess(session),
-        agreed: await readCommittedConfig(session),
+        committed: await readCommittedConfig(session),
       }))
       .catch(inconclusive)
     const written = [...(file ?? [])].map(([key, value]) => `${key}=${value}`)
@@ -64,7 +64,8 @@ export async function surveyMembers(
       file,
       properties,
       propertiesSeen: reported !== null || (running?.every((flag) => !flag.startsWith('@')) ?? false),
-      membership: membershipOf(written, 'file') ?? membershipOf(live?.agreed?.text.split('\n') ?? [], 'config-znode'),
+      membership:
+        membershipOf(written, 'file') ?? membershipOf(live?.committed?.text.split('\n') ?? [], 'config-znode'),
       writable: live?.writable ?? null,
     }
   }
@@ -83,9 +84,9 @@ export async function leaderAccepts(members: readonly RollMember[], sessions: Se
 }
 
 /** An AdminServer is queried only if it has already answered as this member. */
-async function reportedFlags({ place, answer }: RollMember, access: Access): Promise<readonly string[] | null> {
-  if (place.admin === null || answer?.via !== 'admin') return null
-  const reply = await queryAdmin(place.admin, 'system_properties', access).catch(inconclusive)
+async function reportedFlags({ address, answer }: RollMember, access: Access): Promise<readonly string[] | null> {
+  if (address.admin === null || answer?.via !== 'admin') return null
+  const reply = await queryAdmin(address.admin, 'system_properties', access).catch(inconclusive)
   if (reply === null || reply.error !== null) return null
   return Object.entries(reply.body).map(([key, value]) => `-D${key}=${value}`)
 }

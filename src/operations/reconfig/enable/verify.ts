@@ -9,7 +9,7 @@ import type { Sessions } from '../sessions.ts'
 import { leaderAccepts, observed } from './survey.ts'
 
 export async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly Check[]> {
-  const { members } = await env.observer.look()
+  const { members } = await env.observer.poll()
   const enabled = await leaderAccepts(members, sessions)
   const writable = await Promise.all(
     members.map((member) => sessions.at(observed(member), probeWriteAccess).catch(inconclusive)),

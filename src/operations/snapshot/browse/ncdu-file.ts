@@ -56,7 +56,7 @@ export async function ncduFile(
 
 const PIECE_BYTES = 1 << 20
 /** The overhead per item: brackets, field names and two sizes. */
-const AROUND_BYTES = 80
+const ITEM_OVERHEAD_BYTES = 80
 const COMMA = Buffer.from(',\n ')
 const NAME = Buffer.from('{"name":')
 const ASIZE = Buffer.from(',"asize":')
@@ -115,7 +115,7 @@ export function ncduItems(write: WriteItem): NcduItems {
       if (now > level) output[before] = OPEN
       else for (; level > now; level--) output[at++] = CLOSE
       // A character takes at most six bytes, and each open level needs a closing bracket.
-      flush(AROUND_BYTES + 6 * (to - from) + now)
+      flush(ITEM_OVERHEAD_BYTES + 6 * (to - from) + now)
       if (now > 0) put(COMMA)
       else output[at++] = OPEN
       before = at - 1

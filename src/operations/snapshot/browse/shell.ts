@@ -25,7 +25,7 @@ export interface Shell {
   /** The current znode. */
   path(): string
   /** Throws `usage`, and the errors of the corresponding snapshot commands. */
-  answer(line: string): Promise<ShellResult>
+  evaluate(line: string): Promise<ShellResult>
   /** Returns the completions of the last word of the line, and that word. */
   complete(line: string): readonly [candidates: string[], word: string]
 }
@@ -80,7 +80,7 @@ export function shellIn(source: OfflineTree): Shell {
   }
   return {
     path: () => cwd,
-    async answer(line) {
+    async evaluate(line) {
       const [command, ...rest] = shellWords(line).words
       if (command === undefined) return { kind: 'nothing' }
       const handler = Object.hasOwn(handlers, command) ? handlers[command] : undefined

@@ -72,26 +72,26 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
 
   const closeWide = (level: number, open: number): void => {
     const children = numbers[open + USAGE_LEVEL.children]!
-    if (children <= widest.least()) return
+    if (children <= widest.minimum()) return
     // The list has one int for the count and one before each name.
     const names = numbers[open + USAGE_LEVEL.childPathBytes]! - children * (numbers[open + USAGE_LEVEL.pathBytes]! + 1)
     widest.put(children, { path: wide[level]!, children, listBytes: 4 + 4 * children + names })
   }
 
   const closePrefix = (level: number, open: number): void => {
-    const weight = {
+    const subtreeSize = {
       nodes: numbers[USAGE.nodes]! - numbers[open + USAGE_LEVEL.nodesBefore]!,
       dataBytes: numbers[USAGE.dataBytes]! - numbers[open + USAGE_LEVEL.bytesBefore]!,
     }
     const above = level === 0 ? null : (listings[level - 1] ??= { listed: [], omitted: { ...NONE }, least: null })
-    if (above !== null && above.least !== null && bySize(weight, above.least) >= 0) {
-      addOmitted(above, weight)
+    if (above !== null && above.least !== null && bySize(subtreeSize, above.least) >= 0) {
+      addOmitted(above, subtreeSize)
       return
     }
     const own = listings[level] ?? null
     if (own !== null) trim(own, maxListed)
     const path = pathText(paths[level]!, 0, numbers[open + USAGE_LEVEL.pathBytes]!)
-    const closed = { path, ...weight, children: own?.listed ?? [], omitted: own?.omitted ?? NONE }
+    const closed = { path, ...subtreeSize, children: own?.listed ?? [], omitted: own?.omitted ?? NONE }
     if (above === null) usage = closed
     else if (above.listed.push(closed) > maxListed + SPARE) trim(above, maxListed)
   }
@@ -129,7 +129,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
       const parent = levelAt(level - 1)
       const children = ++numbers[parent + USAGE_LEVEL.children]!
       numbers[parent + USAGE_LEVEL.childPathBytes]! += length
-      if (children > widest.least() && numbers[parent + USAGE_LEVEL.wide] === 0) {
+      if (children > widest.minimum() && numbers[parent + USAGE_LEVEL.wide] === 0) {
         wide[level - 1] = pathText(bytes, start, start + numbers[parent + USAGE_LEVEL.pathBytes]!)
         numbers[parent + USAGE_LEVEL.wide] = 1
       }
@@ -146,7 +146,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     numbers[open + USAGE_LEVEL.wide] = 0
     numbers[USAGE.level] = level
     if (level <= depth) openPrefix(level, bytes.subarray(start, dataAt))
-    if (size > largest.least()) largest.put(size, { path: pathText(bytes, start, dataAt), dataBytes: size })
+    if (size > largest.minimum()) largest.put(size, { path: pathText(bytes, start, dataAt), dataBytes: size })
     return true
   }
 
@@ -158,7 +158,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
       counter = kernel
       for (let row = 0; row < count; row++) {
         if (base >= 0) {
-          const limits = { base, depth, mostChildren: widest.least(), mostBytes: largest.least() }
+          const limits = { base, depth, maxChildren: widest.minimum(), maxBytes: largest.minimum() }
           row = kernel.count(row, count, limits)
           if (row === count) break
         }

@@ -18,7 +18,7 @@ const MAX_IN_FLIGHT = 1000n
 
 interface AfterPoint {
   readonly loses: Loss
-  readonly doubts: readonly RestoreRisk[]
+  readonly risks: readonly RestoreRisk[]
   readonly findings: readonly Finding[]
 }
 
@@ -30,14 +30,14 @@ export async function afterPoint(restored: Restored, zxid: bigint, options: Draf
     zxid,
     options,
   )
-  const snapshots = await snapshotZxids(options.place)
+  const snapshots = await snapshotZxids(options.location)
   const known = lossAfter(zxid, [...runs.map(({ lastZxid }) => lastZxid), ...snapshots])
   // Damage at the end of the logs hides an unknown number of records.
   const openEnded =
     known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
   return {
     loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
-    doubts: [...beforeFirst(restored, zxid), ...(endedEarly ? [] : unreachedRisks(zxid, known, options))],
+    risks: [...beforeFirst(restored, zxid), ...(endedEarly ? [] : unreachedRisks(zxid, known, options))],
     findings: maybeUncommitted(zxid, runs, snapshots),
   }
 }

@@ -18,7 +18,7 @@ import type { Layout } from '../../../datadir/resolve/layout.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { writeRestored } from '../../../datadir/write/restored.ts'
 import { requirementNotes } from '../../../datadir/write/server-needs.ts'
-import { openInput, type TreePlace } from '../../../input/open.ts'
+import { openInput, type TreeLocation } from '../../../input/open.ts'
 import {
   type Change,
   emptyPlan,
@@ -33,7 +33,7 @@ import { checkEdits } from './edits.ts'
 import { type EpochChoice, restoredMember } from './restore-epoch.ts'
 import { launcherTexts } from './server-settings.ts'
 
-export interface BuildOptions extends Omit<DraftOptions, 'place' | 'logs' | 'until'>, EpochChoice, TreePlace {}
+export interface BuildOptions extends Omit<DraftOptions, 'location' | 'logs' | 'until'>, EpochChoice, TreeLocation {}
 
 const SESSION_NOTES: Readonly<Record<BuildOptions['sessions'], string>> = {
   keep: 'sessions open at that point stay valid with their ephemeral znodes; --sessions drop expires them, so that clients notice the restore',
@@ -45,8 +45,8 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
   checkEdits(baseOptions)
   const input = await openInput({ ...baseOptions, mayLackLogs: true }, 'tree')
   const options = { ...baseOptions, ...input }
-  const { kind, place: inputPath, logs, at = {}, output, sessions } = options
-  const restorePoint = { ...(await findPointInTime(at, { ...options, places: logs })), ...input.point }
+  const { kind, location: inputPath, logs, at = {}, output, sessions } = options
+  const restorePoint = { ...(await findPointInTime(at, { ...options, logPaths: logs })), ...input.point }
   if (restorePoint.until === undefined) return notDeleted(input, restorePoint)
   const built = await draftTree({ ...options, until: restorePoint.until })
   const { source, proof } = built
@@ -105,7 +105,7 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
     findings,
     async () => [
       built.check,
-      ...(await writeRestored(built, [{ folder: '', files: [...files, ...markers] }], options)),
+      ...(await writeRestored(built, [{ subdirectory: '', files: [...files, ...markers] }], options)),
     ],
   )
 }
@@ -116,7 +116,7 @@ function unknownLogs(layout: Layout | undefined): Refusal | undefined {
   return unknownRefusal(layout.unknowns.filter(({ fact }) => fact === 'dataLogDir'))
 }
 
-function notDeleted({ place: inputPath, logs }: DataInput, { text, findings }: FoundPointInTime): Change {
+function notDeleted({ location: inputPath, logs }: DataInput, { text, findings }: FoundPointInTime): Change {
   const plan = emptyPlan('snapshot build', { snapshot: null, logs, moment: text }, 'Nothing was changed.')
   const why = `the logs in ${logs[0] ?? inputPath} contain no point in time ${text}`
   return refusedChange(plan, { code: 'refused.not-deleted', why, counterexample: null }, findings)

@@ -6,7 +6,7 @@
 
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
-import { restoreProved } from '../../../datadir/read/proved-restore.ts'
+import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { obstacle } from '../../../datadir/target-checks.ts'
@@ -30,7 +30,7 @@ import { aclRisks, undefinedAcls } from './undefined-acls.ts'
 
 export interface DraftOptions extends TreeEdits {
   /** A data directory, its version-2 or a snapshot. */
-  readonly place: string
+  readonly location: string
   /** The log files or directories. */
   readonly logs: readonly string[]
   readonly until: RestorePoint
@@ -81,15 +81,15 @@ export interface TreeDraft {
 /** Throws `input.*` if files are missing or unreadable, and `usage` for incompatible options. */
 export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const { sessions, until, zookeeper, compression } = options
-  const from = { snapshots: [options.place], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
-  const restored = await restoreProved({ ...options, ...from }, true)
+  const from = { snapshots: [options.location], trustEmpty: true, freshConfig: startsWithConfig(zookeeper) }
+  const restored = await restoreVerified({ ...options, ...from }, true)
   const { tree, snapshot } = restored
   const zxid = treeZxid(restored)
   const proof = proofOf(restored, zxid)
   const after = await afterPoint(restored, zxid, options)
   const edited = editTree(tree, zxid, options)
   const lostAcls = undefinedAcls(tree, edited.aclOf)
-  const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...after.doubts]
+  const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...after.risks]
   // A gap after the last transaction is already part of the omitted range.
   const missing = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
   const refused = await refusalOf(options, risks, releaseRefusal(zookeeper, tree.counts()))

@@ -1,6 +1,6 @@
 /* Determines what the replay verified, and why the result may not be the tree at the requested point in time. */
 
-import type { ProvedRestore } from '../../../datadir/read/proved-restore.ts'
+import type { VerifiedRestore } from '../../../datadir/read/proved-restore.ts'
 import { type Restored, reachOf } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
@@ -37,8 +37,8 @@ export interface BuildProof {
   readonly text: string
 }
 
-export function proofOf({ tree, snapshot, proof, past, sources }: ProvedRestore, zxid: bigint): BuildProof {
-  const { fromZxid, txns, checked, explained } = past ?? proof
+export function proofOf({ tree, snapshot, proof, olderReplay, sources }: VerifiedRestore, zxid: bigint): BuildProof {
+  const { fromZxid, txns, checked, explained } = olderReplay ?? proof
   const { undigested } = tree.kernel.state()
   const mismatch = proof.firstMismatch
   const ownDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
@@ -140,8 +140,8 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
   }
 
   // An ensemble may have restarted before its first write, so logs that start in a later epoch can be complete.
-  const { noNode, leftOut } = proof.ignored
-  const startsAtFirstTxn = start === null && counterOf(proof.fromZxid ?? 0n) === 1n && noNode + leftOut === 0
+  const { noNode, skippedOps } = proof.ignored
+  const startsAtFirstTxn = start === null && counterOf(proof.fromZxid ?? 0n) === 1n && noNode + skippedOps === 0
   if (proof.fromZxid !== null && !startsAtFirstTxn && !follows(start, proof.fromZxid)) addGap(start, proof.fromZxid)
   for (const finding of findings) {
     if (finding.severity !== 'error') continue

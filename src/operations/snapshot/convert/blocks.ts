@@ -14,12 +14,12 @@ import type { DigestBlock } from '../../../formats/snapshot/trailer.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 
 export interface KnownBlocks {
-  readonly given: Pick<VerifySnapshotResult, 'digest' | 'lastZxid' | 'fuzzy' | 'nameZxid'>
+  readonly original: Pick<VerifySnapshotResult, 'digest' | 'lastZxid' | 'fuzzy' | 'nameZxid'>
   /** The digest block of the input, even if it is empty. */
   readonly block: DigestBlock | null
   /** The minor version of the target release, 4 to 9. Undefined keeps the format of the input. */
   readonly minor: number | undefined
-  readonly leavesOut: boolean
+  readonly omitsZnodes: boolean
 }
 
 export interface BlockPlan {
@@ -28,10 +28,7 @@ export interface BlockPlan {
   readonly lastZxid: bigint | null
 }
 
-export function blockPlan(
-  { given: original, block, minor = 9, leavesOut }: KnownBlocks,
-  keepsFormat: boolean,
-): BlockPlan {
+export function blockPlan({ original, block, minor = 9, omitsZnodes }: KnownBlocks, keepsFormat: boolean): BlockPlan {
   const { digest, nameZxid, fuzzy } = original
   const exact =
     digest !== null &&
@@ -39,7 +36,7 @@ export function blockPlan(
     digest.computed === digest.stored &&
     fuzzy === null &&
     digest.zxid === nameZxid
-  const kind = minor < 6 || block === null ? 'none' : !leavesOut ? 'given' : exact ? 'computed' : 'none'
+  const kind = minor < 6 || block === null ? 'none' : !omitsZnodes ? 'given' : exact ? 'computed' : 'none'
   // A last zxid without a digest loads only if digests are disabled. A snapshot with neither always loads.
   if (kind === 'none' || (minor < 9 && !keepsFormat)) return { digest: kind, lastZxid: null }
   if (keepsFormat) return { digest: kind, lastZxid: original.lastZxid }

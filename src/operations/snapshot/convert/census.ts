@@ -10,13 +10,13 @@ import { type Selection, selector } from './selection.ts'
 
 /** Counts of the kept and removed znodes. */
 export interface SelectionCounts {
-  readonly stays: Readonly<Record<NodeKind, number>>
+  readonly keptByKind: Readonly<Record<NodeKind, number>>
   readonly nodes: number
-  readonly gone: number
-  readonly goneBytes: number
+  readonly removed: number
+  readonly removedBytes: number
   /** At most MAX_ZNODES. */
-  readonly goneZnodes: readonly string[]
-  readonly unmet: string | undefined
+  readonly removedZnodes: readonly string[]
+  readonly unmatchedPath: string | undefined
   readonly block: DigestBlock | null
 }
 
@@ -38,20 +38,20 @@ export async function countSelection(
   // The sums are local, because V8 boxes a captured number on the heap at every update.
   const count = (batch: NodeBatch): void => {
     let bytes = 0
-    let left = 0
+    let removedInBatch = 0
     for (let row = 0; row < batch.count; row++) {
       const aclAt = batch.table[row * ROW_WORDS + ROW.aclAt]!
-      if (!chosen.selects || chosen.stays(batch, row)) {
+      if (!chosen.selects || chosen.keeps(batch, row)) {
         const owned = batch.table[row * ROW_WORDS + ROW.flags]! & NODE_FLAG.owned
         keptByKind[owned ? nodeKind(batch.view.getBigInt64(aclAt + STAT.ephemeralOwner)) : 'persistent']++
         continue
       }
-      left++
+      removedInBatch++
       bytes += aclAt - batch.table[row * ROW_WORDS + ROW.dataAt]! - 4
       if (removedZnodes.length < MAX_ZNODES) removedZnodes.push(textOf(pathAt(batch, row)))
     }
-    nodes += batch.count - left
-    removed += left
+    nodes += batch.count - removedInBatch
+    removed += removedInBatch
     removedBytes += bytes
   }
   for await (const part of readSnapshot(file, { ...options, digest: false, progress: noProgress })) {
@@ -59,12 +59,12 @@ export async function countSelection(
     else if (part.kind === 'end') block = part.end.trailer?.digest ?? null
   }
   return {
-    stays: keptByKind,
+    keptByKind,
     nodes,
-    gone: removed,
-    goneBytes: removedBytes,
-    goneZnodes: removedZnodes,
-    unmet: chosen.unmet(),
+    removed,
+    removedBytes,
+    removedZnodes,
+    unmatchedPath: chosen.unmatchedPath(),
     block,
   }
 }

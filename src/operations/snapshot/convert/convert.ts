@@ -21,7 +21,7 @@ import { obstacle } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf } from '../../../datadir/write/target.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
-import { openInput, type TreePlace } from '../../../input/open.ts'
+import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { keepStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
@@ -35,7 +35,7 @@ import { type Selection, selector } from './selection.ts'
 import { convertedBytes } from './written.ts'
 
 /** For a directory, the latest tree is used unless a point in time is specified. */
-export interface ConvertOptions extends ReadSnapshotOptions, TreePlace {
+export interface ConvertOptions extends ReadSnapshotOptions, TreeLocation {
   readonly output: string
   /** Defaults to the compression of the input. */
   readonly compression?: Compression | undefined
@@ -52,10 +52,10 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const selection: Selection = { ...options, dropSessions: sessions === 'drop' }
   const minor = zookeeper === undefined ? undefined : minorOf(zookeeper)
   selector(selection)
-  await keepStdin([options.place ?? ''], options.signal)
+  await keepStdin([options.location ?? ''], options.signal)
   const { snapshot, logs, findings } = await usableSnapshot(await openInput(options, 'tree'))
-  const { result: original, whole } = await examineSnapshot(snapshot, { ...options, digest: true })
-  if (!whole || original.verdict === 'damaged') throw damaged(original)
+  const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
+  if (!isIntact || original.verdict === 'damaged') throw damaged(original)
   // A replayed tree inherits the compression of its base snapshot.
   const form = snapshot.open === undefined ? original.compression : (snapshotFile(snapshot.file).namedForm ?? 'none')
   const compression = options.compression ?? form
@@ -67,7 +67,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const zxid = snapshotZxid(original)
   const census = await countSelection(snapshot, selection, options)
   const blocks = blockPlan(
-    { given: original, block: census.block, minor, leavesOut: census.gone > 0 },
+    { original, block: census.block, minor, omitsZnodes: census.removed > 0 },
     zookeeper === undefined,
   )
   const name = makeSnapshotName(zxid, SUFFIX[compression])
@@ -83,7 +83,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
         reversible: true,
       },
     ],
-    loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.goneZnodes, bytes: census.goneBytes },
+    loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; remove ${output}.`,
   })
   const refused = await refusalOf(options, { minor, census, findings })
@@ -124,7 +124,7 @@ interface RefusalContext {
 
 async function refusalOf(
   { output, zookeeper }: ConvertOptions,
-  { minor, census: { unmet: unmatchedPath, stays: keptByKind }, findings }: RefusalContext,
+  { minor, census: { unmatchedPath, keptByKind }, findings }: RefusalContext,
 ): Promise<Refusal | null> {
   const blocked = await obstacle(output)
   if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
@@ -165,7 +165,7 @@ interface DetailContext {
 }
 
 function detailOf(
-  { nodes, gone, stays: keptByKind }: SelectionCounts,
+  { nodes, removed, keptByKind }: SelectionCounts,
   blocks: BlockPlan,
   { given: original, kept, minor }: DetailContext,
 ): string {
@@ -174,7 +174,7 @@ function detailOf(
     original.fuzzy === null
       ? ''
       : `fuzzy up to ${hex64(original.fuzzy.toZxid)}, like the input: it needs the logs that follow it`,
-    gone === 0 ? '' : `${gone} znodes are omitted: the digests in later logs will not match this tree`,
+    removed === 0 ? '' : `${removed} znodes are omitted: the digests in later logs will not match this tree`,
     original.sessions > kept ? `${original.sessions} sessions and their ephemeral znodes are omitted` : '',
     keptByKind.ttl > 0 && minor !== undefined
       ? `${keptByKind.ttl} TTL znodes need zookeeper.extendedTypesEnabled=true on the servers`

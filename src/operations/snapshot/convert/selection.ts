@@ -21,17 +21,17 @@ export interface Selection {
 export interface Selector {
   /** False if every znode is kept. */
   readonly selects: boolean
-  stays(batch: NodeBatch, row: number): boolean
+  keeps(batch: NodeBatch, row: number): boolean
   /** Returns a specified path that no znode has matched so far. */
-  unmet(): string | undefined
+  unmatchedPath(): string | undefined
 }
 
 interface SelectedPath {
   readonly path: string
   readonly bytes: Buffer
-  met: boolean
+  matched: boolean
   /** Matches only the znode itself, without its descendants. */
-  readonly alone: boolean
+  readonly exact: boolean
 }
 
 const BUILT_IN = ['/zookeeper', '/zookeeper/quota', '/zookeeper/config'] as const
@@ -54,15 +54,15 @@ export function selector({ keep, prune, dropSessions }: Selection): Selector {
   const keepAll =
     kept.length === 0
       ? undefined
-      : [...withQuota(kept), ...BUILT_IN.map((path) => ({ ...selectedPath(path), alone: true }))]
+      : [...withQuota(kept), ...BUILT_IN.map((path) => ({ ...selectedPath(path), exact: true }))]
   const pruneAll = withQuota(pruned)
   return {
     selects: dropSessions || keepAll !== undefined || pruneAll.length > 0,
-    stays(batch, row) {
+    keeps(batch, row) {
       const { bytes, table } = batch
       const from = table[row * ROW_WORDS + ROW.at]! + 4
       const to = table[row * ROW_WORDS + ROW.dataAt]!
-      for (const one of specified) one.met ||= isEqual(one.bytes, bytes, from, to)
+      for (const one of specified) one.matched ||= isEqual(one.bytes, bytes, from, to)
       if (dropSessions && batch.table[row * ROW_WORDS + ROW.flags]! & NODE_FLAG.owned) {
         const owner = batch.view.getBigInt64(table[row * ROW_WORDS + ROW.aclAt]! + STAT.ephemeralOwner)
         if (nodeKind(owner) === 'ephemeral') return false
@@ -70,23 +70,23 @@ export function selector({ keep, prune, dropSessions }: Selection): Selector {
       for (const one of pruneAll) if (isWithin(bytes, from, to, one.bytes)) return false
       if (keepAll === undefined) return true
       for (const one of keepAll) {
-        if (isParent(bytes, from, to, one.bytes) || (!one.alone && isWithin(bytes, from, to, one.bytes))) return true
+        if (isParent(bytes, from, to, one.bytes) || (!one.exact && isWithin(bytes, from, to, one.bytes))) return true
       }
       return false
     },
-    unmet: () => specified.find(({ met }) => !met)?.path,
+    unmatchedPath: () => specified.find(({ matched }) => !matched)?.path,
   }
 }
 
 function selectedPath(path: string): SelectedPath {
   checkStoredPath(path)
   const real = path === '/' ? '' : path
-  return { path: real, bytes: Buffer.from(real), met: false, alone: false }
+  return { path: real, bytes: Buffer.from(real), matched: false, exact: false }
 }
 
 /** The subtree that stores the quotas of a path and its descendants. */
 function quotaOf({ path }: SelectedPath): SelectedPath {
-  return { path, bytes: Buffer.from(`${QUOTA}${path}`), met: true, alone: false }
+  return { path, bytes: Buffer.from(`${QUOTA}${path}`), matched: true, exact: false }
 }
 
 const SLASH = 0x2f

@@ -65,7 +65,7 @@ function keptNodeCollector(selector: Selector): (batch: NodeBatch) => Uint8Array
     let used = 0
     for (let row = 0; row < count; row++) {
       const first = row
-      while (row < count && selector.stays(batch, row)) row++
+      while (row < count && selector.keeps(batch, row)) row++
       if (row === first) continue
       const run = bytes.subarray(nodeIndex(batch, first), end(row - 1))
       gathered.set(run, used)

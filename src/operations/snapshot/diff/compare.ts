@@ -97,7 +97,7 @@ export class NodeComparison {
       const entry = isFast ? fast!.entry : this.entry
       if (differs === ADDED) this.added++
       else {
-        if (!left.index.see(entry)) {
+        if (!left.index.markSeen(entry)) {
           throw duplicateNodeError(this.options.rightFile, pathAt(batch, row), nodeIndex(batch, row) + batch.base)
         }
         if ((differs & wanted) === 0) continue
@@ -134,7 +134,7 @@ export class NodeComparison {
     const { left, leftFile, onChange } = this.options
     for (const entry of left.index.unseen()) {
       const offset = left.index.offset(entry)
-      if (left.index.twin(entry, (other) => this.isTwin(offset, other))) {
+      if (left.index.hasDuplicate(entry, (other) => this.hasSamePath(offset, other))) {
         throw duplicateNodeError(leftFile, left.node(offset).path, offset)
       }
       this.removed++
@@ -162,7 +162,7 @@ export class NodeComparison {
     return left.length >= pathBytes && right.compare(left, 0, pathBytes, at, dataAt) === 0
   }
 
-  private isTwin(offset: number, other: number): boolean {
+  private hasSamePath(offset: number, other: number): boolean {
     const path = Buffer.from(this.options.left.node(offset).path)
     return path.equals(this.options.left.node(other).path)
   }

@@ -12,7 +12,7 @@ import { requireIntact } from '../../../datadir/read/intact-snapshot.ts'
 import { type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { type UsableSnapshot, usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import type { DataInput } from '../../../datadir/resolve/input.ts'
-import { openInput, type TreePlace } from '../../../input/open.ts'
+import { openInput, type TreeLocation } from '../../../input/open.ts'
 import { keepStdin } from '../../../io/stdin-copy.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
@@ -22,8 +22,8 @@ import { openLeftSide } from './left-side.ts'
 
 export interface DiffSnapshotsOptions extends ReadSnapshotOptions {
   /** For a directory, the latest tree is used unless a point in time is specified. */
-  readonly before: TreePlace
-  readonly after: TreePlace
+  readonly before: TreeLocation
+  readonly after: TreeLocation
   /** Also reports znodes that differ only in zxids, times or cversion. */
   readonly stat: boolean
   /** Receives the changed and added znodes in the order of the right side, then the removed ones. */
@@ -53,7 +53,7 @@ export interface DiffSnapshotsResult extends ChangeCounts {
 export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<DiffSnapshotsResult> {
   const before = await openInput({ ...options, ...options.before }, 'tree')
   const after = await openInput({ ...options, ...options.after }, 'tree')
-  if (before.place === '-' && after.place === '-') await keepStdin(['-'], options.signal)
+  if (before.location === '-' && after.location === '-') await keepStdin(['-'], options.signal)
   const { left, ...a } = await readLeft(before, options)
   try {
     const right = await usableSnapshot(after)
@@ -85,6 +85,10 @@ async function readLeft(before: DataInput, options: DiffSnapshotsOptions) {
   return { left, side: sideOf(before, found, left.index.count), findings: found.findings }
 }
 
-function sideOf({ place }: DataInput, { snapshot: { file, nameZxid }, logs }: UsableSnapshot, nodes: number): DiffSide {
-  return { where: place, file, logs, zxid: nameZxid, nodes }
+function sideOf(
+  { location }: DataInput,
+  { snapshot: { file, nameZxid }, logs }: UsableSnapshot,
+  nodes: number,
+): DiffSide {
+  return { where: location, file, logs, zxid: nameZxid, nodes }
 }

@@ -131,7 +131,7 @@ interface Copy {
 
 async function temporaryCopy(): Promise<Copy> {
   const temporary = await temporaryDirectory('zkops-diff-')
-  const file = join(temporary.folder, 'nodes')
+  const file = join(temporary.directory, 'nodes')
   const handle = await open(file, 'wx', 0o600)
   let begins: number | undefined
   return {

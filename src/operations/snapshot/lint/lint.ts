@@ -10,7 +10,7 @@ import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { SessionSizes, sessionFinding } from '../../../datadir/startup/session-sizes.ts'
 import { NodeChecks } from '../../../formats/snapshot/node-checks.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
-import { openInput, type TreePlace } from '../../../input/open.ts'
+import { openInput, type TreeLocation } from '../../../input/open.ts'
 import { keepStdin } from '../../../io/stdin-copy.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
@@ -22,7 +22,7 @@ import { readableSecrets } from './readable-secrets.ts'
 import { withRemedy } from './remedies.ts'
 
 /** The path is a file, `-` or a directory. For a directory, the latest tree is used. */
-export interface LintSnapshotOptions extends ReadSnapshotOptions, TreePlace {}
+export interface LintSnapshotOptions extends ReadSnapshotOptions, TreeLocation {}
 
 export interface LintSnapshotResult {
   readonly file: string
@@ -41,7 +41,7 @@ export interface LintSnapshotResult {
 
 /** Throws `input.damaged-snapshot` for a damaged snapshot, and `input.*` for a missing or unreadable one. */
 export async function lintSnapshot(options: LintSnapshotOptions): Promise<LintSnapshotResult> {
-  await keepStdin([options.place ?? ''], options.signal)
+  await keepStdin([options.location ?? ''], options.signal)
   const { snapshot, logs, findings: inputFindings } = await usableSnapshot(await openInput(options, 'tree'))
   const { file, nameZxid } = snapshot
   const found = new FindingCollector()

@@ -60,7 +60,7 @@ export class NodeLint {
       const counter = view.getInt32(aclAt + STAT.cversion)
       if (counter < 0 || counter >= LAST_SEQUENCE * WARNING_FRACTION) this.nearOverflow(batch, row, counter)
       if (this.ordered) this.place(batch, row, flags, dataAt - at - 4)
-      if (this.ordered) this.openness(batch, row, flags >>> 8, aclAt)
+      if (this.ordered) this.checkWorldWritable(batch, row, flags >>> 8, aclAt)
     }
   }
 
@@ -139,7 +139,7 @@ export class NodeLint {
     }))
   }
 
-  private openness(batch: NodeBatch, row: number, depth: number, aclAt: number): void {
+  private checkWorldWritable(batch: NodeBatch, row: number, depth: number, aclAt: number): void {
     this.closeTop(depth)
     const perms = this.permsOf(batch, aclAt)
     if (perms === 0) return

@@ -66,7 +66,7 @@ const FRESH_ROOT = Buffer.concat([Buffer.alloc(8), Buffer.alloc(8, 0xff), Buffer
 
 /** Throws `input.*`. */
 export async function choose(intact: Intact, zxid: bigint, options: OlderOptions): Promise<Choice> {
-  const { survey, seals, snapshot } = intact
+  const { survey, checksums, snapshot } = intact
   const { front } = survey
   const intactOnly: SalvagedContent = {
     snapshot,
@@ -77,7 +77,7 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
     blocks: NO_BLOCKS,
   }
   const preview = await previewOf(intactOnly, options)
-  const loggedDigest = seals.tree ? null : await logDigest(zxid, { ...options, places: options.logs })
+  const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
   const wanted = options.from.length > 0
   if (proof.verdict === 'complete' || !wanted) {
@@ -110,8 +110,8 @@ async function fill(
 ): Promise<Choice | string> {
   const { zxid, ofLog: loggedDigest, options } = known
   const comparison = await compareWith(older, intact, zxid, options.signal)
-  const { restored, doubt } = older
-  if (doubt === null) {
+  const { restored, risk } = older
+  if (risk === null) {
     const trusted = older.proof.verdict === 'proved'
     if (comparison.other > 0 && !trusted) {
       return `${comparison.other} intact znodes differ from the replayed tree, starting with ${comparison.firstOther}`
@@ -145,16 +145,16 @@ async function fill(
   }
   const preview = await previewOf(content, options)
   const proof = digestProof(intact, preview, zxid, loggedDigest)
-  if (proof === null) return `${doubt}, and no stored digest matches after copying the missing znodes`
+  if (proof === null) return `${risk}, and no stored digest matches after copying the missing znodes`
   const added = [...rows.values()].reduce((sum, of) => sum + of.length, root === null ? 0 : 1)
   const filled = { older, comparison, replayed: false, added, replaced: comparison.changed.size }
   return { content: withBlocks(content, intact, preview, proof, zxid), preview, proof, filled, notFilled: null }
 }
 
 function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: LogDigest | null): Proof {
-  const { survey, seals } = intact
+  const { survey, checksums } = intact
   const { lost, lostParents } = survey
-  if (seals.tree && lost.length === 0) {
+  if (checksums.tree && lost.length === 0) {
     return {
       verdict: 'complete',
       by: 'seal',
@@ -179,12 +179,12 @@ function proofOf(intact: Intact, preview: Preview, zxid: bigint, loggedDigest: L
 
 /** Returns null unless a stored digest matches these znodes. Data outside the digest remains unverified. */
 function digestProof(
-  { seals, survey }: Intact,
+  { checksums, survey }: Intact,
   { digests, nodes }: Preview,
   zxid: bigint,
   loggedDigest: LogDigest | null,
 ): Proof | null {
-  const storedDigest = seals.said
+  const storedDigest = checksums.storedDigest
   const stored =
     storedDigest !== null &&
     storedDigest.version === 2 &&
@@ -226,9 +226,9 @@ function withBlocks(
   proof: Proof,
   zxid: bigint,
 ): SalvagedContent {
-  const { seals } = intact
+  const { checksums } = intact
   if (proof.verdict !== 'complete') return content
-  const originalDigest = seals.digest ?? (proof.by === 'digest' ? seals.said : null)
+  const originalDigest = checksums.digest ?? (proof.by === 'digest' ? checksums.storedDigest : null)
   // A replay yields the tree at exactly that zxid.
   const isRebuilt =
     proof.by === 'log-digest' || proof.by === 'replay' || content.parts.some((part) => part.kind === 'rows')
@@ -236,7 +236,7 @@ function withBlocks(
   const digest = isRebuilt ? { zxid, version: 2, value } : originalDigest
   const last = digest === null ? null : digest.zxid > 0n ? digest.zxid : zxid
   // With default settings, a server cannot read a last zxid without a digest.
-  const lastZxid = digest !== null && seals.saysLastZxid ? (seals.lastZxid ?? last) : null
+  const lastZxid = digest !== null && checksums.hasLastZxid ? (checksums.lastZxid ?? last) : null
   return { ...content, blocks: { digest, lastZxid } }
 }
 

@@ -43,9 +43,9 @@ function asRecovered({ remedy: _, ...finding }: Finding): Finding {
 const REMEDY =
   'Pass an older snapshot and the logs that follow it (--from, --logs). If the ensemble is healthy, let the member resync instead.'
 
-function decompressionFindings({ packed, snapshot, compression }: Intact): Finding[] {
+function decompressionFindings({ compressionDamage, snapshot, compression }: Intact): Finding[] {
   const restNote = compression === 'gzip' ? ', and the rest of the file is unreadable' : ''
-  return packed.slice(0, MAX_REPORTED).map(({ from, to, why }) => ({
+  return compressionDamage.slice(0, MAX_REPORTED).map(({ from, to, why }) => ({
     code: 'snapshot.packed-lost',
     severity: 'error',
     message: `cannot decompress bytes ${from} to ${to} of the file: ${why}${restNote}`,
@@ -92,7 +92,7 @@ function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string
 }
 
 function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
-  const reported = lost.slice(0, MAX_REPORTED).map(({ from, to, after, before, says: claimedPath }): Finding => {
+  const reported = lost.slice(0, MAX_REPORTED).map(({ from, to, after, before, claimedPath }): Finding => {
     const between = `${after === null ? 'the start' : after} and ${before === null ? 'the end' : before}`
     const pathNote = claimedPath === null ? '' : `; the damaged record has the path ${claimedPath}`
     const summary = from === to ? 'data is missing' : `bytes ${from} to ${to} contain no intact znodes`
@@ -163,12 +163,12 @@ function sessionFindings({ front }: SnapshotSurvey, { preview, filled }: Choice,
   ]
 }
 
-function repairFindings({ seals, survey, snapshot: { file } }: Intact): Finding[] {
+function repairFindings({ checksums, survey, snapshot: { file } }: Intact): Finding[] {
   const { trailer, bytes } = survey
   if (trailer === null) return []
   const findings: Finding[] = []
-  if (seals.tree && seals.wrong > 0) {
-    const message = `damaged fields after the znodes are repaired (${seals.wrong} in total); a checksum verifies the znodes`
+  if (checksums.tree && checksums.wrong > 0) {
+    const message = `damaged fields after the znodes are repaired (${checksums.wrong} in total); a checksum verifies the znodes`
     findings.push(repairedFinding(file, trailer.offset, message, 'trailer'))
   }
   const end = trailer.offset + trailer.bytes

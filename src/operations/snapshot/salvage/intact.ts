@@ -7,7 +7,13 @@ import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
 import { adler32 } from '../../../formats/checksum/adler32.ts'
 import { releaseKernel, takeKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { type SnapshotSurvey, surveySnapshot } from '../../../formats/snapshot/salvage/survey.ts'
-import { type DigestBlock, fits, readTrailer, SEAL_BYTES, type Trailer } from '../../../formats/snapshot/trailer.ts'
+import {
+  type DigestBlock,
+  isValidChecksum,
+  readTrailer,
+  SNAPSHOT_CHECKSUM_BYTES,
+  type Trailer,
+} from '../../../formats/snapshot/trailer.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import type { Compression } from '../../../io/decompress.ts'
 
@@ -15,12 +21,12 @@ export interface Intact {
   readonly snapshot: SnapshotFile
   readonly compression: Compression
   readonly survey: SnapshotSurvey
-  readonly packed: readonly CompressionDamage[]
-  readonly seals: SealProof
+  readonly compressionDamage: readonly CompressionDamage[]
+  readonly checksums: ChecksumVerification
 }
 
 /** What the snapshot checksums verify. */
-export interface SealProof {
+export interface ChecksumVerification {
   /** Every byte before the trailer blocks is unchanged. */
   readonly tree: boolean
   /** The number of checksums and blocks that are recognizable but damaged. */
@@ -29,11 +35,18 @@ export interface SealProof {
   readonly digest: DigestBlock | null
   readonly lastZxid: bigint | null
   /** The digest block as stored, whether verified or not. */
-  readonly said: DigestBlock | null
-  readonly saysLastZxid: boolean
+  readonly storedDigest: DigestBlock | null
+  readonly hasLastZxid: boolean
 }
 
-const NO_SEALS: SealProof = { tree: false, wrong: 0, digest: null, lastZxid: null, said: null, saysLastZxid: false }
+const NOTHING_VERIFIED: ChecksumVerification = {
+  tree: false,
+  wrong: 0,
+  digest: null,
+  lastZxid: null,
+  storedDigest: null,
+  hasLastZxid: false,
+}
 /** A fuzzy snapshot may contain changes from later epochs, but only from nearby ones. */
 const LATER_EPOCHS = 16n
 const MAX_EPOCH = 0x7fffffffn
@@ -43,7 +56,7 @@ export async function intactOf(snapshot: SnapshotFile, options: ReadSnapshotOpti
   const first = await surveyed(snapshot, options, false)
   const hasDamage = first.survey.lost.length > 0 || first.survey.front.sessions !== 'whole'
   // Data that the checksum verifies is correct, however implausible it looks.
-  if (first.seals.tree && hasDamage) return surveyed(snapshot, options, true)
+  if (first.checksums.tree && hasDamage) return surveyed(snapshot, options, true)
   return first
 }
 
@@ -60,19 +73,19 @@ async function surveyed(snapshot: SnapshotFile, options: ReadSnapshotOptions, tr
       return count
     }
     const epoch = snapshot.nameZxid === null ? MAX_EPOCH : BigInt.asUintN(64, snapshot.nameZxid) >> 32n
-    const mostEpoch = Number(epoch + LATER_EPOCHS < MAX_EPOCH ? epoch + LATER_EPOCHS : MAX_EPOCH)
+    const maxEpoch = Number(epoch + LATER_EPOCHS < MAX_EPOCH ? epoch + LATER_EPOCHS : MAX_EPOCH)
     const { breaks } = source
     const survey = await surveySnapshot(kernel, read, {
       limit: payloadLimit(juteMaxbuffer),
       trusted,
-      mostEpoch,
+      maxEpoch,
       lastZxid: snapshot.nameZxid,
       breaks,
       readAt: source.readAt,
     })
     progress.finish()
-    const seals = breaks.length > 0 ? NO_SEALS : sealProof(survey)
-    return { snapshot, compression: source.compression, survey, packed: source.damages, seals }
+    const checksums = breaks.length > 0 ? NOTHING_VERIFIED : verifyChecksums(survey)
+    return { snapshot, compression: source.compression, survey, compressionDamage: source.damages, checksums }
   } finally {
     releaseKernel(kernel)
     await source.close()
@@ -83,37 +96,37 @@ async function surveyed(snapshot: SnapshotFile, options: ReadSnapshotOptions, tr
  * Each checksum also covers the earlier ones. A mismatching checksum is replaced with the computed value. If a later
  * one then matches, only the replaced checksum was damaged.
  */
-function sealProof({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'trailer'>): SealProof {
-  if (after === null || trailer === null) return NO_SEALS
+function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'trailer'>): ChecksumVerification {
+  if (after === null || trailer === null) return NOTHING_VERIFIED
   const bytes = after.bytes.slice(0, trailer.bytes)
   let repaired: Trailer = trailer
   let proved = -1
   let wrong = 0
-  for (let i = 0; i < repaired.seals.length; i++) {
-    const seal = repaired.seals[i]!
-    if (fits(seal)) proved = i
+  for (let i = 0; i < repaired.checksums.length; i++) {
+    const checksum = repaired.checksums[i]!
+    if (isValidChecksum(checksum)) proved = i
     else {
       wrong++
       // The lower half matches, so only the upper half or the "/" after it is damaged.
-      if (BigInt.asUintN(32, seal.stored) === BigInt(seal.computed)) proved = i
-      writeChecksum(bytes, seal.at, after.adler)
+      if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) proved = i
+      writeChecksum(bytes, checksum.at, after.adler)
       repaired = readTrailer(bytes, after.adler)
     }
   }
   const digestAt = repaired.digest === null ? Number.POSITIVE_INFINITY : 1
-  const lastAt = repaired.lastZxid === null ? Number.POSITIVE_INFINITY : repaired.seals.length - 1
+  const lastAt = repaired.lastZxid === null ? Number.POSITIVE_INFINITY : repaired.checksums.length - 1
   return {
     tree: proved >= 0,
     wrong: wrong + (repaired.cut ? 1 : 0),
     digest: proved >= digestAt ? repaired.digest : null,
     lastZxid: proved >= lastAt ? repaired.lastZxid : null,
-    said: repaired.digest,
-    saysLastZxid: repaired.lastZxid !== null,
+    storedDigest: repaired.digest,
+    hasLastZxid: repaired.lastZxid !== null,
   }
 }
 
 function writeChecksum(bytes: Uint8Array, at: number, adler: number): void {
-  const view = new DataView(bytes.buffer, bytes.byteOffset + at, SEAL_BYTES)
+  const view = new DataView(bytes.buffer, bytes.byteOffset + at, SNAPSHOT_CHECKSUM_BYTES)
   view.setBigUint64(0, BigInt(adler32(bytes, adler, 0, at)))
   view.setInt32(8, 1)
   view.setUint8(12, 0x2f)

@@ -13,9 +13,9 @@ export interface LogDigest {
 
 /** Null where no log has that transaction with a digest. Throws `input.*`. */
 export async function logDigest(zxid: bigint, options: ReadLogsOptions): Promise<LogDigest | null> {
-  if (options.places.length === 0) return null
+  if (options.logPaths.length === 0) return null
   const wanted = BigInt.asIntN(64, zxid)
-  const logs = logsFrom((await findLogs(options.places)).logs, wanted)
+  const logs = logsFrom((await findLogs(options.logPaths)).logs, wanted)
   for await (const part of readLogFiles(createKernel(), logs, {}, options)) {
     if (part.kind === 'end') continue
     for (let i = 0; i < part.count; i++) {

@@ -6,7 +6,7 @@
  * references are specific to each file, so ACLs are matched by content.
  */
 
-import { restoreProved } from '../../../datadir/read/proved-restore.ts'
+import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import { findSnapshots } from '../../../datadir/snapshot-files.ts'
@@ -27,7 +27,7 @@ import type { Intact } from './intact.ts'
 export interface OlderReplay {
   readonly restored: Restored
   /** The reason why this may not be the tree at that zxid, or null if there is none. */
-  readonly doubt: string | null
+  readonly risk: string | null
   readonly proof: BuildProof
 }
 
@@ -42,11 +42,11 @@ export async function olderTree(zxid: bigint, { from, logs, ...options }: OlderO
   for (const inputPath of from) await findSnapshots(inputPath)
   const until = { zxid: BigInt.asIntN(64, zxid) }
   try {
-    const restored = await restoreProved({ ...options, snapshots: from, logs, until }, true)
+    const restored = await restoreVerified({ ...options, snapshots: from, logs, until }, true)
     const { toZxid } = restored.proof
     const risks = restoreRisks(restored, { until, zxid: toZxid })
     const short = toZxid < until.zxid && logs.length === 0 ? `the older snapshot only reaches ${hex64(toZxid)}` : null
-    return { restored, doubt: risks[0]?.why ?? short, proof: proofOf(restored, toZxid) }
+    return { restored, risk: risks[0]?.why ?? short, proof: proofOf(restored, toZxid) }
   } catch (error) {
     if (isCode(error, 'input.no-snapshots')) return error.message
     throw error

@@ -12,13 +12,19 @@ import type { Intact } from './intact.ts'
 export interface Quarantined extends Range {
   /** Relative to the output directory. Servers ignore such names. */
   readonly name: string
-  readonly packed: boolean
+  readonly compressed: boolean
 }
 
 /** A small compressed file could fill the disk, so data beyond this limit is not copied. */
-const MAX_UNPACKED = 1 << 30
+const MAX_DECOMPRESSED_BYTES = 1 << 30
 
-export function quarantineOf({ snapshot, compression, survey, packed, seals }: Intact): readonly Quarantined[] {
+export function quarantineOf({
+  snapshot,
+  compression,
+  survey,
+  compressionDamage: compressed,
+  checksums,
+}: Intact): readonly Quarantined[] {
   const { front, nodesAt, lost, trailer, bytes } = survey
   const name = snapshot.file === '-' ? 'stdin' : basename(snapshot.file)
   const frontDamaged = front.header !== 'whole' || front.sessions !== 'whole' || front.acls !== 'whole'
@@ -26,16 +32,16 @@ export function quarantineOf({ snapshot, compression, survey, packed, seals }: I
   const ranges: Range[] = [
     ...(frontDamaged ? [{ from: 0, to: nodesAt }] : []),
     ...lost,
-    ...(trailer !== null && seals.wrong > 0 ? [{ from: trailer.offset, to: end }] : []),
+    ...(trailer !== null && checksums.wrong > 0 ? [{ from: trailer.offset, to: end }] : []),
     { from: end, to: bytes },
   ]
-  let remainingBytes = compression === 'none' ? Number.POSITIVE_INFINITY : MAX_UNPACKED
+  let remainingBytes = compression === 'none' ? Number.POSITIVE_INFINITY : MAX_DECOMPRESSED_BYTES
   const decompressed = ranges.filter(({ from, to }) => to > from && (remainingBytes -= to - from) >= 0)
   return [
-    ...decompressed.map(({ from, to }) => ({ from, to, packed: false, name: fileName('bytes', from, to, name) })),
-    ...packed
+    ...decompressed.map(({ from, to }) => ({ from, to, compressed: false, name: fileName('bytes', from, to, name) })),
+    ...compressed
       .filter(({ from, to }) => to > from)
-      .map(({ from, to }) => ({ from, to, packed: true, name: fileName('packed-bytes', from, to, name) })),
+      .map(({ from, to }) => ({ from, to, compressed: true, name: fileName('packed-bytes', from, to, name) })),
   ]
 }
 
@@ -54,10 +60,10 @@ export async function openQuarantined(
   let decompressed: RangeReader | undefined
   let raw: RangeReader | undefined
   return {
-    async copy({ from, to, packed }, write) {
-      if (packed) raw ??= rangesOf(file, await openAt(file, 0, signal))
+    async copy({ from, to, compressed }, write) {
+      if (compressed) raw ??= rangesOf(file, await openAt(file, 0, signal))
       else decompressed ??= rangesOf(file, await openSalvage(file, namedForm, signal))
-      await (packed ? raw! : decompressed!).copy(from, to, write)
+      await (compressed ? raw! : decompressed!).copy(from, to, write)
     },
     close: async () => {
       await decompressed?.close()

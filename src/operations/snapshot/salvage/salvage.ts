@@ -61,9 +61,9 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
   }
   const snapshot = snapshotFile(file)
   const examined = await examineSnapshot(snapshot, { ...options, digest: true })
-  if (examined.whole) return nothingToDo(options, examined.result.findings)
+  if (examined.isIntact) return nothingToDo(options, examined.result.findings)
   const intact = await intactOf(snapshot, options)
-  const zxid = snapshotZxid({ ...snapshot, ...intact.seals })
+  const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
   const choice = await choose(intact, zxid, options)
   const closed = lostAcls(intact, choice, zxid)
   const draft: SalvageDraft = {
@@ -169,7 +169,7 @@ function stepsOf(
 function lossOf({ survey }: Intact, { filled, proof }: Choice) {
   if (filled !== null || proof.verdict === 'complete') return LOSES_NOTHING
   const { lost, lostParents, hasRoot } = survey
-  const damagedPaths = lost.flatMap(({ says }) => says ?? [])
+  const damagedPaths = lost.flatMap(({ claimedPath }) => claimedPath ?? [])
   const znodes = [...new Set([...(hasRoot ? [] : ['/']), ...lostParents, ...damagedPaths])].slice(0, MAX_ZNODES)
   return { ...LOSES_NOTHING, znodes, bytes: lost.reduce((sum, { from, to }) => sum + to - from, 0) }
 }

@@ -30,7 +30,7 @@ interface Quota {
 /** An ensemble without quotas costs one request. */
 export async function quotaFindings({ connection, data, edits }: PlanContext): Promise<Finding[]> {
   if (edits.phases.create.count + edits.phases.set.count + edits.counters.pairs === 0) return []
-  const quotas = await connection.read((session) => quotasAround(session, connection.real(data.path), ''))
+  const quotas = await connection.read((session) => overlappingQuotas(session, connection.real(data.path), ''))
   if (quotas.length === 0) return []
   const growth = growthOf(connection, edits, quotas)
   return quotas.flatMap(({ path, limits, usage }) => {
@@ -53,7 +53,7 @@ export async function quotaFindings({ connection, data, edits }: PlanContext): P
 }
 
 /** The quotas at or below `path` that overlap the subtree `changed`. Quotas cannot be nested. */
-async function quotasAround(session: Session, changed: string, path: string): Promise<Quota[]> {
+async function overlappingQuotas(session: Session, changed: string, path: string): Promise<Quota[]> {
   const directory = `${QUOTA_ROOT}${path}`
   const names = (await session.children(directory).catch(unlessHidden))?.names ?? []
   if (path !== '' && names.includes('zookeeper_limits')) {
@@ -68,7 +68,7 @@ async function quotasAround(session: Session, changed: string, path: string): Pr
   const overlapping = names
     .map((name) => `${path}/${name}`)
     .filter((one) => isWithin(changed, one) || isWithin(one, changed))
-  return (await Promise.all(overlapping.map((one) => quotasAround(session, changed, one)))).flat()
+  return (await Promise.all(overlapping.map((one) => overlappingQuotas(session, changed, one)))).flat()
 }
 
 function unlessHidden(error: unknown): undefined {
@@ -80,21 +80,21 @@ type Growth = Usage & { advances: boolean }
 
 function growthOf({ real }: Connection, edits: EditList, quotas: readonly Quota[]): Map<string, Growth> {
   const growth = new Map(quotas.map(({ path }): [string, Growth] => [path, { count: 0, bytes: 0, advances: false }]))
-  const around = (path: string): Growth | undefined => {
+  const enclosingGrowth = (path: string): Growth | undefined => {
     for (let at = real(path); at !== ''; at = at.slice(0, at.lastIndexOf('/')))
       if (growth.has(at)) return growth.get(at)
     return undefined
   }
   for (const phase of ['create', 'set', 'delete'] as const) {
     for (const edit of edits.read(phase)) {
-      const sum = around(edit.path)
+      const sum = enclosingGrowth(edit.path)
       if (sum === undefined) continue
       sum.count += phase === 'create' ? 1 : phase === 'delete' ? -1 : 0
       sum.bytes += (phase === 'delete' ? 0 : dataBytes(edit)) - ('seen' in edit ? edit.seen.bytes : 0)
     }
   }
   for (const { path } of edits.counters.read()) {
-    const sum = around(path)
+    const sum = enclosingGrowth(path)
     if (sum !== undefined) sum.advances = true
   }
   return growth

@@ -51,7 +51,7 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
     })
   }
   const editor = process.env.EDITOR || process.env.VISUAL || 'vi'
-  const { folder: directory, remove } = await temporaryDirectory('zkops-edit-')
+  const { directory, remove } = await temporaryDirectory('zkops-edit-')
   try {
     const file = join(
       directory,

@@ -49,7 +49,7 @@ export interface ZnodeDiffResult {
 }
 
 export interface SideRequest {
-  readonly place: string
+  readonly location: string
   readonly at: PointInTime | undefined
   readonly logDir: string | undefined
 }
@@ -58,7 +58,7 @@ export interface DiffOptions extends SideOptions, Pick<OpenTreeOptions, 'juteMax
   readonly a: SideRequest
   readonly b: SideRequest
   /** Defaults for each directory side that does not specify its own options. */
-  readonly shared: Omit<SideRequest, 'place'>
+  readonly shared: Omit<SideRequest, 'location'>
   readonly path: string | undefined
   readonly pathB: string | undefined
   readonly onDifference: (difference: ZnodeDifference) => void
@@ -66,18 +66,18 @@ export interface DiffOptions extends SideOptions, Pick<OpenTreeOptions, 'juteMax
 
 export async function diffZnodes(options: DiffOptions): Promise<ZnodeDiffResult> {
   const { a, b, shared } = options
-  if (a.place === '-' && b.place === '-') throw new ZkopsError('usage', 'only one side can be standard input')
-  const kinds = [await kindOf(a.place), await kindOf(b.place)] as const
+  if (a.location === '-' && b.location === '-') throw new ZkopsError('usage', 'only one side can be standard input')
+  const kinds = [await kindOf(a.location), await kindOf(b.location)] as const
   const misplaced = [a, b].find(({ at, logDir }, index) => kinds[index] !== 'directory' && (at ?? logDir) !== undefined)
   if (misplaced !== undefined || (!kinds.includes('directory') && (shared.at ?? shared.logDir) !== undefined)) {
     throw new ZkopsError(
       'usage',
-      `cannot select a point in time or logs: ${(misplaced ?? a).place} is not a data directory`,
+      `cannot select a point in time or logs: ${(misplaced ?? a).location} is not a data directory`,
     )
   }
   const { juteMaxbuffer, progress, signal } = options
-  const tree = ({ place, at = shared.at, logDir = shared.logDir }: SideRequest, other?: Side) => ({
-    place,
+  const tree = ({ location, at = shared.at, logDir = shared.logDir }: SideRequest, other?: Side) => ({
+    location,
     at: at && { ...at, chroot: other?.chroot },
     logDir,
     juteMaxbuffer,

@@ -69,11 +69,11 @@ function liveOf(location: string, live: LiveOptions): LiveOptions {
 
 export async function withSide<T>(
   kind: SideKind,
-  tree: TreeOptions & { readonly place: string },
+  tree: TreeOptions & { readonly location: string },
   options: SideOptions,
   work: (side: Side) => Promise<T>,
 ): Promise<T> {
-  const { place: name } = tree
+  const { location: name } = tree
   if (kind === 'live') {
     return withConnection(liveOf(name, options.live), { ...options, readOnly: true }, (connection) => {
       const { target, chroot, signal } = connection

@@ -22,9 +22,9 @@ import {
 } from './deployment.ts'
 
 export function composeDeployment(inputs: DeploymentInputs): Deployment {
-  const { output, made, release, target } = inputs
+  const { output, generated, release, target } = inputs
   const [old, now] = [servicesIn(output.before), servicesIn(output.after)]
-  const lists = serverLists(output, made)
+  const lists = serverLists(output, generated)
   const isDeployed = [...old.values()].some(({ project }) => project === [...now.values()][0]?.project)
   const [from, to] = [isDeployed ? lists.from : undefined, lists.to]
   const compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))

@@ -9,7 +9,7 @@ import type { Output } from '../output.ts'
 
 export interface DeploymentInputs {
   readonly output: Output
-  readonly made: readonly GeneratedMember[]
+  readonly generated: readonly GeneratedMember[]
   readonly release: Release
   /** The flags that select the ensemble in a printed zkops command. */
   readonly target: readonly string[]

@@ -24,7 +24,7 @@ import {
 const INVENTORY = 'your zkops.yaml'
 
 export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string): Deployment {
-  const { output, made: generated, release, target } = inputs
+  const { output, generated, release, target } = inputs
   const membersWith = (ids: readonly number[]): GeneratedMember[] =>
     generated.filter(({ member }) => ids.includes(Number(member.id)))
   const destination = ({ member }: GeneratedMember) => ({
@@ -49,7 +49,7 @@ export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string):
     const unit = unitName(one.member)
     const install = (directory: string): string => {
       const files = names.flatMap((name) => (name === unit ? [] : `${directory}/${name}`))
-      const owned = ['install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', 640, ...files, one.places.confDir]
+      const owned = ['install', '-o', 'zookeeper', '-g', 'zookeeper', '-m', 640, ...files, one.paths.confDir]
       const service = shell('install', '-m', 644, `${directory}/${unit}`, '/etc/systemd/system')
       return [...stepIf(files, shell(...owned)), ...(names.includes(unit) ? [service, 'systemctl daemon-reload'] : [])]
         .map((command) => `sudo ${command}`)
@@ -86,7 +86,7 @@ export function hostDeployment(inputs: DeploymentInputs, zookeeperHome: string):
 
   /** A new host for an existing id is treated like a member that lost its data: it must not vote before it has synced. */
   const takeOver = (one: GeneratedMember, ...after: readonly string[]): string => {
-    const revoke = shell('sudo', 'rm', '-f', `${one.places.logDir ?? one.places.dataDir}/initialize`)
+    const revoke = shell('sudo', 'rm', '-f', `${one.paths.logDir ?? one.paths.dataDir}/initialize`)
     return scriptCommand({ ...destination(one), script: 'install.sh', followUp: [revoke, ...after].join(' && ') })
   }
   /** Another machine can take over an id only while all other members stay as they are, and form a quorum. */

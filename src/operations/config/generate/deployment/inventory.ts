@@ -111,7 +111,7 @@ function withEntry(
   const isOwn = (name: string): boolean =>
     ensembles[name]?.via === 'exec' && EXEC[kind].test(String(ensembles[name].exec))
   const name = isNew(ensemble) || isOwn(ensemble) ? ensemble : `${ensemble}-${kind}`
-  const config = `${generated[0]!.places.confDir}/zoo.cfg`
+  const config = `${generated[0]!.paths.confDir}/zoo.cfg`
   const servers = serversIn(list, generated, kind).map((server) => ({ ...server, config: isNew(name) ? null : config }))
   const fields = isNew(name) ? { config, logs: 'container', via: 'exec', ...commands } : {}
   const known = { name, zookeeper: null, connect: null, servers, fields }
@@ -133,8 +133,8 @@ function serversIn(list: ServerList, generated: readonly GeneratedMember[], kind
       clientHost: null,
       ownId: own.member.id,
       admin: valueFor(one, 'admin.enableServer') === 'false' ? null : port('admin.serverPort'),
-      dataDir: one.places.dataDir,
-      dataLogDir: one.places.logDir,
+      dataDir: one.paths.dataDir,
+      dataLogDir: one.paths.logDir,
     }
     return serversOf(ensemble, defaults).find(({ id }) => BigInt(id) === own.member.id)!
   })

@@ -22,10 +22,10 @@ import {
 } from './deployment.ts'
 
 export function kubernetesDeployment(inputs: DeploymentInputs, ensemble: string): Deployment {
-  const { output, made, release, target } = inputs
+  const { output, generated, release, target } = inputs
   const [old, statefulSet] = [statefulSetIn(output.before, ensemble), statefulSetIn(output.after, ensemble)]
   const { name } = statefulSet
-  const lists = podLists(output, made)
+  const lists = podLists(output, generated)
   const [from, to] = [old.name === name ? lists.from : undefined, lists.to]
   const kubectl = kubectlFor(statefulSet)
   const path = (file: string): string => shell(join(output.directory, file))

@@ -32,7 +32,7 @@ export interface DeploymentPlan {
 }
 
 export function planDeployment(inputs: PlanInputs, options: GenerateOptions): DeploymentPlan {
-  const { output, made: generated } = inputs
+  const { output, generated } = inputs
   const inventory = containerInventory(options.extras, options.name, generated, output)
   const containers = inventory.containers.map(({ kind, target }) =>
     kind === 'compose'
@@ -82,7 +82,7 @@ function inventoryFlags({ inventory, ensemble }: GenerateOptions): string[] {
 }
 
 function pendingJobSteps(
-  { output, made: generated, extras }: PlanInputs,
+  { output, generated, extras }: PlanInputs,
   { backup }: GenerateOptions,
   onHosts: boolean,
   isPending: (name: string) => boolean,

@@ -46,7 +46,7 @@ function repositoryOf({ repo, endpoint }: BackupTarget): Repository {
 }
 
 function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
-  const { name, made: generated } = inputs
+  const { name, generated } = inputs
   const repository = args.join(' ')
   const check = { name, repository, connect: connectString(inputs) }
   return [
@@ -55,14 +55,14 @@ function cron(inputs: ExtraInputs, { args }: Repository): readonly NewFile[] {
     ...generated.map((one, index) => {
       const job = jobName('zkops-backup', one)
       const minute = (index * CRON_STAGGER_MINUTES) % CRON_PERIOD_MINUTES
-      const values = { id: String(one.member.id), confDir: one.places.confDir, job, minute, repository }
+      const values = { id: String(one.member.id), confDir: one.paths.confDir, job, minute, repository }
       return file(`${values.id}/${job}`, rendered('cron/zkops-backup', values))
     }),
   ]
 }
 
 function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
-  const { name, made: generated } = inputs
+  const { name, generated } = inputs
   const repository = args.join(' ')
   const check = { name, repository, connect: connectString(inputs) }
   const [age, expire] = [`timer/zkops-backup-age-${name}`, `timer/zkops-backup-expire-${name}`]
@@ -72,7 +72,7 @@ function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly N
     file(`${expire}.service`, rendered('timer/zkops-backup-expire.service', { name, repository })),
     file(`${expire}.timer`, rendered('timer/zkops-backup-expire.timer', { name })),
     ...generated.map((one) => {
-      const { confDir, dataDir, logDir } = one.places
+      const { confDir, dataDir, logDir } = one.paths
       const mounts = [dataDir, logDir, directory].filter((path) => path !== null).join(' ')
       const values = { id: String(one.member.id), confDir, mounts, repository }
       const unit = `${values.id}/${jobName('zkops-archive', one)}.service`
@@ -82,8 +82,8 @@ function timer(inputs: ExtraInputs, { args, directory }: Repository): readonly N
 }
 
 /** A directory repository is the claim NAME-backup, which the user provides and all pods share. */
-function kubernetes({ name, places, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
-  const { dataDir, logDir } = places
+function kubernetes({ name, paths, members }: ExtraInputs, { args, directory }: Repository): readonly NewFile[] {
+  const { dataDir, logDir } = paths
   const repoMounts = directory === null ? [] : [{ name: 'backup', mountPath: directory }]
   const claim = { name: 'backup', persistentVolumeClaim: { claimName: `${name}-backup` } }
   const dataMounts = Object.entries({ data: dataDir, log: logDir })

@@ -23,7 +23,7 @@ const PORT_BASE = 2180
 const PORT_COUNT = 60_000n
 
 export const compose: MakeExtra = (inputs) => {
-  const { name, made: generated } = inputs
+  const { name, generated } = inputs
   if (generated.some(({ member }) => member.onHost !== null || isIP(hostOf(member)) !== 0)) {
     rejectExtra(
       'compose',
@@ -33,20 +33,20 @@ export const compose: MakeExtra = (inputs) => {
   }
   const ports = publishedPorts(inputs)
   const services = generated.map((one, i) => service(one, ports[i]!, inputs))
-  const volumes = generated.flatMap(({ member, places }) =>
-    volumesIn(places).map(({ volume }) => `  ${volume}-${member.id}:`),
+  const volumes = generated.flatMap(({ member, paths }) =>
+    volumesIn(paths).map(({ volume }) => `  ${volume}-${member.id}:`),
   )
   return [
     file(COMPOSE_FILE, rendered('compose/compose.yaml', { name, services: block(services), volumes: block(volumes) })),
     ...generated.flatMap((one) => [
-      file(`compose/start-${one.member.id}.sh`, startScript(one.places, inputs)),
+      file(`compose/start-${one.member.id}.sh`, startScript(one.paths, inputs)),
       file(`compose/probe-${one.member.id}.sh`, probeScript(one)),
     ]),
   ]
 }
 
 /** A member keeps the port that its clients already use. A new member's port is derived from its id. */
-function publishedPorts({ made: generated, before }: ExtraInputs): readonly number[] {
+function publishedPorts({ generated, before }: ExtraInputs): readonly number[] {
   const old = servicesIn(before)
   const taken = new Set([...old.values()].map(({ publishedPort }) => publishedPort))
   return generated.map(({ member }) => {
@@ -70,7 +70,7 @@ export function lastingPermissionFindings(after: ReadFile): Finding[] {
 }
 
 function service(one: GeneratedMember, publishedPort: number, inputs: ExtraInputs): string {
-  const { confDir, dataDir, logDir } = one.places
+  const { confDir, dataDir, logDir } = one.paths
   const id = String(one.member.id)
   return rendered('compose/service.yaml', {
     name: inputs.name,
@@ -80,7 +80,7 @@ function service(one: GeneratedMember, publishedPort: number, inputs: ExtraInput
     confDir,
     dataDir,
     logDir: logDir ?? dataDir,
-    mounts: block(volumesIn(one.places).map(({ volume, path }) => `      - ${volume}-${id}:${path}`)),
+    mounts: block(volumesIn(one.paths).map(({ volume, path }) => `      - ${volume}-${id}:${path}`)),
     publishedPort,
     clientPort: one.member.line.client!.port,
     openFiles: fileLimit(inputs),

@@ -37,12 +37,12 @@ export function startScript({ confDir, dataDir, logDir }: MemberPaths, { release
   return rendered('container/start.sh', { confDir, dataDir, logDir: logDir ?? dataDir, confFiles })
 }
 
-export function probeScript({ member, places }: GeneratedMember): string {
+export function probeScript({ member, paths }: GeneratedMember): string {
   const { host, port } = member.line.client!
   return rendered('container/probe.sh', {
     clientHost: isWildcardAddress(host) ? '127.0.0.1' : host,
     clientPort: port,
-    confDir: places.confDir,
+    confDir: paths.confDir,
   })
 }
 

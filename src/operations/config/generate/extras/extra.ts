@@ -12,15 +12,15 @@ export type Extra = (typeof EXTRAS)[number]
 
 export interface GeneratedMember {
   readonly member: NewMember
-  readonly places: MemberPaths
+  readonly paths: MemberPaths
   readonly values: readonly GeneratedValue[]
 }
 
 export interface ExtraInputs extends ValueInputs {
   /** The name of the ensemble, which is used in the names of generated resources. */
   readonly name: string
-  readonly places: MemberPaths
-  readonly made: readonly GeneratedMember[]
+  readonly paths: MemberPaths
+  readonly generated: readonly GeneratedMember[]
   /** Reads the files that will be replaced. */
   readonly before: ReadFile
 }

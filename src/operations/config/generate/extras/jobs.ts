@@ -57,9 +57,9 @@ function withRecipient(text: string, mailTo: string | undefined): string {
 }
 
 /** The jobs do not create the repository, because an unmounted volume looks like a first use. */
-export function repositoryStep({ member, places }: GeneratedMember, { repo, endpoint }: BackupTarget): string {
+export function repositoryStep({ member, paths }: GeneratedMember, { repo, endpoint }: BackupTarget): string {
   const flags = ['--repo', repo, ...(endpoint === undefined ? [] : ['--s3-endpoint', endpoint])].join(' ')
-  const command = `sudo -H -u zookeeper zkops backup create ${places.confDir}/zoo.cfg ${flags}`
+  const command = `sudo -H -u zookeeper zkops backup create ${paths.confDir}/zoo.cfg ${flags}`
   const lead = 'Give the user zookeeper write access to the repository, and create it (add --recipient to encrypt it)'
   return `${lead}: ${commandOn(member.line.addresses[0]!.host, command)}`
 }

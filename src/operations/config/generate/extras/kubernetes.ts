@@ -31,7 +31,7 @@ export function podHost(name: string, ordinal: number): string {
 }
 
 export const kubernetes: MakeExtra = (inputs) => {
-  const { name, members, places: paths, release, profile } = inputs
+  const { name, members, paths, release, profile } = inputs
   if (release.minor < 5) {
     rejectExtra(
       'kubernetes',
@@ -48,7 +48,7 @@ export const kubernetes: MakeExtra = (inputs) => {
   )
   const podProfile = { ...profile, settings: { ...POD_SETTINGS, ...profile.settings } }
   const values = valuesFor(pods[0]!, paths, { ...inputs, profile: podProfile, members: pods }).map(forAnyPod)
-  const one = { member: pods[0]!, places: paths, values }
+  const one = { member: pods[0]!, paths, values }
   const ids = pods.map(({ id }) => String(id))
   const configFiles = confFiles({ release, profile: profile.name, label: ids.join(', '), values })
   const scripts = [file('start.sh', startScript(paths, inputs)), file('probe.sh', probeScript(one))]
@@ -104,7 +104,7 @@ function entry({ name, text }: NewFile): string {
   return `  ${name}: |2\n${text.replace(/^(?=.)/gm, '    ')}`
 }
 
-function mountsOf({ places: paths }: ExtraInputs): string {
+function mountsOf({ paths }: ExtraInputs): string {
   return block(
     volumesIn(paths).map(
       ({ volume, path }) =>
@@ -115,7 +115,7 @@ function mountsOf({ places: paths }: ExtraInputs): string {
 
 function claimsOf(inputs: ExtraInputs): string {
   const { dataBytes, logBytes } = volumesOf(inputs)
-  const sizes = inputs.places.logDir === null ? { data: dataBytes + logBytes } : { data: dataBytes, log: logBytes }
+  const sizes = inputs.paths.logDir === null ? { data: dataBytes + logBytes } : { data: dataBytes, log: logBytes }
   return block(
     Object.entries(sizes).map(([volume, bytes]) =>
       rendered('kubernetes/claim.yaml', { volume, sizeGib: Math.ceil(bytes / 2 ** 30) }),

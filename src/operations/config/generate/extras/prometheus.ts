@@ -5,7 +5,7 @@ import { block, file } from './containers.ts'
 import { connectString, type MakeExtra, metricsPort, rejectExtra } from './extra.ts'
 
 export const prometheus: MakeExtra = (inputs) => {
-  const { name, members, made, release } = inputs
+  const { name, members, generated, release } = inputs
   if (release.minor < 6) {
     rejectExtra(
       'prometheus',
@@ -13,7 +13,7 @@ export const prometheus: MakeExtra = (inputs) => {
       'For older releases, use zkops health check --format prometheus.',
     )
   }
-  const targets = made.map((one) =>
+  const targets = generated.map((one) =>
     rendered('prometheus/target.yaml', {
       name,
       id: String(one.member.id),

@@ -14,7 +14,7 @@ export const cron: MakeExtra = (inputs) => [
     `cron/zkops-health-${inputs.name}`,
     rendered('cron/zkops-health', { name: inputs.name, connect: connectString(inputs) }),
   ),
-  ...inputs.made.flatMap((one, i) => [
+  ...inputs.generated.flatMap((one, i) => [
     memberCronJob('zkops-purge', one, { keep: keptSnapshots(one), minute: (i * STEP_MINUTES) % 60 }),
     memberCronJob('zkops-disk', one, {}),
   ]),
@@ -26,8 +26,8 @@ export const timer: MakeExtra = (inputs) => {
   return [
     file(`${health}.service`, rendered('timer/zkops-health.service', { name, connect: connectString(inputs) })),
     file(`${health}.timer`, rendered('timer/zkops-health.timer', { name })),
-    ...inputs.made.flatMap((one) => {
-      const { dataDir, logDir } = one.places
+    ...inputs.generated.flatMap((one) => {
+      const { dataDir, logDir } = one.paths
       return [
         ...memberTimer('zkops-purge', one, { dataDir, logDir: logDir ?? dataDir, keep: keptSnapshots(one) }),
         ...memberTimer('zkops-disk', one, {}),
@@ -38,13 +38,13 @@ export const timer: MakeExtra = (inputs) => {
 
 function memberCronJob(template: string, one: GeneratedMember, values: Values): NewFile {
   const [id, job] = [String(one.member.id), jobName(template, one)]
-  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, confDir: one.places.confDir }))
+  return file(`${id}/${job}`, rendered(`cron/${template}`, { ...values, id, job, confDir: one.paths.confDir }))
 }
 
 function memberTimer(template: string, one: GeneratedMember, values: Values): readonly NewFile[] {
   const [id, job] = [String(one.member.id), jobName(template, one)]
   return [
-    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, confDir: one.places.confDir })),
+    file(`${id}/${job}.service`, rendered(`timer/${template}.service`, { ...values, id, confDir: one.paths.confDir })),
     file(`${id}/${job}.timer`, rendered(`timer/${template}.timer`, { id })),
   ]
 }
