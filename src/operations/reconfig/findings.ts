@@ -119,7 +119,7 @@ export const RECONFIG_FINDINGS = {
       'db.autocreate is not false. If the server loses its data, it starts empty and can help elect a leader that lacks committed writes.',
     evidence: 'The system_properties command of the AdminServer.',
     remedy: 'Set -Dzookeeper.db.autocreate=false, as zkops config joiner does.',
-    source: 'ZOOKEEPER-261; operations 4.9',
+    source: 'ZOOKEEPER-261',
   },
 } satisfies FindingCatalogue
 

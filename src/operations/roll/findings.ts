@@ -65,7 +65,7 @@ export const ROLL_FINDINGS = {
     cause: 'The protocol or file format changed too much for a direct upgrade.',
     evidence: 'Both releases.',
     remedy: 'Upgrade to an intermediate release first.',
-    source: 'operations 4.11; upgrade FAQ',
+    source: 'ZooKeeper Upgrade FAQ; zkops help roll',
   },
   'roll.upgrade-release': {
     summary: 'The release is known to lose data.',
@@ -94,7 +94,7 @@ export const ROLL_FINDINGS = {
     cause: 'Since 3.5, four-letter commands must be whitelisted, and the AdminServer uses its own port.',
     evidence: 'The releases.',
     remedy: 'First set 4lw.commands.whitelist and admin.serverPort for your monitoring with "zkops roll config".',
-    source: 'operations 4.11',
+    source: 'zkops help roll',
   },
   'roll.upgrade-multi': {
     summary: 'While releases are mixed, members can apply one transaction differently.',
@@ -109,14 +109,14 @@ export const ROLL_FINDINGS = {
     cause: 'Older members do not maintain digests in the same way as newer ones.',
     evidence: 'The releases.',
     remedy: 'Ignore mismatches during the upgrade, and check again afterwards.',
-    source: 'operations 4.11',
+    source: 'zkops help roll',
   },
   'roll.upgrade-gaps': {
     summary: 'A gap in the transaction logs prevents a member from starting.',
     cause: '3.9.4 and later reject gaps that older releases ignore.',
     evidence: 'The releases. Local data directories are checked.',
     remedy: 'Before the upgrade, run "zkops data doctor" on each member, with --server set to the new release.',
-    source: 'version differences 2',
+    source: 'zkops help roll',
   },
   'roll.upgrade-logging': {
     summary: 'A custom log4j configuration no longer has an effect.',
@@ -181,7 +181,7 @@ export const ROLL_FINDINGS = {
     cause: 'Older members do not support the new features.',
     evidence: 'The releases.',
     remedy: 'Enable the features with "zkops roll config" after all members run the new release.',
-    source: 'operations P9',
+    source: 'zkops help roll',
   },
   'roll.data-not-seen': {
     summary: 'The data files of remote members could not be checked.',
