@@ -17,7 +17,10 @@ export interface Registration {
   readonly address: string | null
   readonly port: Int | null
   readonly sslPort: Int | null
-  /** @description True if the registration does not say. False for a Spring Cloud status other than UP. */
+  /**
+   * @description Whether the instance is enabled; true if the registration does not specify it. False for a Spring
+   * Cloud status other than UP.
+   */
   readonly enabled: boolean
   /**
    * @description Spring Cloud's status, such as UP or OUT_OF_SERVICE.

@@ -17,8 +17,9 @@ export interface AppEvent {
   readonly part: string | null
   readonly role: Role
   /**
-   * @description A lock is acquired, and then released or broken by another session. A leader, controller, master or
-   * active node is elected and then lost. Other members join and leave. A waiter that leaves the line has given up.
+   * @description acquired, released: a lock was taken or released. broken: another session ended the hold on a lock.
+   * elected, lost: a leader, controller, master or active node gained or lost its role. joined, left: any other member.
+   * gave-up: a waiter left the queue without getting the role.
    */
   readonly event: 'acquired' | 'released' | 'broken' | 'elected' | 'lost' | 'joined' | 'left' | 'gave-up'
   /** @description The broker id, server name, instance or participant data. */
@@ -32,7 +33,10 @@ export interface AppEvent {
   readonly by: bigint | null
   /** @description The predecessor in an election, if it is in the history. */
   readonly previous: string | null
-  /** @description Time in line, or for a NameNode or ResourceManager from taking the lock to becoming active. */
+  /**
+   * @description Time spent waiting in the queue. For a NameNode or ResourceManager, the time from acquiring the lock
+   * to becoming active.
+   */
   readonly waitMs: Count | null
   /** @description Time in the role. Null if the role began before the history, at an unknown time. */
   readonly holdMs: Count | null

@@ -17,9 +17,9 @@ export interface LockTotals {
   /** @description Holds that ended because the session expired. */
   readonly expired: Count
   readonly gaveUp: Count
-  /** @description Of the holds that began and ended in the history. */
+  /** @description How long the lock was held. Counts only holds that began and ended in the history. */
   readonly hold: Durations | null
-  /** @description Of the acquisitions. */
+  /** @description How long clients waited before they acquired the lock. */
   readonly wait: Durations | null
 }
 

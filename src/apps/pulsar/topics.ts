@@ -14,7 +14,10 @@ import { compareIds, ledgerId } from './ledger-index.ts'
 
 export interface Cursor {
   readonly name: string
-  /** @description The topic's ledgers from the stored position on. An active cursor can be further than that position. */
+  /**
+   * @description The number of the topic's ledgers at or after the cursor's stored position. An active cursor can be
+   * ahead of that position.
+   */
   readonly heldLedgers: Count | null
 }
 

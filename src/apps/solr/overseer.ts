@@ -25,7 +25,7 @@ export interface OverseerState {
   readonly overseer: Overseer | null
   /** @description The nodes in the overseer's election, starting at its head. */
   readonly overseerCandidates: readonly string[]
-  /** @description The queue of state updates, and that of Collections API requests. */
+  /** @description The overseer's two queues: state updates and Collections API requests. */
   readonly queues: readonly OverseerQueue[]
 }
 

@@ -5,7 +5,7 @@ import { type Inspection, inspectKind, withList } from '../../operations/inspect
 import { PULSAR_VIEW } from '../../render/inspect/pulsar.ts'
 
 export interface PulsarResult extends Inspection {
-  /** @description Pulsar clusters and BookKeeper clusters, told apart by `kind`. */
+  /** @description Pulsar clusters and BookKeeper clusters, distinguished by `kind`. */
   readonly clusters: readonly PulsarEntry[]
 }
 

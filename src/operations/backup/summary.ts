@@ -44,7 +44,7 @@ export interface TimelineSummary {
   readonly gaps: readonly Gap[]
   /** @description Archived proposals that a later leader did not keep, and that nothing confirms as committed. */
   readonly discarded: readonly Span[]
-  /** @description Archived proposals of an earlier epoch whose fate no backup shows. */
+  /** @description Archived proposals of an earlier epoch. No backup shows whether the next leader kept them. */
   readonly undecided: readonly Span[]
   readonly snapshots: Count
   readonly logs: Count

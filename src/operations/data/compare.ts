@@ -53,7 +53,10 @@ export interface ComparedDirectory extends EpochRow {
   readonly snapshot: string | null
   readonly firstLoggedZxid: bigint | null
   readonly loggedRecords: Count
-  /** @description A server starts and serves every znode, and the logs have no damage and no gap that another directory fills. */
+  /**
+   * @description True if a server starts from this directory and serves every znode, the logs are undamaged, and they
+   * have no gap whose transactions are in another directory.
+   */
   readonly sound: boolean
   /** @description A majority of the directories has the same transactions up to this zxid. */
   readonly agreedTo: bigint | null

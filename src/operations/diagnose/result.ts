@@ -46,14 +46,17 @@ export interface TimelineEvent {
   readonly code?: string
   /** @description The id of the peer that the event is about. */
   readonly peer?: Count
-  /** @description Present if the event stands for several occurrences: of a record that no rule explains, or after 500 of the same symptom. */
+  /**
+   * @description The number of occurrences, if the event represents several. Repeats are merged for a record that no
+   * rule explains, and for a symptom after 500 occurrences.
+   */
   readonly count?: Count
   /** @description The time of the last of these occurrences. */
   readonly until?: IsoTime | null
 }
 
 export interface DiagnosisFinding extends Finding {
-  /** @description What found it. */
+  /** @description The check or input that produced the finding. */
   readonly source: 'log' | 'doctor' | 'lint' | 'health' | 'input' | 'host'
   /** @description The kind of fault within the code, such as metaspace for diagnose.out-of-memory. */
   readonly variant?: string
@@ -65,11 +68,14 @@ export interface DiagnosisFinding extends Finding {
   /** @description The time of the last occurrence. */
   readonly until?: IsoTime
   readonly count?: Count
-  /** @description Whether the logs or the health check show that the fault ended, or the logs go on without it. */
+  /**
+   * @description True if the logs or the health check show that the fault ended, or if the logs continue and no longer
+   * report it.
+   */
   readonly recovered?: boolean
   /** @description True if the finding belongs to an incident that is over. */
   readonly past?: boolean
-  /** @description Other codes that give the same message. The log alone does not tell them apart. */
+  /** @description Other codes that produce the same message. The log alone cannot distinguish them. */
   readonly alternatives?: readonly string[]
   /** @description The code of an earlier finding that probably caused this one. */
   readonly consequenceOf?: string
@@ -168,7 +174,7 @@ export interface DiagnoseResult {
    */
   readonly unexplained: { readonly errors: Count; readonly warnings: Count }
   /**
-   * @description The warnings and errors that were set aside as routine, by kind, the most frequent first.
+   * @description The warnings and errors that were classified as routine, grouped by kind, the most frequent first.
    * @optional
    */
   readonly routine: readonly RoutineRecords[]
@@ -180,9 +186,9 @@ export interface DiagnoseResult {
   readonly configs: readonly string[]
   /** @description Null without --ensemble, --connect or a bundle. */
   readonly health: { readonly ensemble: string; readonly status: HealthStatus } | null
-  /** @description Transactions over the time of the events. Computed only for --html. */
+  /** @description Transaction rates during the period of the events. Computed only for --html. */
   readonly writeRates: readonly WriteRate[]
-  /** @description What --collect gathered, now or for the bundles that were passed. */
+  /** @description The evidence that --collect gathered, in this run or in the bundles that were passed. */
   readonly collections?: readonly Collection[]
   /** @description Present if --collect could add evidence. */
   readonly hint?: string

@@ -58,7 +58,8 @@ export interface Divergence {
    */
   readonly zxid: bigint | null
   /**
-   * @description Whether all ACLs of all members were compared. If not, "same" rests on digests, which omit ACLs.
+   * @description Whether all ACLs of all members were compared. If not, the verdict "same" is based on digests, which
+   * do not cover ACLs.
    * @optional
    */
   readonly aclsCompared: boolean

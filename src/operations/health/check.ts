@@ -66,7 +66,10 @@ export interface HealthResult {
   readonly leader: Count | null
   /** @description Available from 3.6 on. */
   readonly leaderUptimeMs: number | null
-  /** @description Null if quorum is null, or if no member can be reached from this host or the only named one does not respond. */
+  /**
+   * @description Whether the ensemble has a quorum. Null if the quorum field is null, if no member can be reached from
+   * this host, or if only one server was specified and it does not respond.
+   */
   readonly hasQuorum: boolean | null
   readonly standalone: boolean
   /** @description Null with --server, because the other members are not checked. */

@@ -71,8 +71,8 @@ export interface SimulateResult {
   /** The verdict for each method, if the plan gives only memberships. */
   readonly methods: Readonly<Record<Method, { readonly safe: boolean; readonly counterexample: string | null }>> | null
   /**
-   * @description Memberships, one server apart, that are safe to apply by editing files; null if none exist or are
-   * needed.
+   * @description A sequence of memberships that is safe to apply by editing files, changing one server per step. Null
+   * if there is no such sequence or none is needed.
    */
   readonly instead: readonly string[] | null
 }

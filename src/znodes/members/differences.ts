@@ -34,7 +34,10 @@ interface CopyStat extends Omit<ZnodeStat, 'ctime' | 'mtime'> {
 export interface DifferingZnode {
   /** @description The path on the servers, including a chroot. */
   readonly path: string
-  /** @description existence: a member lacks the znode or has another creation of it. children: cversion, pzxid or their number. */
+  /**
+   * @description The parts that differ. existence: a member lacks the znode, or its czxid, ctime or ephemeral owner
+   * differs. children: cversion, pzxid or the number of children differs.
+   */
   readonly parts: readonly ZnodePart[]
   readonly copies: readonly MemberCopy[]
 }

@@ -92,7 +92,10 @@ export interface Generated {
   readonly members: readonly ExplainedMember[]
   /** @description What --from-data read, and from where; null if nothing was read. */
   readonly evidence: string | null
-  /** @description The steps that deploy the new or changed files, or after a refusal the safe way. */
+  /**
+   * @description The steps that deploy the new or changed files. If the change is refused, the steps of a safe
+   * alternative.
+   */
   readonly next: readonly string[]
   /** The steps assume that the replaced files are in use. */
   readonly isUpdate: boolean

@@ -101,7 +101,8 @@ export interface DoctorResult {
    */
   readonly evidence: ServerFacts
   /**
-   * @description Unknown facts on which the result depends. Unless empty, the result rests on an assumption.
+   * @description Facts that affect the result but could not be determined. If there are any, the result is based on an
+   * assumption.
    * @optional
    */
   readonly unknowns: readonly Unknown[]

@@ -47,7 +47,10 @@ export interface CollectedMember {
   /** @description How far the host's clock is ahead, which is subtracted from its log times; null if unknown. */
   readonly clockOffsetMs: Int | null
   readonly timeZone: string | null
-  /** @description Those of the process, or else those in the files of its launcher. A flag keeps its value only if that is known to be no secret. */
+  /**
+   * @description The JVM flags of the server process or, if there is no process, those in its launcher's files. Values
+   * are redacted unless they are known not to be secrets.
+   */
   readonly jvmFlags: readonly string[]
   readonly disks: readonly CollectedDisk[]
   /** @description Absent in bundles of earlier releases. */

@@ -22,8 +22,9 @@ export interface OnlyRun {
   readonly toZxid: bigint
   readonly records: Count
   /**
-   * @description before, behind: the other side starts later or ends earlier. snapshot-sync: it received a snapshot
-   * instead. branch: it continues in a later epoch without them. hole: it has a gap there.
+   * @description Why the other side lacks the transactions. before: its logs start later. behind: its logs end earlier.
+   * snapshot-sync: it received a snapshot instead. branch: it continues in a later epoch without them. hole: it has a
+   * gap there.
    */
   readonly kind: OnlyKind
   /**

@@ -25,9 +25,15 @@ export interface Peak {
 export interface Rates {
   /** @description Transactions per second over all buckets; null if there are none. */
   readonly mean: NonNegative | null
-  /** @description The busiest second. Exact unless the clock goes back by more than 1024 seconds and repeats them. */
+  /**
+   * @description The busiest second. Exact unless the clock was set back by more than 1024 seconds, so that the same
+   * seconds occur twice in the logs.
+   */
   readonly peakSecond: Peak | null
-  /** @description The busiest minute. Exact unless the clock goes back by more than 1024 minutes and repeats them. */
+  /**
+   * @description The busiest minute. Exact unless the clock was set back by more than 1024 minutes, so that the same
+   * minutes occur twice in the logs.
+   */
   readonly peakMinute: Peak | null
   readonly bucketSeconds: Count
   /** @description Contiguous intervals, at most 60. */

@@ -76,7 +76,7 @@ export async function selectChange(recorded: RecordedChanges, requestedId: strin
 
 export interface ListedChange {
   readonly id: string
-  /** @description The words of the command. */
+  /** @description The command that made the change, such as "znode create". */
   readonly kind: string
   /** @description Includes the chroot. */
   readonly path: string
