@@ -11,7 +11,7 @@ export const rule = memberRule(
       'The device is too small or too full. A server that cannot write exits, and a truncated file can prevent it from starting.',
     evidence: 'Free and needed bytes.',
     remedy: 'Free space, purge more often, or use a larger device.',
-    source: 'operations: disk space',
+    source: "Administrator's Guide: Ongoing Data Directory Cleanup; PurgeTxnLog, FilePadding",
   },
   function* (member, { release, facts }) {
     const data = member.settings.get('dataDir')?.value

@@ -11,7 +11,7 @@ export const rule = memberRule(
     cause: '-Xms differs from -Xmx.',
     evidence: 'Both values.',
     remedy: 'Set -Xms and -Xmx to the same value.',
-    source: 'operations: JVM flags',
+    source: 'zkops config lint',
   },
   function* (member) {
     const { jvm } = member

@@ -10,7 +10,7 @@ export const rule = memberRule(
     cause: 'The initial sync of a follower needs more time than staying in sync.',
     evidence: 'Both values.',
     remedy: 'Use at least initLimit=10, syncLimit=5.',
-    source: 'operations: timing',
+    source: "Administrator's Guide: initLimit, syncLimit",
   },
   function* (member, { release }) {
     const [init, sync] = [numberOf(member, 'initLimit', release), numberOf(member, 'syncLimit', release)]

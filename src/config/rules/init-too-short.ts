@@ -13,7 +13,7 @@ export const rule = memberRule(
     evidence: 'Size of the newest snapshot and the estimate (1 Gb/s, 80 MB/s).',
     remedy:
       'Raise initLimit on every member. Set connectToLearnerMasterLimit so that an unreachable leader is still detected quickly.',
-    source: 'Learner.syncWithLeader; operations: timing',
+    source: "Learner.syncWithLeader; Administrator's Guide: initLimit, connectToLearnerMasterLimit",
   },
   function* (member, { release, facts }) {
     const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes

@@ -22,7 +22,7 @@ export const rule = ensembleRule(
       'Only some of the files were changed. Behavior then depends on which member leads or which member a client connects to.',
     evidence: 'The value on each member.',
     remedy: 'Use the same value on every member; change one member at a time.',
-    source: 'operations: static parameters',
+    source: "Administrator's Guide: Configuration Parameters; zkops help reconfig",
   },
   function* ({ members, release }) {
     for (const key of SHARED_KEYS) yield* differing(members, key, release)

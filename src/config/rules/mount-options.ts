@@ -9,7 +9,7 @@ export const rule = memberRule(
     cause: 'The file system uses nobarrier, barrier=0 or a write-back cache without a battery.',
     evidence: 'The options.',
     remedy: 'Mount the file system with barriers, unless the cache is battery-backed.',
-    source: 'operations',
+    source: 'ext4(5)',
   },
   function* (member, { facts }) {
     for (const key of ['dataDir', 'dataLogDir']) {

@@ -12,7 +12,7 @@ export const rule = memberRule(
     cause: 'Every fsync waits for the network and the file server.',
     evidence: 'The file system.',
     remedy: 'Use a local device.',
-    source: 'operations',
+    source: "Administrator's Guide: dataLogDir, a dedicated transaction log device",
   },
   function* (member, { facts }) {
     const path = member.settings.get('dataLogDir')?.value ?? member.settings.get('dataDir')?.value ?? ''

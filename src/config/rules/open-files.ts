@@ -9,7 +9,7 @@ export const rule = filesRule(
     cause: "The user's limit is below 4096, and each connection uses a file descriptor.",
     evidence: 'The limit.',
     remedy: 'Set LimitNOFILE in the unit, or nofile in limits.conf, to 8192 or more.',
-    source: 'operations: OS checklist',
+    source: 'zkops help health; zkops help diagnose',
   },
   function* ({ members, facts }) {
     const limit = facts.host?.openFiles

@@ -56,7 +56,7 @@ export const rule = ensembleRule(
       'A rolling change is unfinished or missed a member. Members that disagree on the quorum can elect two leaders.',
     evidence: 'The differences, and whether disjoint quorums are possible.',
     remedy: 'Make the lists identical, one member at a time, and wait until all members are in sync after each.',
-    source: 'operations: when rolling file edits are safe',
+    source: 'zkops help quorum; zkops help preflight',
   },
   function* ({ members }) {
     const hosts = advertisedHosts(members)

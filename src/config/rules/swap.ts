@@ -9,7 +9,7 @@ export const rule = filesRule(
     cause: 'Swap is on and vm.swappiness is above 1.',
     evidence: 'Both values.',
     remedy: 'Disable swap, or set vm.swappiness=1.',
-    source: 'best practices: do not swap',
+    source: "Administrator's Guide: do not swap",
   },
   function* ({ members, facts }) {
     const host = facts.host

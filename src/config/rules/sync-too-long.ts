@@ -10,7 +10,7 @@ export const rule = memberRule(
     cause: 'tickTime times syncLimit is above 30 s.',
     evidence: 'The product of tickTime and syncLimit.',
     remedy: 'Lower syncLimit.',
-    source: 'operations: timing',
+    source: "Administrator's Guide: tickTime, syncLimit",
   },
   function* (member, { release }) {
     const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]

@@ -11,7 +11,7 @@ export const rule = memberRule(
     cause: 'tickTime times syncLimit is less than 4 s. A garbage collection or a slow fsync can take that long.',
     evidence: 'The product of tickTime and syncLimit.',
     remedy: 'Raise syncLimit to 5 or more.',
-    source: 'LearnerHandler; operations: timing',
+    source: "LearnerHandler; Administrator's Guide: tickTime, syncLimit",
   },
   function* (member, { release }) {
     const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]

@@ -10,7 +10,7 @@ export const rule = ensembleRule(
     cause: 'Session and election timeouts then depend on which member leads.',
     evidence: 'The value on each member.',
     remedy: 'Use the same value on every member.',
-    source: 'operations: timing',
+    source: "Administrator's Guide: tickTime",
   },
   ({ members, release }) => differing(members, 'tickTime', release),
 )

@@ -10,7 +10,7 @@ export const rule = memberRule(
     cause: 'Below 500 ms, pauses look like failures. Above 6 s, failures are detected late.',
     evidence: 'The value of tickTime.',
     remedy: 'Set tickTime=2000.',
-    source: 'operations: timing',
+    source: "Administrator's Guide: tickTime",
   },
   function* (member, { release }) {
     const tick = numberOf(member, 'tickTime', release)

@@ -12,7 +12,7 @@ export const rule = memberRule(
       'Quorum stores are configured without sslQuorum or portUnification, or portUnification still accepts plaintext.',
     evidence: 'The settings.',
     remedy: 'Set portUnification=true, then sslQuorum=true, then portUnification=false, with a rolling restart each.',
-    source: 'operations: quorum TLS without downtime',
+    source: 'zkops help roll',
   },
   function* (member, { release }) {
     if (!isSince(release, '3.5.5')) return

@@ -9,7 +9,7 @@ export const rule = filesRule(
     cause: 'An upgrade is unfinished.',
     evidence: 'The release of each member.',
     remedy: 'Finish the upgrade.',
-    source: 'operations',
+    source: 'zkops help roll',
   },
   function* ({ members: [member], facts }) {
     const versions = new Set(facts.versions.values())

@@ -9,7 +9,7 @@ export const RECONFIG_FINDINGS = {
     evidence: 'The version of the member, the newest version, and the entries that differ.',
     remedy:
       'Make sure that the member runs and can reach the leader. If it does not adopt the newest configuration, restart it. Never edit its dynamic file: a higher version spreads to all members.',
-    source: 'operations: files and versions; Learner.syncWithLeader, FastLeaderElection',
+    source: 'zkops help reconfig; Learner.syncWithLeader, FastLeaderElection',
   },
   'reconfig.not-seen': {
     summary: 'The configuration of a member could not be read.',
@@ -60,7 +60,7 @@ export const RECONFIG_FINDINGS = {
     cause: '--accept degraded was passed, and a member does not answer or is not in sync with the leader.',
     evidence: 'The affected members.',
     remedy: 'Restore the member first if possible. Until then, the ensemble tolerates fewer failures.',
-    source: 'operations: PRE1, PRE3',
+    source: 'zkops help reconfig',
   },
   'reconfig.blocked-path': {
     summary: 'The membership is being changed although a network path between members is blocked.',
@@ -75,14 +75,14 @@ export const RECONFIG_FINDINGS = {
     cause: '--accept mixed was passed, and servers differ in their release or in settings that all must share.',
     evidence: 'What differs, and on which servers.',
     remedy: 'Finish the upgrade with "zkops roll upgrade", or align the settings with "zkops roll config".',
-    source: 'operations: PRE1',
+    source: 'zkops help reconfig',
   },
   'reconfig.not-quiet': {
     summary: 'The ensemble is busy or recently had an election.',
     cause: 'There was an election in the last five minutes, or requests are queuing.',
     evidence: 'The leader uptime, or the number of outstanding requests.',
     remedy: 'Wait until the ensemble is stable. --strict refuses the change until then.',
-    source: 'operations: PRE6; leader_uptime, outstanding_requests',
+    source: 'zkops help reconfig; leader_uptime, outstanding_requests',
   },
   'reconfig.accepted': {
     summary: 'The membership is changed despite a fault that the preflight found.',
@@ -104,7 +104,7 @@ export const RECONFIG_FINDINGS = {
     cause: 'The free disk space is less than the size of the data in memory.',
     evidence: 'Both sizes.',
     remedy: 'Free disk space first, for example with "zkops data purge". A full disk stops a server.',
-    source: 'operations: PRE7; approximate_data_size',
+    source: 'zkops help reconfig; approximate_data_size',
   },
   'reconfig.loopback': {
     summary: 'A server.N entry uses a loopback address.',

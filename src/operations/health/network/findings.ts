@@ -8,7 +8,7 @@ export const NETWORK_FINDINGS = {
     evidence: 'The member, the port and the result of the TCP handshake.',
     remedy:
       'If the connection is refused, check clientPort, clientPortAddress and firewall reject rules. If it times out, check for a firewall that drops packets.',
-    source: 'operations: TCP connect matrix',
+    source: 'zkops help network',
   },
   'network.half-open': {
     summary: 'A client port accepts connections but does not respond.',
