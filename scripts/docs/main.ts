@@ -58,7 +58,7 @@ fillIn(
   'environment',
   table(
     ['variable', 'meaning'],
-    ENVIRONMENT.map(({ name, description: what }) => [`\`${name}\``, what]),
+    ENVIRONMENT.map(({ name, description }) => [`\`${name}\``, description]),
   ),
 )
 for (const group of SHARED_GROUPS) fillIn('docs/flags.md', group, sharedFlagsText(group, commands))

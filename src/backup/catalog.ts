@@ -74,7 +74,7 @@ export class Catalog {
       let unread = 0
       for await (const keys of keysOf(this.repository.store, `manifests/${from.slice(0, shared)}`)) {
         for (const key of keys) {
-          if (!MANIFEST_KEY.test(key) || this.#hasManifest(key)) continue
+          if (!MANIFEST_KEY.test(key) || this.#isKnownKey(key)) continue
           if (++unread === MANY_MANIFESTS) limitHeapGrowth()
           if (key.endsWith('.index.json')) indexes.push(key)
           this.#keys.add(key)
@@ -201,12 +201,12 @@ export class Catalog {
     }
   }
 
-  #hasManifest(key: string): boolean {
+  #isKnownKey(key: string): boolean {
     return this.manifests.has(key) || this.isReplaced(key) || this.damaged.has(key)
   }
 
   async #load(key: string, packer?: LogPacker): Promise<void> {
-    if (this.#hasManifest(key)) return
+    if (this.#isKnownKey(key)) return
     const manifest = await this.#read<Manifest & { readonly source: string }>(key)
     if (manifest === undefined || this.isReplaced(key)) return
     const positions = manifest.positions?.map((one) => ({ ...one, source: one.source ?? manifest.source }))

@@ -98,7 +98,7 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const running = all & ~membersOf(universe, plan.down)
   const wiped = running & membersOf(universe, plan.empty)
   const current = running & ~wiped & ~membersOf(universe, plan.behind)
-  let state: State = { membership: from, running, current, lostWrites: wiped }
+  let state: State = { membership: from, running, current, wipedMembers: wiped }
   const survived = (of: State) => toleratedFailures([systemOf(of.membership)], of.current)
   const failures = plan.failures ?? Math.max(0, Math.min(1, survived(state)))
   const outcomeAfter = (step: number): StepOutcome => ({
@@ -121,8 +121,8 @@ export function checkPlan(plan: QuorumPlan): Verdict {
       away: asIds(stepState.unavailable),
       lost: asIds(lost),
       down: asIds(voters & ~stepState.running),
-      behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.lostWrites),
-      empty: asIds(voters & stepState.lostWrites),
+      behind: asIds(voters & stepState.running & ~stepState.current & ~stepState.wipedMembers),
+      empty: asIds(voters & stepState.wipedMembers),
       observing: asIds(voters & stepState.current & ~stepState.acting & ~stepState.unavailable),
       quorums: quorums.map(asIds),
       old: kind === 'two-leaders' ? stepState.electing[0]! : null,
@@ -168,13 +168,13 @@ function violationIn(
   }
   for (let size = 0; size <= (emptyReturns ? budget : 0); size++) {
     for (const lost of subsetsOf(acting, size)) {
-      const wiped = stepState.lostWrites | lost
+      const wiped = stepState.wipedMembers | lost
       if (wiped === 0) continue
       for (const membership of electing) {
         for (const before of electing) {
           const quorums = disjointQuorums(systemOf(before), systemOf(membership), {
             certain: acting,
-            lostWrites: wiped,
+            wipedMembers: wiped,
           })
           if (quorums !== undefined) return { kind: 'lost-writes', lost, membership, quorums }
         }

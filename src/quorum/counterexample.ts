@@ -16,10 +16,10 @@ export function counterexampleText(example: Counterexample, names: Names): strin
   }
   if (kind === 'lost-writes') {
     const wiped = [...example.empty, ...lost]
-    const unavailable =
+    const condition =
       lost.length === 0 ? '' : `, if ${all(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
     const writes = `writes that ${all(first!, names)} acknowledged`
-    return `${when}${unavailable}, ${all(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${all(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
+    return `${when}${condition}, ${all(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${all(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
   }
   const short = [neededText(membership), ...absences(example, names)].join(', ')
   if (kind === 'undecided') {

@@ -102,19 +102,19 @@ export function toleratedFailures(systems: readonly QuorumSystem[], acting: Memb
 }
 
 /**
- * Returns minimal quorums of `a` and `b` that share only `lostWrites` members, or undefined if there are none. The first
+ * Returns minimal quorums of `a` and `b` that share only `wipedMembers`, or undefined if there are none. The first
  * may have acknowledged a write, so it includes the members that are `certain` to have that write.
  */
 export function disjointQuorums(
   a: QuorumSystem,
   b: QuorumSystem,
-  { certain = 0, lostWrites = 0 }: { readonly certain?: Members; readonly lostWrites?: Members } = {},
+  { certain = 0, wipedMembers = 0 }: { readonly certain?: Members; readonly wipedMembers?: Members } = {},
 ): readonly [Members, Members] | undefined {
-  const inner = a.voters & b.voters & ~certain & ~lostWrites
-  const always = a.voters & (certain | lostWrites | ~b.voters)
+  const inner = a.voters & b.voters & ~certain & ~wipedMembers
+  const always = a.voters & (certain | wipedMembers | ~b.voters)
   // Enumerate the subsets of the members that may be in either quorum, starting with the full set.
   for (let part = inner; ; part = (part - 1) & inner) {
-    const second = b.voters & ~part & ~(certain & ~lostWrites)
+    const second = b.voters & ~part & ~(certain & ~wipedMembers)
     if (a.isQuorum(always | part) && b.isQuorum(second)) {
       return [smallest(a, always | part) | (a.voters & certain), smallest(b, second)]
     }

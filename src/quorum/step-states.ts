@@ -48,7 +48,7 @@ export interface State {
   /** The running members that have the latest writes. */
   readonly current: Members
   /** The running members that have lost the writes that they acknowledged. */
-  readonly lostWrites: Members
+  readonly wipedMembers: Members
 }
 
 export function stableState(phase: Phase, { membership, ...members }: State, budget: number): StepState {
@@ -65,7 +65,7 @@ export interface Context {
 /** Returns the intermediate states of a step, and the state after it. */
 export function statesOfStep(step: Step, state: State, context: Context): { moments: StepState[]; next: State } {
   const { universe, failures } = context
-  const { membership: old, running, current, lostWrites } = state
+  const { membership: old, running, current, wipedMembers } = state
   const stable = stableState('after', state, failures)
   if ('to' in step) {
     const next = { ...state, membership: step.to }
@@ -92,7 +92,7 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
   const ids = membersOf(universe, step.ids)
   if (step.kind === 'restart') return { moments: restarts(stable, ids, context), next: state }
   if (step.kind === 'stop') {
-    const next = { ...state, running: running & ~ids, current: current & ~ids, lostWrites: lostWrites & ~ids }
+    const next = { ...state, running: running & ~ids, current: current & ~ids, wipedMembers: wipedMembers & ~ids }
     return { moments: [], next }
   }
   const started = step.empty ? ids : ids & ~running
@@ -100,9 +100,9 @@ export function statesOfStep(step: Step, state: State, context: Context): { mome
     ...state,
     running: running | ids,
     current: current & ~started,
-    lostWrites: step.empty ? lostWrites | ids : lostWrites,
+    wipedMembers: step.empty ? wipedMembers | ids : wipedMembers,
   }
-  const next = { ...returned, current: returned.current | ids, lostWrites: lostWrites & ~ids }
+  const next = { ...returned, current: returned.current | ids, wipedMembers: wipedMembers & ~ids }
   const returning = stableState('returning', returned, failures)
   return { moments: [withMembersDown(returning, current & started)], next }
 }

@@ -2,7 +2,7 @@ import { type BuildOptions, planBuild } from '../../src/operations/snapshot/buil
 import type { Applied, Change } from '../../src/support/change.ts'
 import { noProgress } from '../../src/support/progress.ts'
 
-type Given = Pick<BuildOptions, 'place' | 'output'> & Partial<BuildOptions>
+type Given = Pick<BuildOptions, 'location' | 'output'> & Partial<BuildOptions>
 
 /** The plan of `snapshot build` in this process. */
 export function planned(given: Given): Promise<Change> {

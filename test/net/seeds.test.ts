@@ -39,7 +39,7 @@ beforeEach(() => {
   vi.mocked(reach).mockReset().mockResolvedValue({ outcome: 'refused', ms: null, detail: null })
 })
 
-interface Network extends Pick<ObserveOptions, 'met'> {
+interface Network extends Pick<ObserveOptions, 'knownMembers'> {
   /** The server behind each `host:port` that is not a member's own address. */
   readonly routes?: Readonly<Record<string, number>>
   readonly ownAddresses?: false

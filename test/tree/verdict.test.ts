@@ -92,7 +92,7 @@ test.each([
 ])('a member with %s is divergent, and replaceable only if nothing is lost', (_, own, others, replaceable) => {
   const judged = judgeData(three({ 128: 1 }), trees([[others, others, own]]))
   expect(judged).toMatchObject({ verdict: 'different', divergent: ['3'], replaceable })
-  // The digests keep the member odd if the trees are incomplete.
+  // The digests keep the member divergent if the trees are incomplete.
   const partly = judgeData(three({ 1000: 1 }), trees([[others, others, own]], false))
   expect(partly).toMatchObject({ divergent: ['3'], replaceable: [] })
 })

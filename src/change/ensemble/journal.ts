@@ -119,8 +119,8 @@ export async function createJournal(head: NewJournal<Journal>, directory = journ
   const startedAt = new Date().toISOString()
   const id = `${startedAt.replaceAll(/[-:]/g, '').replace(/\.\d+/, '')}-${head.kind}-${randomBytes(4).toString('hex')}`
   const file = join(directory, `${id}${SUFFIX}`)
-  const whole: Omit<Journal, 'file' | 'entries'> = { id, ...head, startedAt, by: journalAuthor() }
-  await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORM, ...whole })), 0o600)
+  const header: Omit<Journal, 'file' | 'entries'> = { id, ...head, startedAt, by: journalAuthor() }
+  await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORM, ...header })), 0o600)
   return appender(file)
 }
 
@@ -129,8 +129,8 @@ export async function resumeJournal({ file }: Journal): Promise<OpenJournal> {
   const bytes = await readFile(file).catch((error) => {
     throw fileError(error, file)
   })
-  const whole = bytes.lastIndexOf(0x0a) + 1
-  if (whole < bytes.length) await truncate(file, whole)
+  const intactBytes = bytes.lastIndexOf(0x0a) + 1
+  if (intactBytes < bytes.length) await truncate(file, intactBytes)
   await append(file, { at: now(), event: 'resume', by: journalAuthor() })
   return appender(file)
 }

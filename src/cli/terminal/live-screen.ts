@@ -2,34 +2,31 @@
 import { openScreen, type ScreenSize } from './screen.ts'
 
 export interface ScrollExtent {
-  /** `page` is the number of lines per scroll page, and `beyond` is the number of lines that do not fit. */
+  /** `page` is the number of lines per scroll page, and `hiddenLines` is the number of lines that do not fit. */
   readonly page: number
   readonly hiddenLines: number
 }
 
-export interface LiveScreenOptions<Picture> {
-  readonly updates: AsyncIterable<Picture>
+export interface LiveScreenOptions<Update> {
+  readonly updates: AsyncIterable<Update>
   /** `update` is undefined until the first update arrives. */
-  readonly frame: (
-    update: Picture | undefined,
-    size: ScreenSize,
-  ) => ScrollExtent & { readonly lines: readonly string[] }
+  readonly frame: (update: Update | undefined, size: ScreenSize) => ScrollExtent & { readonly lines: readonly string[] }
   /** Handles a key press. Returns false to quit. */
   readonly key: (name: string, extent: ScrollExtent) => boolean
   /** While paused, new updates are discarded. */
   readonly isPaused: () => boolean
-  /** Must end the `pictures` stream. */
+  /** Must end the `updates` stream. */
   readonly quit: () => void
 }
 
-export async function showLive<Picture>({
+export async function showLive<Update>({
   updates,
   frame,
   key,
   isPaused,
   quit,
-}: LiveScreenOptions<Picture>): Promise<void> {
-  let shown: Picture | undefined
+}: LiveScreenOptions<Update>): Promise<void> {
+  let shown: Update | undefined
   let extent: ScrollExtent = { page: 0, hiddenLines: 0 }
   let isDone = false
   const draw = () => {

@@ -79,14 +79,14 @@ const MIN_CHUNK_BYTES = 1 << 16
 
 /** Finds the logs, which are read in constant memory. Throws `input.*` if a path is missing or has no logs. */
 export async function openLogs(options: ReadLogsOptions): Promise<OpenLogs> {
-  const logPaths = await findLogs(options.logPaths)
+  const found = await findLogs(options.logPaths)
   const kernel = createKernel()
   const readOne = (i: number, pass: PassOptions = {}) =>
-    readLog(kernel, logPaths.logs[i]!, i === logPaths.logs.length - 1, pass, options)
+    readLog(kernel, found.logs[i]!, i === found.logs.length - 1, pass, options)
   return {
-    ...logPaths,
+    ...found,
     readOne,
-    read: (pass = {}) => readLogFiles(kernel, logPaths.logs, pass, options),
+    read: (pass = {}) => readLogFiles(kernel, found.logs, pass, options),
   }
 }
 

@@ -33,7 +33,7 @@ export interface JudgedSnapshot extends ServerVerdict {
   /** Nodes read before it failed. */
   readonly nodes: number
   /** The length of the longest string or buffer, if only that length prevents loading. */
-  readonly needs?: number | undefined
+  readonly requiredLength?: number | undefined
 }
 
 interface OwnedZnode {
@@ -92,7 +92,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     reads: { digest: settings.digests, lastZxid: settings.lastZxidBlock, checksumTerminator: settings.longNames },
   }
   const verdict = serverVerdict(facts)
-  const needs =
+  const requiredLength =
     oversizedNodes !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts
       ? oversizedNodes.longest
       : undefined
@@ -111,7 +111,7 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     if (offset >= failsAt) break
     leak.paths.set(owner, (leak.paths.get(owner) ?? new Set()).add(path))
   }
-  return { ...verdict, leak, nodes: end.nodes, needs }
+  return { ...verdict, leak, nodes: end.nodes, requiredLength }
 }
 
 function* ownedNodes(batch: NodeBatch): Generator<OwnedZnode> {

@@ -83,7 +83,7 @@ export async function pickSnapshot(
       const reloaded = await tryLoad(tree, snapshot, leak, options, judged)
       if (reloaded !== undefined) return { snapshot: { ...snapshot, ...reloaded }, unloaded, refused: null, leak }
     }
-    const { how, why, exception, nodes, needs: requiredLength } = verdict
+    const { how, why, exception, nodes, requiredLength } = verdict
     addUnloaded(
       how ?? 'fails',
       why ?? 'unreadable',

@@ -47,8 +47,8 @@ async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember
   // The loopback address of another host is not reachable from here.
   if (host === address.host || (hostKind(host) === 'loopback' && !isLocal)) return true
   const [own, given] = await Promise.all([addressesOf(host, timeoutMs), addressesOf(address.host, timeoutMs)])
-  if (given.length > 0 && given.every((address) => own.includes(address))) return true
-  return isLocal && own.some((address) => hostKind(address) === 'other' && ownNames().has(address))
+  if (given.length > 0 && given.every((ip) => own.includes(ip))) return true
+  return isLocal && own.some((ip) => hostKind(ip) === 'other' && ownNames().has(ip))
 }
 
 /** Returns every member that is not among `known`: from its own address, or else from the alias that reached it. */

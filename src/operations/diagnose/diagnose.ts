@@ -154,9 +154,14 @@ function unrecognized(paths: readonly string[], notes: readonly DiagnosisFinding
 }
 
 /** Members log their roles at INFO level. */
-function logLevelNotes(found: readonly LogFinding[], terse: ReadonlySet<string>): readonly DiagnosisFinding[] {
+function logLevelNotes(
+  found: readonly LogFinding[],
+  logsWithoutInfo: ReadonlySet<string>,
+): readonly DiagnosisFinding[] {
   const members = found.flatMap(({ finding, member }) => (isSymptom(finding.code) && !member.isClient ? [member] : []))
-  const names = [...new Set(members)].flatMap(({ files, name }) => (files.every((file) => terse.has(file)) ? name : []))
+  const names = [...new Set(members)].flatMap(({ files, name }) =>
+    files.every((file) => logsWithoutInfo.has(file)) ? name : [],
+  )
   if (names.length === 0) return []
   const message = `there are no INFO lines from ${listText(names)}, so the logs cannot show a recovery`
   return [incomplete('info', message, undefined, 'Set the log level to INFO, or pass the complete logs.')]

@@ -36,7 +36,7 @@ export interface PreflightRequest {
   /** The ids that the whole change restarts, removes or demotes. */
   readonly leaving: readonly number[]
   /** The ids of the joiners and of the observers that get a vote. */
-  readonly newVoters: readonly number[]
+  readonly joiningOrPromoted: readonly number[]
   readonly auth: SessionAuth | null
   readonly signal: AbortSignal
 }
@@ -74,7 +74,14 @@ export function mustStayUnwritten(members: readonly Pick<ObservedMember, 'answer
   return !written && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
-async function sameData({ target, members, auth, leaving, newVoters, signal }: PreflightRequest): Promise<Answer> {
+async function sameData({
+  target,
+  members,
+  auth,
+  leaving,
+  joiningOrPromoted,
+  signal,
+}: PreflightRequest): Promise<Answer> {
   const about = { question: 'data', server: null } as const
   if (mustStayUnwritten(members)) return { ...about, ...unknown('3.4 has no transaction in this epoch to compare at') }
   const observed = members.map((member) => member.observed)
@@ -83,7 +90,7 @@ async function sameData({ target, members, auth, leaving, newVoters, signal }: P
     members: observed,
     auth,
     leaving,
-    newVoters,
+    joiningOrPromoted,
     signal,
   })
   if (answer === 'no')

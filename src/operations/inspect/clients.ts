@@ -40,9 +40,9 @@ export async function liveSessions(
   const connections = new Map(
     flattenConnections(replies).map(({ connection }) => [unsigned(connection.session ?? 0n), connection]),
   )
-  const unreported = replies.filter(({ unreported: untold }) => untold.length > 0)
-  if (unreported.length > 0) {
-    const { message, remedy } = unavailable('client addresses', unreported, 'cons')
+  const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
+  if (incomplete.length > 0) {
+    const { message, remedy } = unavailable('client addresses', incomplete, 'cons')
     report.add('clients.not-told', 'info', message, { remedy })
   }
   return {
@@ -51,7 +51,7 @@ export async function liveSessions(
       return connection === undefined ? null : hostText(connection.address, connection.port)
     },
     timeoutMs: (session) => connections.get(unsigned(session))?.timeoutMs ?? null,
-    isDisconnected: (session) => ensemble.isComplete && unreported.length === 0 && !connections.has(unsigned(session)),
+    isDisconnected: (session) => ensemble.isComplete && incomplete.length === 0 && !connections.has(unsigned(session)),
     watchers: (path) => (hasWatches ? (watchers.get(prefixChroot(chroot, path)) ?? new Set()) : null),
   }
 }
@@ -92,22 +92,22 @@ async function collectWatches(
       watchers.get(path)?.add(BigInt.asIntN(64, session)),
     )),
   }))
-  const unreported = replies.filter(({ unreported: untold }) => untold.length > 0)
-  if (unreported.length === 0) return true
-  const { message, remedy } = unavailable('watches', unreported, 'wchp')
+  const incomplete = replies.filter(({ unreported }) => unreported.length > 0)
+  if (incomplete.length === 0) return true
+  const { message, remedy } = unavailable('watches', incomplete, 'wchp')
   report.add('inspect.no-watches', 'info', message, { remedy })
   return false
 }
 
 function unavailable(
   subject: string,
-  unreported: readonly UnreportedMember[],
+  incomplete: readonly UnreportedMember[],
   command: string,
 ): { message: string; remedy: string } {
-  const { why, setting } = unreported[0]!.unreported[0]!
-  const members = unreported.map(({ member }) => memberKey(member)).join(', ')
+  const { why, setting } = incomplete[0]!.unreported[0]!
+  const members = incomplete.map(({ member }) => memberKey(member)).join(', ')
   return {
-    message: `cannot list the ${subject} on ${unreported.length === 1 ? 'server' : 'servers'} ${members}: ${why}`,
+    message: `cannot list the ${subject} on ${incomplete.length === 1 ? 'server' : 'servers'} ${members}: ${why}`,
     remedy:
       setting === null
         ? 'Check the members with "zkops ensemble status".'

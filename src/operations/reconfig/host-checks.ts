@@ -104,7 +104,7 @@ export async function preflightChecks(
     signal,
     judged: members.flatMap(({ id, answer }) => (answer && after.servers.has(id) && last.servers.has(id) ? [id] : [])),
     leaving: ids.filter((id) => rank(last, id) < rank(before, id)),
-    newVoters: ids.filter((id) => rank(last, id) > rank(before, id)),
+    joiningOrPromoted: ids.filter((id) => rank(last, id) > rank(before, id)),
     auth: credentials === null ? null : { scheme: target.auth!.scheme, credentials },
   })
   // The change restarts no member, so a fault in the zoo.cfg of a current member is only a warning.

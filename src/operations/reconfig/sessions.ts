@@ -77,10 +77,10 @@ function sessionsAt(parts: SessionParts, usable: readonly string[]): Sessions {
       }
       throw denied
     },
-    at: async ({ address: place }, work) => {
-      const address = clientAddress(place, tls !== null)
-      if (address !== null) return open(address, target.timeoutMs, work)
-      const name = place.id === null ? place.host : `server ${place.id}`
+    at: async ({ address }, work) => {
+      const connect = clientAddress(address, tls !== null)
+      if (connect !== null) return open(connect, target.timeoutMs, work)
+      const name = address.id === null ? address.host : `server ${address.id}`
       throw new ZkopsError('server.no-port', `the client address of ${name} is unknown`)
     },
     restrictedTo: (members) => {

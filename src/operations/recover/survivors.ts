@@ -57,7 +57,7 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
     refused: authoritative === null ? undecided(compared) : options.acceptLoss ? null : withoutLogs(authoritative),
     findings: [
       ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
-      ...droppedRanges.map(leftOutFinding),
+      ...droppedRanges.map(droppedRangeFinding),
     ],
   }
 }
@@ -100,7 +100,7 @@ function droppedRangesOf({ only, directories }: CompareDataResult, authoritative
   })
 }
 
-function leftOutFinding({ where, fromZxid, toZxid, records, extendsFurther }: DroppedRange): Finding {
+function droppedRangeFinding({ where, fromZxid, toZxid, records, extendsFurther }: DroppedRange): Finding {
   const code = 'recover.left-out'
   const range = fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
   const message = `not recovered from this survivor: ${range} (${records} ${records === 1 ? 'transaction' : 'transactions'})`

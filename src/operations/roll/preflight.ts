@@ -122,7 +122,7 @@ export async function rollPreflight(
     return { id, leads: state === 'leading', serving: ready }
   })
   const leaving = roll.members.filter((member) => kind.phases.some((one) => !one.isDone?.(member))).map(({ id }) => id)
-  const newVoters =
+  const joiningOrPromoted =
     rollout === undefined ? [] : ids.filter((id) => votesIn(rollout.to, id) && !votesIn(rollout.from, id))
   // With reconfig, every member must be able to store the membership, whether or not it is restarted.
   const allIds = members.map(({ id }) => id)
@@ -138,7 +138,7 @@ export async function rollPreflight(
     judged,
     restarts,
     leaving,
-    newVoters,
+    joiningOrPromoted,
     auth,
     signal,
   })

@@ -45,10 +45,10 @@ function fileStage(file: Uint8Array): Stage {
 }
 
 /** If the probe is inconclusive, assumes the stage with more steps left, because the file may not be in effect yet. */
-export function currentStage({ protocol: usesTls }: MemberPort, file: Uint8Array, off: boolean): Stage {
-  if (usesTls === 'plain') return 0
-  if (usesTls === 'tls') return 3
-  if (usesTls === 'both') return off ? 2 : 1
+export function currentStage({ protocol }: MemberPort, file: Uint8Array, off: boolean): Stage {
+  if (protocol === 'plain') return 0
+  if (protocol === 'tls') return 3
+  if (protocol === 'both') return off ? 2 : 1
   const stage = fileStage(file)
   return stage === goal({ off }) ? stage : off ? 3 : 0
 }

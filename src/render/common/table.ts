@@ -137,9 +137,9 @@ function chosenColumns<T>(columns: readonly Column<T>[], natural: readonly numbe
   let chosen = columns.map((_, i) => i)
   const needed = () => chosen.reduce((sum, i) => sum + natural[i]! + GAP, -GAP)
   while (needed() > width) {
-    const minWidth = Math.max(...chosen.map((i) => columns[i]!.keep))
-    if (minWidth === 0) break
-    chosen = chosen.filter((i) => columns[i]!.keep !== minWidth)
+    const maxKeep = Math.max(...chosen.map((i) => columns[i]!.keep))
+    if (maxKeep === 0) break
+    chosen = chosen.filter((i) => columns[i]!.keep !== maxKeep)
   }
   return chosen
 }

@@ -16,7 +16,7 @@ export interface DataRequest {
   /** The ids that the change restarts, removes or demotes. */
   readonly leaving: readonly number[]
   /** The ids of joiners and of observers that are promoted. */
-  readonly newVoters: readonly number[]
+  readonly joiningOrPromoted: readonly number[]
   readonly signal: AbortSignal
 }
 
@@ -31,15 +31,15 @@ export interface DataCheckResult {
 }
 
 export async function checkMemberData(request: DataRequest): Promise<DataCheckResult> {
-  const { target, members, auth, newVoters, signal } = request
-  const joiners = members.filter((member) => newVoters.includes(idOf(member)!))
+  const { target, members, auth, joiningOrPromoted, signal } = request
+  const joiners = members.filter((member) => joiningOrPromoted.includes(idOf(member)!))
   return checkResultFor(await compareMembers(members, { target, depth: 'small-trees', joiners, auth, signal }), request)
 }
 
 /** Interprets a comparison for a change, without sending any request. */
 export function checkResultFor(
   comparison: MemberComparison,
-  { target, leaving, newVoters }: Pick<DataRequest, 'target' | 'leaving' | 'newVoters'>,
+  { target, leaving, joiningOrPromoted }: Pick<DataRequest, 'target' | 'leaving' | 'joiningOrPromoted'>,
 ): DataCheckResult {
   const { members } = comparison
   const { verdict, zxid, examined, outliers } = comparison.verdict
@@ -55,7 +55,7 @@ export function checkResultFor(
   const resolvesDivergence =
     leaving.length > 0 &&
     leaving.every((id) => differing.includes(id)) &&
-    !newVoters.some((id) => differing.includes(id))
+    !joiningOrPromoted.some((id) => differing.includes(id))
   const detail = `${first!.message}. To compare the znodes, run "${treesCommand(target)}"`
   return { answer: 'no', detail, differing, resolvesDivergence }
 }

@@ -31,7 +31,7 @@ function run(members, request = {}) {
     judged: [],
     restarts: [],
     leaving: [],
-    newVoters: [],
+    joiningOrPromoted: [],
     ...request,
   })
 }
@@ -135,8 +135,8 @@ test('the quorum TLS check has no result if quorum TLS is off', () => {
 })
 
 test('the data of all members is compared for this change', async () => {
-  await run([surveyedMember()], { leaving: [1], newVoters: [4] })
-  const request = { members: [{ address: { host: 'seen' } }], leaving: [1], newVoters: [4] }
+  await run([surveyedMember()], { leaving: [1], joiningOrPromoted: [4] })
+  const request = { members: [{ address: { host: 'seen' } }], leaving: [1], joiningOrPromoted: [4] }
   expect(vi.mocked(checkMemberData).mock.lastCall[0]).toMatchObject(request)
 })
 

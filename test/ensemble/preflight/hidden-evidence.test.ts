@@ -122,7 +122,7 @@ async function answersAbout(fault, hidden: readonly string[], usesTls: boolean) 
     judged: usesTls ? [1, 2, 3] : [1],
     restarts: [],
     leaving: [],
-    newVoters: [],
+    joiningOrPromoted: [],
     signal,
   })
   return answers.filter(({ server }) => server === 1 || server === null)

@@ -38,8 +38,8 @@ test.each([
   ['restarts one of three that all differ', 'abc', [3], [], [], false],
   ['restarts a member that differs from one other', 'a-b', [3], [], [], false],
   ['relies on observers for a majority', 'abAA', [2], [], [], false],
-])('a change that %s', (_, letters, leaving, newVoters, differing, resolvesDivergence) => {
-  const answer = checkResultFor(comparisonOf(letters), { target, leaving, newVoters })
+])('a change that %s', (_, letters, leaving, joiningOrPromoted, differing, resolvesDivergence) => {
+  const answer = checkResultFor(comparisonOf(letters), { target, leaving, joiningOrPromoted })
   expect(answer).toMatchObject({ answer: 'no', differing, resolvesDivergence })
   expect(answer.detail).toContain('"zkops ensemble divergence --trees --connect zk1:2181"')
 })
@@ -49,7 +49,7 @@ test.each([
   ['aa-', 'unknown', 'cannot compare server 3: the server does not respond'],
   ['', 'unknown', 'there is only one member'],
 ])('members "%s" give %s', (letters, answer, detail) => {
-  const request = { target, leaving: [3], newVoters: [] }
+  const request = { target, leaving: [3], joiningOrPromoted: [] }
   expect(checkResultFor(comparisonOf(letters), request)).toEqual({
     answer,
     detail,
@@ -63,6 +63,6 @@ test('the gate reads small trees, and the servers that gain a vote do not count 
   vi.mocked(compareMembers).mockResolvedValue(comparison)
   const { members } = comparison
   const { signal } = new AbortController()
-  expect((await checkMemberData({ target, members, leaving: [], newVoters: [3], signal })).answer).toBe('no')
+  expect((await checkMemberData({ target, members, leaving: [], joiningOrPromoted: [3], signal })).answer).toBe('no')
   expect(compareMembers).toHaveBeenCalledWith(members, { target, depth: 'small-trees', joiners: [members[2]], signal })
 })

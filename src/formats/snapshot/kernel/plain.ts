@@ -140,8 +140,5 @@ function isConfig(bytes: Uint8Array, from: number, to: number): boolean {
 }
 
 function highest(initial: bigint | null, ...values: readonly bigint[]): bigint | null {
-  return values.reduce(
-    (maxLength: bigint | null, value) => (maxLength === null || value > maxLength ? value : maxLength),
-    initial,
-  )
+  return values.reduce((max: bigint | null, value) => (max === null || value > max ? value : max), initial)
 }

@@ -80,11 +80,11 @@ export class NodeSearch {
     if (expected && options.trusted) return true
     const more = (await input.peek(skip, END_BYTES + TRAILER_BYTES + 1)) !== undefined
     if (!more && expected) return true
-    const checksum = await input.peek(skip, END_BYTES + SNAPSHOT_CHECKSUM_BYTES)
-    if (checksum === undefined) return false
+    const peeked = await input.peek(skip, END_BYTES + SNAPSHOT_CHECKSUM_BYTES)
+    if (peeked === undefined) return false
     const isSlash = (position: number) =>
-      checksum.view.getUint32(position) === 1 && checksum.view.getUint8(position + 4) === SLASH
-    return isSlash(checksum.at) && isSlash(checksum.at + END_BYTES + 8)
+      peeked.view.getUint32(position) === 1 && peeked.view.getUint8(position + 4) === SLASH
+    return isSlash(peeked.at) && isSlash(peeked.at + END_BYTES + 8)
   }
 
   /** The path at the read position, or null if it is implausible. */

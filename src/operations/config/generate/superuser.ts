@@ -21,7 +21,7 @@ export interface SuperuserOptions {
 }
 
 /** If any option is set, reads the password from the file, ZKOPS_PASSWORD or a prompt. Throws `usage` or `input.*`. */
-export async function readSuperuser(options: SuperuserOptions, ask: SecretPrompt): Promise<Superuser | undefined> {
+export async function readSuperuser(options: SuperuserOptions, prompt: SecretPrompt): Promise<Superuser | undefined> {
   const { reconfig, user = 'super', file } = options
   if (!reconfig && options.user === undefined && file === undefined) return undefined
   if (!/^[\w.@-]+$/.test(user)) {
@@ -29,14 +29,14 @@ export async function readSuperuser(options: SuperuserOptions, ask: SecretPrompt
   }
   const { passwordIn } = await import('../../../ensemble/inventory/target.ts')
   const password =
-    file === undefined ? (process.env.ZKOPS_PASSWORD ?? (await promptAndConfirm(user, ask))) : passwordIn(file)
+    file === undefined ? (process.env.ZKOPS_PASSWORD ?? (await promptAndConfirm(user, prompt))) : passwordIn(file)
   if (password === '') throw new ZkopsError('usage', `the password of ${user} is empty`)
   return { user, password, file }
 }
 
-async function promptAndConfirm(user: string, ask: SecretPrompt): Promise<string> {
-  const password = await ask(`New password of ${user}: `)
-  if (password !== (await ask('Repeat the password: '))) throw new ZkopsError('usage', 'the passwords do not match')
+async function promptAndConfirm(user: string, prompt: SecretPrompt): Promise<string> {
+  const password = await prompt(`New password of ${user}: `)
+  if (password !== (await prompt('Repeat the password: '))) throw new ZkopsError('usage', 'the passwords do not match')
   return password
 }
 

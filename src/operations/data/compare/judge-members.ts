@@ -112,8 +112,8 @@ function best(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined
 
 export function electionOrder(a: ComparedDirectory, b: ComparedDirectory): number {
   // For a member that starts, currentEpoch.tmp replaces a currentEpoch that is below the epoch of the data.
-  const [left, chosen] = [a, b].map(({ currentEpoch, lastZxidEpoch }) => Math.max(currentEpoch ?? 0, lastZxidEpoch))
-  if (left !== chosen) return left! - chosen!
+  const [left, right] = [a, b].map(({ currentEpoch, lastZxidEpoch }) => Math.max(currentEpoch ?? 0, lastZxidEpoch))
+  if (left !== right) return left! - right!
   if (a.lastZxid !== b.lastZxid) return a.lastZxid > b.lastZxid ? 1 : -1
   return (a.myid ?? -1) - (b.myid ?? -1)
 }

@@ -72,7 +72,7 @@ export async function objectionsTo(
     members: servers,
     auth: access.auth,
     leaving: [],
-    newVoters: [],
+    joiningOrPromoted: [],
     signal: work.signal,
   })
   const objections = new Map<ObservedMember, Objection>()

@@ -16,7 +16,7 @@ import { quarantineStep, refusedTreatment, type Treated, type Work } from './tre
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
 export async function treatTruncate(examination: Examination, work: Work, directory: string): Promise<Treated> {
-  const { start, serverPaths: logPaths, settings } = examination
+  const { start, serverPaths, settings } = examination
   const cut = lastVerifiedZxid(start)
   const read = new Map((start.replayed?.logs ?? []).map((one) => [one.log.file, one]))
   const truncatedLogs: string[] = []
@@ -53,7 +53,7 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   const written = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
   const names = written.map(({ target }) => basename(target))
   const all = [...truncatedLogs, ...covered, ...droppedLogs, ...danglingLogs, ...copies.keys()]
-  const other = findNameConflict(names, all, logPaths.logs)
+  const other = findNameConflict(names, all, serverPaths.logs)
   if (other !== undefined) return nameTaken(other)
   const { runs, znodes } = await omittedRecords([...covered, ...touched].map(logFile), cut, work)
   const known = [
@@ -64,7 +64,7 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   ]
   return {
     steps: [
-      ...written.map((step) => ({ ...step, target: join(logPaths.logs, basename(step.target)) })),
+      ...written.map((step) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
       ...[...copies.keys()].map((file) =>
         quarantineStep(file, `a server would replay transactions after ${hex64(cut)} from this file`),
       ),
@@ -86,7 +86,7 @@ export async function treatTruncate(examination: Examination, work: Work, direct
       const output = join(stagingPath, 'logs')
       if (truncatedLogs.length > 0) await (await plan(truncatedLogs, output)).apply()
       return [
-        ...swapped(all, names, output, logPaths.logs),
+        ...swapped(all, names, output, serverPaths.logs),
         ...snapshots.map(({ file }): FileChange => ({ kind: 'remove', target: file })),
       ]
     },

@@ -30,7 +30,7 @@ export interface Treated {
   readonly mustStartCleanly: boolean
   /** The repair is useful even if other damage still prevents the start. */
   readonly mayLeaveDamage?: boolean
-  /** Whether `make` writes files. */
+  /** Whether `stageChanges` writes files. */
   readonly writes: boolean
   /** Checks again, just before data is discarded, that the other members have it. Returns the reason if not. */
   readonly stillSafe?: () => Promise<string | undefined>

@@ -22,7 +22,7 @@ export function quarantineOf({
   snapshot,
   compression,
   survey,
-  compressionDamage: compressed,
+  compressionDamage,
   checksums,
 }: Intact): readonly Quarantined[] {
   const { front, nodesAt, lost, trailer, bytes } = survey
@@ -39,7 +39,7 @@ export function quarantineOf({
   const decompressed = ranges.filter(({ from, to }) => to > from && (remainingBytes -= to - from) >= 0)
   return [
     ...decompressed.map(({ from, to }) => ({ from, to, compressed: false, name: fileName('bytes', from, to, name) })),
-    ...compressed
+    ...compressionDamage
       .filter(({ from, to }) => to > from)
       .map(({ from, to }) => ({ from, to, compressed: true, name: fileName('packed-bytes', from, to, name) })),
   ]

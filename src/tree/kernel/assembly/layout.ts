@@ -1,12 +1,12 @@
 /*
  * The znodes: one row each, and one open-addressed table from path to row.
  *
- *   row  = parent:4 hash2:4 name:4 acl:4 length:4 offset:4 place:4 state:4 digest:4 refs:4 next:4 previous:4 stat:60 name bytes
+ *   row  = parent:4 hash2:4 name:4 acl:4 length:4 offset:4 location:4 state:4 digest:4 refs:4 next:4 previous:4 stat:60 name bytes
  *   slot = hash1:4 row:4                                            row 0: empty
  *
  *   name      bits 0..28 its length, 29 NOT_ASCII (anywhere in the path), 30 EXCLUDED (below /zookeeper/), 31 GHOST
- *   length    of the value; -1 is null. The value stays in its file: `offset` and bits 0..7 of `place` are the
- *             position, bits 8..31 of `place` the number of the file
+ *   length    of the value; -1 is null. The value stays in its file: `offset` and bits 0..7 of `location` are the
+ *             position, bits 8..31 of `location` the number of the file
  *   state     CRC-32 register after path and value, so that a changed stat costs 60 bytes
  *   digest    the znode's part of the tree digest; 0 when EXCLUDED
  *   refs      rows that have this one as parent
