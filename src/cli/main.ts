@@ -25,7 +25,7 @@ export async function main(argv: readonly string[], root: string): Promise<void>
     // Without HOME, oclif and the AWS SDK look the user up, which fails for a container's arbitrary user id.
     process.env.HOME ||= (await import('../support/user.ts')).homeDirectory()
     const { globals, words } = splitGlobals(argv)
-    // The manifest also lists the commands, but is half a megabyte long.
+    // The manifest also lists the commands, but it is half a megabyte.
     const moduleOf = (id: string) => join(root, 'dist/commands', `${id.replaceAll(':', '/')}.js`)
     const { id, rest } = findCommand((id) => existsSync(moduleOf(id)), words)
     if (id === undefined || isHelp(rest)) {
@@ -53,7 +53,7 @@ export async function main(argv: readonly string[], root: string): Promise<void>
   }
 }
 
-/** Extracts the global flags that appear anywhere before the command's first own flag, even between its words. */
+/** Extracts global flags up to the first command-specific flag, including those between the command's words. */
 function splitGlobals(argv: readonly string[]): { globals: readonly string[]; words: readonly string[] } {
   const globals: string[] = []
   const words: string[] = []

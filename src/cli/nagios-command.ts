@@ -18,7 +18,7 @@ export function exitCodeOfStatus({ status, members }: Verdict, format: string): 
 
 /** A command that is also a Nagios plugin. With `--format nagios`, it reports errors in the plugin format. */
 export abstract class NagiosCommand extends ZkopsCommand {
-  // The manifest stops reading base classes at the first one without static properties of its own.
+  // The manifest generator stops at the first base class that declares no static properties.
   static override enableJsonFlag = true
 
   /** A plugin writes only to stdout, and reports every error as UNKNOWN, including invalid flags. */

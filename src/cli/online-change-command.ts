@@ -16,7 +16,7 @@ export type CheckedResult = (PlanResult | ChangeResult) & { readonly prechecks: 
 
 /** A command that changes a live ensemble. A failed check after the change gives exit code 1. */
 export abstract class OnlineChangeCommand extends ChangeCommand {
-  // The manifest reads only a command and its direct base class.
+  // The manifest generator reads only a command and its direct base class.
   static override enableJsonFlag = true
   static override baseFlags = ChangeCommand.baseFlags
 

@@ -1,4 +1,4 @@
-/* Finds secrets on the command line, so that no error prints them. Most are passed instead of a file name. */
+/* Finds secrets on the command line so that errors can redact them. Most are passed in place of a file name. */
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { SECRET_PARAMETER, SECRET_WORD } from '../support/secrets.ts'
@@ -21,10 +21,10 @@ const PASSWORD_FILE = /^--([\w-]+-)?password-file$/
 const KEY_FILE = /^(--(identity|jaas|(admin-)?(tls-key|client-config))|ZKOPS_BACKUP_IDENTITY)$/
 /** Flags of other tools. No zkops flag takes a secret, so these always cause a usage error. */
 const SECRET_FLAG = new RegExp(String.raw`^--?(?:[\w.-]*[.-])?(?:${SECRET_WORD}|auth|digest)$`, 'i')
-/** In these commands, a word that the parser does not expect is probably a part of a value or an ACL. */
+/** In these commands, an unexpected argument is probably part of a value or an ACL. */
 const TAKES_VALUES = /^znode:(create|set|setacl)$/
 
-/** These are recognized in any text, because they can also come from the inventory. Group 1 is the secret. */
+/** Patterns that are matched in any text, because secrets can also come from the inventory. Group 1 is the secret. */
 const KEY_SHAPES: readonly RegExp[] = [
   /(AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z-]{16,})/gi,
   /-----BEGIN [A-Z ]*PRIVATE KEY-----((?:[\w+/=\s:,]|\\[nr]|-(?!-))+)(?=-----END)/g,
@@ -42,7 +42,7 @@ const ARGUMENT_SHAPES: readonly RegExp[] = [
 const FILE_NAME = /^[\p{L}\d_.@~+/ -]+$/u
 const EXTENSION = /\.(txt|pw|pass|passwd|password|key|pem|conf|cfg|properties|jaas|age)$/
 
-/** A password can be any text, so it counts as a file name only if it clearly is one. */
+/** A password can be any string, so it is treated as a file name only if it clearly looks like one. */
 function isFileName(value: string, isPassword: boolean): boolean {
   if (existsSync(value)) return true
   if (!FILE_NAME.test(value) || /AGE-(SECRET|PLUGIN)|-----|[A-Za-z\d+]{32}/i.test(value)) return false
@@ -78,7 +78,7 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
-/** Also finds a secret that a message has quoted, or has resolved as a path. */
+/** Redacts secrets in a message, including their quoted forms and their forms resolved as paths. */
 export function withoutSecrets(message: string, secrets: readonly SecretArgument[]): string {
   let text = message
   for (const secret of secrets.toSorted((a, b) => b.text.length - a.text.length)) {
@@ -93,7 +93,7 @@ export function withoutSecrets(message: string, secrets: readonly SecretArgument
     .reduce((rest, key) => rest.replaceAll(key, HIDDEN), text)
 }
 
-/** Hides the words in an error of the argument parser, if they may be a password or parts of a value. */
+/** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
 export function withoutValues(message: string, { command = '', argv }: Invocation): string {
   if (!TAKES_VALUES.test(command) && !argv.some((word) => /^--(admin-)?auth-user\b/.test(word))) return message
   return message

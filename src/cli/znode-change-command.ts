@@ -4,13 +4,13 @@ import { ChangeCommand } from './change-command.ts'
 
 export type ZnodeChangeResult = (PlanResult | ChangeResult) & ZnodeChangeDetails
 
-/** A command that changes znodes. Its plan is preceded by the first writes and conflicts. */
+/** A command that changes znodes. It prints a preview of the first writes and conflicts before the plan. */
 export abstract class ZnodeChangeCommand extends ChangeCommand {
-  // The manifest reads only a command and its direct base class.
+  // The manifest generator reads only a command and its direct base class.
   static override enableJsonFlag = true
   static override baseFlags = ChangeCommand.baseFlags
 
-  /** `typed`: what the user has to type on a terminal. A failed check after the change gives exit code 1. */
+  /** `typed` is the text that the user must type to confirm. A failed check after the change gives exit code 1. */
   protected async applyPrepared(
     { change, details }: PreparedZnodes,
     flags: { readonly 'dry-run': boolean; readonly execute: boolean },

@@ -1,4 +1,4 @@
-/* Compares the configurations of two members by meaning. */
+/* Compares the configurations of two members semantically. */
 
 import type { Int } from '../support/json-types.ts'
 import { canonicalServer, type Ensemble, type ServerLine } from './ensemble.ts'

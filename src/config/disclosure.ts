@@ -44,7 +44,7 @@ export function isPublicProperty(name: string): boolean {
   return PUBLIC_PROPERTY.test(name) || isPublicSetting(name.replace(/^zookeeper\./, ''))
 }
 
-/** Returns a JVM argument, with its value replaced unless that is public. */
+/** Redacts the value of a JVM argument unless it is known to be public. */
 export function disclosedFlag(flag: string): string {
   const name = /^(?:-Xrun[^:=]*:|[^=]*=)/.exec(flag)?.[0]
   if (name === undefined || name === flag) return flag

@@ -42,6 +42,6 @@ function commentLines(bytes: Uint8Array, from: number, to: number): readonly str
   const lines = text.split(/\r\n|\r|\n/)
   if (lines.at(-1) === '') lines.pop()
   const trimmed = lines.map((line) => withoutBlanks(line).replace(/^[ \t\f]+/, ''))
-  // A lone backslash has no effect here, but it could have one in another position.
+  // A lone backslash has no effect here, but could act as a line continuation elsewhere.
   return trimmed.map((line) => (/^[#!]/.test(line) ? line : ''))
 }

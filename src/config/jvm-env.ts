@@ -69,7 +69,7 @@ export function isFlagKnown(env: JvmEnv | null, flag: string): boolean {
 
 /** Returns the shell line that adds flags when it is appended to `env.file`. */
 export function flagAssignment(env: JvmEnv | null, flags: string): string {
-  // Without a visible unit, Debian's package may be started by its init script or by zkServer.sh.
+  // If no systemd unit was found, Debian's package may be started by its init script or by zkServer.sh.
   const variables = env?.launcher === 'debian' ? ['JAVA_OPTS', 'SERVER_JVMFLAGS'] : ['SERVER_JVMFLAGS']
   return variables.map((variable) => `${variable}="$${variable} ${flags}"`).join('; ')
 }

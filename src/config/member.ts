@@ -1,4 +1,4 @@
-/* A member as its files describe it: settings with their source lines, JVM flags, and the membership. */
+/* The model of a member, built from its files: settings with their source lines, JVM flags, and the membership. */
 
 import { isSecretName } from '../support/secrets.ts'
 import type { Ensemble } from './ensemble.ts'

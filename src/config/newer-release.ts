@@ -1,4 +1,4 @@
-/* Selects the rules for a release that is newer than the known or the default one. Used only by read-only commands. */
+/* Selects the rules for a release newer than the known releases or the default. Used only by read-only commands. */
 import type { Finding } from '../support/finding.ts'
 import { versionOf } from '../support/version.ts'
 import { isReadBy, keySpec } from './keys/table.ts'

@@ -8,7 +8,7 @@ export function wildcardEntries({ servers }: Ensemble): readonly ServerLine[] {
   return [...servers.values()].filter(({ addresses }) => addresses.some(({ host }) => hostKind(host) === 'wildcard'))
 }
 
-/** Replaces wildcard hosts with the host in another member's list, or else in `listed`. Unknown ones stay. */
+/** Resolves wildcard hosts from the other members' lists, or else from `listed`. Unresolved ones are left unchanged. */
 export function withPeerHosts<T extends Ensemble>(
   ensemble: T,
   others: readonly Ensemble[],

@@ -10,7 +10,7 @@ export interface PurgeInterval {
   readonly effectiveMs: number
 }
 
-/** A number without a unit is hours. Throws what the server's parser throws. */
+/** The default unit is hours. Throws the same exceptions as the server's parser. */
 export function parsePurgeInterval(value: string): PurgeInterval {
   const suffix = value.at(-1)
   if (suffix === undefined) throw new JavaError('StringIndexOutOfBoundsException', 'String index out of range: -1')

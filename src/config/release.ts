@@ -12,10 +12,10 @@ export const NEWEST_RELEASE_LINE: ReleaseLine = RELEASE_LINES.at(-1)!
 /** The default release line. It is not tied to the newest one, so that the results of scripts stay stable. */
 export const DEFAULT_RELEASE_LINE: ReleaseLine = '3.9'
 
-/** The supported range, as messages state it. */
+/** The supported range, formatted for messages. */
 export const KNOWN_RELEASES: string = `${RELEASE_LINES[0]} to ${NEWEST_RELEASE_LINE}`
 
-/** `3.8.7` for `3.8`. */
+/** Returns the newest release of a release line, such as `3.8.7` for `3.8`. */
 export function newestOf(line: ReleaseLine): string {
   return `${line}.${NEWEST_PATCH[line]}`
 }

@@ -51,7 +51,7 @@ export function isAdminOptIn(release: Release): boolean {
   return isSince(release, '3.10.0')
 }
 
-/** The AdminServer keys that a member sets in its file or by flags, without admin.enableServer. */
+/** The AdminServer keys that a member sets in its file or by flags, except admin.enableServer. */
 export function adminSettings({ settings, flags }: Member): readonly string[] {
   const keys = [...settings.keys(), ...[...flags.keys()].map((flag) => flag.replace(/^zookeeper\./, ''))]
   return [...new Set(keys)].filter((key) => key.startsWith('admin.') && key !== 'admin.enableServer')

@@ -38,7 +38,7 @@ const JAVA_CLIENT = {
   }),
 }
 
-/** The credentials that consist of files only. */
+/** The JAAS, client properties and TLS flags, which supply credentials from files. */
 export const CREDENTIAL_FILES = { ...JAVA_CLIENT, ...TLS }
 
 /** Flags shared by all live commands: the target servers and the credentials. */
@@ -113,7 +113,7 @@ export function liveOptions(flags: LiveFlags) {
   }
 }
 
-/** Gives a session the password prompt and the abort signal. */
+/** Returns the password prompt and abort signal for a client session. */
 export function liveContext(signal: AbortSignal) {
   return { prompt: (question: string) => askSecret(question, signal), signal }
 }

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { type ParsedTime, parseTime } from '../../support/time.ts'
 import { parseTimeZone, type TimeZone } from '../../support/time-zone.ts'
 
-/** A timestamp, a Unix time, or an age that is counted back from now. Commands with one also take TIME_ZONE. */
+/** A timestamp, a Unix time, or an age relative to now. Commands that use this flag also take TIME_ZONE. */
 export const time = Flags.custom<ParsedTime>({
   helpValue: '<time>',
   parse: async (input, { argv }) => parseTime(input, startTimeMs(), timeZoneIn(argv)),
@@ -18,13 +18,13 @@ export const TIME_ZONE = {
 
 let startedMs: number | undefined
 
-/** All ages on one command line count back from the same time. */
+/** The reference time for all ages on the command line. */
 export function startTimeMs(): number {
   startedMs ??= Date.now()
   return startedMs
 }
 
-/** Reads `--time-zone` from the command line, because oclif parses each flag without the others. */
+/** Reads `--time-zone` from the command line, because oclif parses each flag in isolation. */
 export function timeZoneIn(argv: readonly string[]): TimeZone | undefined {
   for (const [i, word] of argv.entries()) {
     if (word === '--') break

@@ -44,7 +44,7 @@ export function parseTreePointInTime(input: string, nowMs: number, zone?: TimeZo
     return before ? { beforeZxid: value, hexReading } : { zxid: value, hexReading, unixMs: unixTimeMs(digits) }
   }
   const time = timeOf(text, nowMs, zone)
-  // An age in days is also valid hexadecimal. If it reaches back before 1970, as 10000001d does, it must be a zxid.
+  // An age in days is also valid hexadecimal. If it gives a time before 1970, as 10000001d does, it must be a zxid.
   const hexReading = /^\d{1,15}d$/i.test(text) ? BigInt(`0x${text}`) : undefined
   if (time !== undefined && (hexReading === undefined || time.timeMs >= 0)) {
     return { timeMs: time.timeMs, localMs: time.localMs, hexReading }

@@ -8,7 +8,7 @@ import { snapshotJuteMaxbuffer } from './snapshot.ts'
 import { TREE } from './tree.ts'
 import { RATE } from './znode.ts'
 
-/** Parses a path that a server accepts. Throws `usage`. */
+/** Parses a znode path and checks that a server would accept it. Throws `usage`. */
 export async function parseWritablePath(input: string): Promise<string> {
   const path = parseZnodePath(input)
   checkPath(path)

@@ -1,4 +1,4 @@
-/* Ends the process when its terminal may have been closed. */
+/* Exits the process safely even if its terminal has been closed. */
 import { fstatSync, writeSync } from 'node:fs'
 import { systemErrorCode } from '../../support/errors.ts'
 

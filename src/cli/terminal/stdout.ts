@@ -13,7 +13,7 @@ export interface Sink {
 }
 
 const BUFFER_BYTES = 1 << 20
-/** Copying a chunk of this size costs more than a system call of its own. */
+/** Chunks of at least this size bypass the buffer, because copying them costs more than an extra system call. */
 const DIRECT_BYTES = 1 << 17
 
 /**

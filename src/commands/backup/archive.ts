@@ -48,7 +48,7 @@ export default class BackupArchive extends StreamCommand {
     })(),
   }
 
-  /** The events only report the work, so archiving continues if nothing reads them. */
+  /** The output is only informational, so archiving continues if stdout is closed. */
   protected override endsWithReader = false
 
   async run(): Promise<void> {

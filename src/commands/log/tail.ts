@@ -68,7 +68,7 @@ export default class LogTail extends StreamCommand {
     const options = { location: logs.logPaths[0]!, lines: flags.lines, follow: flags.follow, filter, decode }
     for await (const part of tailLogs({ ...logs, ...options })) {
       if (part.kind === 'records') renderer.records(part)
-      // With --follow, the reader is waiting for each record. Otherwise the final flush is soon enough.
+      // With --follow, the reader is waiting for each record. Otherwise the final flush is sufficient.
       if (flags.follow || part.kind === 'note') this.output.flush()
       if (part.kind === 'note') {
         this.report(part.findings)

@@ -17,7 +17,7 @@ function readSettings(file: string): Buffer {
   return bytes
 }
 
-/** Java resolves a path against the working directory. If nothing is there, the directory of `file` is tried. */
+/** Resolves a path against the working directory, as Java does, and falls back to the directory of `file`. */
 export function resolveFrom(file: string, path: string): string {
   const siblingPath = resolve(dirname(file), path)
   return !existsSync(path) && existsSync(siblingPath) ? siblingPath : path

@@ -1,4 +1,4 @@
-/* The login that a section of a JAAS file describes. */
+/* Extracts the login from a section of a JAAS file. */
 import { ZkopsError } from '../../support/errors.ts'
 import { type JaasModule, parseJaas } from '../java/jaas.ts'
 
@@ -78,7 +78,7 @@ function expanded(
   return value.replace(/\$\{([^{}]{1,200})\}/g, (_, name: string) => {
     const replacement = properties.get(name)
     if (replacement !== undefined) return replacement
-    // The name is not repeated, because it may be part of a password.
+    // The error omits the name, because it may be part of a password.
     throw invalid(`refers to an unknown Java system property in ${key}`, 'Replace the reference with its value.')
   })
 }

@@ -106,7 +106,7 @@ function tlsOf(properties: Properties): JavaTls | null {
   if (switches.includes(false) && hasStore) {
     properties.warnings.push(`${file} switches TLS off, so its key and trust stores are not used.`)
   }
-  // The switch is often a JVM flag instead, so stores alone must not lead to a plaintext connection.
+  // TLS is often enabled by a JVM flag instead, so a configured store implies TLS.
   if (!(switches.includes(true) || (hasStore && !switches.includes(false)))) return null
   if (revocation.length > 0) {
     properties.warnings.push(`zkops does not check certificate revocation (${SSL}${revocation[0]} in ${file}).`)

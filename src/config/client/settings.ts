@@ -2,7 +2,7 @@
 
 export interface StoreFile {
   readonly file: string
-  /** Functions keep secrets out of serialized objects. They return null if no password is set, and throw `input.*`. */
+  /** These are functions so that secrets are never serialized. They return null if unset, and throw `input.*`. */
   readonly password: () => string | null
   readonly keyPassword: () => string | null
   /** The properties file that refers to the store. */

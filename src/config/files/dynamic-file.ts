@@ -1,4 +1,4 @@
-/* Lint of a dynamic configuration file that is passed without its zoo.cfg. */
+/* Lints a dynamic configuration file that is passed without its zoo.cfg. */
 import { basename } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
 import { parseProperties } from '../java/properties.ts'

@@ -33,7 +33,7 @@ function* zooCfgs(root: string, directory: string, depth: number): Generator<str
     if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
   if (depth === 0) return
   for (const entry of entries) {
-    // A mounted ConfigMap keeps a second copy of its files in such a directory.
+    // A mounted ConfigMap keeps a second copy of its files in a directory whose name starts with "..".
     if (entry.name.startsWith('..')) continue
     // Symbolic links to directories are not followed, because they could form a cycle.
     if (entry.isDirectory()) yield* zooCfgs(root, join(directory, entry.name), depth - 1)

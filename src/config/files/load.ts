@@ -1,4 +1,4 @@
-/* Loads a configuration file with its myid, dynamic file and java.env, or with the copies of them next to it. */
+/* Loads a configuration file with its myid, dynamic file and java.env, falling back to copies in its directory. */
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
@@ -66,7 +66,7 @@ export function loadMember(
 
 const NO_ADJACENT_FILES = { pathOverrides: new Map<string, string>(), findings: [] as readonly Finding[] }
 
-/** Finds files next to zoo.cfg that replace those of another machine, as in the output of `config generate`. */
+/** Finds files next to zoo.cfg that stand in for paths on another machine, as in the output of `config generate`. */
 function adjacentFiles(
   file: string,
   dataDir: string | undefined,

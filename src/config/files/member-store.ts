@@ -34,7 +34,7 @@ export function storesOf(member: Member): readonly MemberStore[] {
   )
 }
 
-/** Also returns the key store for outgoing quorum connections of 3.10, whose certificate expires separately. */
+/** Like `storesOf`, plus the 3.10 key store for outgoing quorum connections, whose certificate expires separately. */
 export function expiringStoresOf(member: Member): readonly MemberStore[] {
   const name = 'ssl.quorum.client.keyStore'
   const location = settingOf(member, `${name}.location`)

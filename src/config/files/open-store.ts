@@ -27,7 +27,7 @@ export type OpenedStore =
 interface StoreFailure {
   readonly state: 'password' | 'damaged' | 'unknown'
   readonly why: string
-  /** An instruction, to which the caller appends the path of the store. */
+  /** A remedy. The caller appends the path of the store. */
   readonly hint?: string
 }
 

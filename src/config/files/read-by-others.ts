@@ -3,7 +3,7 @@ import type { Member } from '../member.ts'
 
 const OTHERS_READ = 0o004
 
-/** Whether every user of this machine can read the file. */
+/** Whether the file is world-readable. */
 export function isReadByOthers(file: string): boolean {
   try {
     const stat = statSync(file)
@@ -13,7 +13,7 @@ export function isReadByOthers(file: string): boolean {
   }
 }
 
-/** Returns the mode that keeps copies of a member's private files private, or undefined for the default mode. */
+/** Returns the mode for copies of a member's files: 0600 if any is private, or undefined for the default mode. */
 export function modeLike({ file, jvm }: Member): number | undefined {
   const sources = [file, ...(jvm?.files ?? [])]
   return sources.every((one) => !existsSync(one) || isReadByOthers(one)) ? undefined : 0o600

@@ -1,4 +1,4 @@
-/* Gives the model of the server's parser access to this machine's files and resolver. */
+/* Provides local file access and name resolution to the emulation of the server's parser. */
 
 import { accessSync, closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'

@@ -21,7 +21,7 @@ export interface Connect {
 export function parseConnect(input: string): Connect {
   const [, scheme, text = ''] = /^(?:(\w+):\/\/)?(.*)$/s.exec(input.trim())!
   if (/^[^/]*@/.test(text)) {
-    // The input is not repeated, because it contains a password.
+    // The error omits the input, because it contains a password.
     throw new ZkopsError('usage', 'invalid connect string: credentials are not accepted before the host', {
       hint: 'Pass --auth-user, and the password in ZKOPS_PASSWORD or --password-file.',
     })

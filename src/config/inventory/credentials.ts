@@ -1,4 +1,4 @@
-/* Combines the credentials of flags, the environment, client properties and the inventory, in that order. */
+/* Resolves credentials from flags, the environment, client properties and the inventory, in order of precedence. */
 import { ZkopsError } from '../../support/errors.ts'
 import { type ClientConfig, DEFAULT_SASL, type SaslSettings } from '../client/settings.ts'
 import type { InventoryAuth, InventoryEnsemble, TlsFiles } from './inventory.ts'
@@ -34,7 +34,7 @@ export interface Credentials {
   readonly admin?: TargetAdmin | undefined
 }
 
-/** The flags of one port. */
+/** The credential flags for either the client port or the AdminServer port. */
 export interface PortOptions {
   readonly authUser?: string | undefined
   readonly authScheme?: string | undefined
@@ -60,7 +60,7 @@ export interface ClientConfigs {
 export type StoredCredentials = Pick<InventoryEnsemble, 'auth' | 'tls' | 'jaas' | 'clientConfig' | 'admin'>
 
 interface Port {
-  /** The start of the flag names. */
+  /** The prefix of the flag names. */
   readonly prefix: '--' | '--admin-'
   readonly variable: string
 }
@@ -131,7 +131,7 @@ function authOf(
     const flag = passwordFile === undefined ? 'auth-scheme' : 'password-file'
     throw new ZkopsError('usage', `${prefix}${flag} needs ${prefix}auth-user`)
   }
-  // The inventory's password belongs to the inventory's user.
+  // The inventory's password applies only if the user is the one in the inventory.
   const own = stored?.user === user ? stored : null
   const password = sourceOf(own, passwordFile, environment[variable] === undefined ? undefined : variable)
   return { scheme: authScheme ?? own?.scheme ?? 'digest', user, password }

@@ -47,7 +47,7 @@ export interface InventoryServer {
   readonly dataDir: string | null
   readonly dataLogDir: string | null
   readonly config: string | null
-  /** Replaces the search for the server's logs: path patterns, `journal:UNIT` or `container`. */
+  /** Overrides log discovery for the server: path patterns, `journal:UNIT` or `container`. */
   readonly logs?: readonly string[]
   /** `pod` and `ordinal` are present if the inventory sets them or `exec` uses them. */
   readonly pod?: string | null

@@ -16,7 +16,7 @@ export interface KnownEnsemble {
   readonly servers: readonly InventoryServer[]
   /** False if `connect` points to an ensemble that does not report its members. */
   readonly standalone?: boolean
-  /** The servers are fully known, so a null client port means that there is none. */
+  /** True if the server data is complete, so a null client port means "none" rather than "unknown". */
   readonly exact?: boolean
   /** Fields to set on the ensemble, such as `exec`. */
   readonly fields?: Readonly<Record<string, unknown>>
@@ -41,7 +41,7 @@ export function mergedInventory(text: string, { document, value }: YamlText, kno
   }
   const [only, ...others] = Object.keys(ensembles)
   putEnsemble(document, ensembles[known.name], known)
-  // Commands without --ensemble must still select the ensemble that was the only one until now.
+  // Make the former sole ensemble the default, so that commands without --ensemble still select it.
   if (defaultName === undefined && only !== undefined && others.length === 0 && only !== known.name) {
     document.set('default', only)
   }

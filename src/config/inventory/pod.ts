@@ -19,7 +19,7 @@ export function podOfHost(host: string, all: readonly PodFields[]): string | und
   return inStatefulSet ? /^[^.]+-\d+(?=\.|$)/.exec(host)?.[0] : undefined
 }
 
-/** Uses the given fields, then the host name, then the naming of the generated manifests. */
+/** Uses explicit fields first, then the host name, then the naming convention of the generated manifests. */
 export function podOf(own: PodFields, all: readonly PodFields[], ensemble: string | null): Pod {
   const fromHost = podOfHost(own.host, all)
   const given = own.pod?.replaceAll('{id}', String(own.id))

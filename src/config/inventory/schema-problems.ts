@@ -13,7 +13,7 @@ const TYPE_WORDS = {
 }
 type TypeName = keyof typeof TYPE_WORDS
 
-/** The keywords that messages and normalization read. */
+/** The schema keywords that are used for error messages and normalization. */
 export interface FileSchema {
   readonly type?: TypeName | readonly TypeName[]
   readonly enum?: readonly string[]
@@ -30,7 +30,7 @@ export interface SchemaProblem {
   /** `unknown`: a field that the schema does not have. It has no effect, whereas the other kinds are errors. */
   readonly kind: 'unknown' | 'missing' | 'wrong'
   readonly path: readonly (string | number)[]
-  /** The fault, without the path. */
+  /** The error message, without the path. */
   readonly message: string
   /** The field that was probably meant. */
   readonly suggestedField?: string | undefined

@@ -59,7 +59,7 @@ export function readYaml(source: string): YamlText | YamlError {
   }
 }
 
-/** Names leftovers from copying out of a web page, which the parser's own message does not mention. */
+/** Detects artifacts of pasting from a web page, which the parser's error message does not identify. */
 function pasteError(text: string): YamlError | undefined {
   for (const [i, line] of text.split('\n').entries()) {
     if (line.startsWith('```')) return { error: 'a Markdown code fence is not YAML; remove it', line: i + 1 }

@@ -69,7 +69,7 @@ export function lastEntries(file: PropertiesFile): Map<string, PropertyEntry> {
 function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
   const latin1 = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
   const end = bytes.length
-  // Collect pieces, because a string that grows and shrinks would be copied each time.
+  // Collect pieces in an array, because appending to and trimming a string would copy it each time.
   let pieces: string[] = []
   let size = 0
   let line = 1

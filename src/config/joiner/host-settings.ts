@@ -1,4 +1,4 @@
-/* Settings that name the host of the member whose configuration is copied, and are therefore wrong on another host. */
+/* Finds settings that refer to the source member's host, and would therefore be wrong on the new member. */
 import type { Finding } from '../../support/finding.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { isSecretName } from '../../support/secrets.ts'
@@ -13,7 +13,7 @@ const BIND_KEYS = ['admin.serverAddress', 'secureClientPortAddress', 'metricsPro
 const isPortable = (host: string): boolean =>
   hostKind(host) === 'wildcard' || ['', 'localhost', '127.0.0.1', normalizeHost('::1')].includes(normalizeHost(host))
 
-/** The source's own entry, or all entries if its id is unknown. */
+/** Returns the server entry of the source member, or all entries if its id is unknown. */
 function sourceEntries(base: Member): readonly ServerLine[] {
   const own = base.ensemble.servers.get(memberId(base) ?? -1n)
   return own === undefined ? [...base.ensemble.servers.values()] : [own]
@@ -25,7 +25,7 @@ const peerHosts = (base: Member): readonly string[] =>
 const clientHost = (base: Member): string | undefined =>
   settingOf(base, 'clientPortAddress')?.value ?? sourceEntries(base)[0]?.client?.host
 
-/** Returns the client address that mirrors the source's on `host`: null if it has only TLS, undefined if it has none. */
+/** Derives a client address on `host` from the source member. Null if that is TLS-only, undefined if it has none. */
 export function clientAddressLike(base: Member, host: string): string | null | undefined {
   const port = settingOf(base, 'clientPort')?.value ?? sourceEntries(base)[0]?.client?.port.toString()
   if (port === undefined) return settingOf(base, 'secureClientPort') === undefined ? undefined : null

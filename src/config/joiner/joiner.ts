@@ -6,7 +6,7 @@
  *               empty servers that list each other could outvote the servers that have the data.
  *   observers   list the current members and all joining observers. Any number can join at once.
  *
- * In 3.6 and later, db.autocreate=false (without an `initialize` file) also prevents voting before it has data.
+ * In 3.6 and later, db.autocreate=false (without an `initialize` file) also stops an empty joiner from voting.
  */
 
 import { readEnsemble, type ServerLine } from '../ensemble.ts'
@@ -131,7 +131,7 @@ function companionFiles({ base, release, companions }: JoinerInputs): readonly J
   return [{ name, bytes: Buffer.concat([old, Buffer.from(flag)]) }, ...companions.filter((file) => file.name !== name)]
 }
 
-/** Completes an entry. Without a client address it gets one like `base`, or none if `base` accepts only TLS. */
+/** Completes an entry. A missing client address is derived from `base`, or omitted if `base` accepts only TLS. */
 export function joinerLike(id: bigint, given: string, base: Member): Joiner | undefined {
   const plain = joinerOf(id, fullLine(given))
   if (plain === undefined || given.includes(';')) return plain

@@ -1,4 +1,4 @@
-/* The reasons to refuse a requested joiner. */
+/* Checks whether a requested joiner must be refused. */
 
 import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'

@@ -64,7 +64,7 @@ const PASSED = keySpecs(
   ],
 )
 
-/** A store that replaces the common one for one direction. */
+/** Returns the keys of a store that overrides the common store for either incoming or outgoing connections. */
 function separateStore(name: string, description: string): readonly KeyRow[] {
   return [
     [`${name}.location`, 'path', null, '3.10.0', `The ${description} (default: the common store).`],

@@ -5,7 +5,7 @@ import type { Diagnostic } from './shell.ts'
 export interface JvmFlag {
   readonly value: string
   readonly line: number
-  /** Present when the flag is set in another file than the main one. */
+  /** Present if the flag is set in a file other than the main one. */
   readonly file?: string
 }
 
@@ -75,7 +75,7 @@ export function interpretFlags(mainFile: string, fields: readonly Field[]): JvmF
   return { properties, heapBytes, startHeapBytes, directBytes, others, unknown, fatal }
 }
 
-/** Returns a property or size flag up to its value. */
+/** Returns the part of a property or size flag that precedes its value. */
 function nameOf({ prefix, text }: Field): string | undefined {
   const size = SIZE_FLAG.exec(prefix)?.[0]
   if (size !== undefined) return ALIASES[size] ?? size

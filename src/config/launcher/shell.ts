@@ -15,7 +15,7 @@ export interface Diagnostic extends SourceLine {
   readonly message: string
 }
 
-/** Bounds the characters that expansions copy, because a variable can double on every line. */
+/** Limits the total characters copied by expansions, because a variable can double in size on every line. */
 const EXPANSION_BUDGET = 2 ** 20
 const DECLARATIONS = ['export', 'declare', 'typeset', 'readonly', 'local']
 const OPAQUE_COMMANDS = ['.', 'source', 'eval', 'read', 'mapfile', 'let']
@@ -137,7 +137,7 @@ export class Shell {
   }
 }
 
-/** Merges the values before and after a conditional assignment. Only what both contain stays certain. */
+/** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
 function eitherValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
   const [old, kept] = [new Set(before), new Set(after)]
   const dropped = before.filter((fragment) => !kept.has(fragment)).map(conditional)

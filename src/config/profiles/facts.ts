@@ -1,4 +1,4 @@
-/* Facts about the machine and the load. An unknown fact is null, and the profile's figure is used instead. */
+/* Facts about the machine and the load. An unknown fact is null, and the profile's value is used instead. */
 export const LOG_DEVICES = ['ssd', 'nvme', 'hdd', 'shared', 'network'] as const
 
 export type LogDevice = (typeof LOG_DEVICES)[number]

@@ -1,15 +1,15 @@
 /*
  * The formulas for generated values.
  *
- *   tree        data + 350 B x znodes + 50 B x ephemerals; without a count a znode has 260 B of path and data
+ *   tree        data + 350 B x znodes + 50 B x ephemerals; if the znode count is unknown, 260 B of path and data each
  *   live        tree + 100 B x watches + 1 KB x sessions, at least 100 MB, for sessions, requests and caches
- *   heap        2 x live, at least 1 GB; without a data size a share of the memory, up to 8 GB; at most 3/4 of the
- *               memory, and small enough to leave space for direct memory and the JVM itself
+ *   heap        2 x live, at least 1 GB; if the data size is unknown, a share of the memory, up to 8 GB; at most 3/4 of
+ *               the memory, and small enough to leave space for direct memory and the JVM itself
  *   JVM         512 MB, at most half of the memory
  *   direct      the profile's value, at most half of the memory that remains after the JVM overhead
  *   snapshot    data + 76 B x znodes
  *   initLimit   3 x (snapshot over 1 Gb/s + snapshot to disk at 80 MB/s + 300000 znodes/s)
- *   log file    3/4 of snapCount transactions, in steps of preAllocSize; a transaction has 400 B unless it is known
+ *   log file    3/4 of snapCount transactions, in steps of preAllocSize; the default transaction size is 400 B
  *   log space   transactions between purges + a log file for each kept snapshot and one more + preAllocSize
  */
 import { ZkopsError } from '../../support/errors.ts'
@@ -155,7 +155,7 @@ export function heapBoundLimit(heapBytes: number, defaultValue: number): SizedVa
   }
 }
 
-/** Raises snapCount above 1000 writes per second, so that snapshots are not taken back to back. */
+/** Raises snapCount if there are more than 1000 writes per second, so that snapshots are not taken back to back. */
 export function snapCount(base: string, { writesPerSecond }: SizingFacts): SizedValue | undefined {
   if (writesPerSecond === null) return undefined
   const value = writesPerSecond > 1000 ? Math.max(500_000, Number(base)) : Number(base)
@@ -176,7 +176,7 @@ export function syncLimit(base: string, tickTime: number, { roundTripMs }: Sizin
   return { value: ticks, why }
 }
 
-/** Allows twice the number of all sessions on one server. Returns undefined if the profile's limit suffices. */
+/** Lets one server hold twice the total session count. Returns undefined if the profile's limit suffices. */
 export function connectionLimit(base: string, { sessions }: SizingFacts): SizedValue | undefined {
   const limit = Number(base)
   if (sessions === null || limit === 0 || 2 * sessions <= limit) return undefined

@@ -20,7 +20,7 @@ export const rule = memberRule(
     const startMib = Math.ceil((jvm.startHeapBytes ?? 0) / 2 ** 20)
     const fails = hasDefault && startMib > 1000
     const fallback = hasDefault ? 'zkEnv.sh defaults to 1000 MB' : 'Java defaults to a quarter of the memory'
-    // The launcher's -Xmx takes precedence over flags that size the heap by the memory.
+    // The launcher's -Xmx takes precedence over flags that size the heap relative to the memory.
     const relative = jvm.others.findLast((flag) => /^-XX:MaxRAM(?:Percentage|Fraction)=[\d.]+$/.test(flag))
     const overridden = hasDefault && relative !== undefined ? ` and overrides ${relative}` : ''
     const size = `${Math.max(startMib, 1024)}m`

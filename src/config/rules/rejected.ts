@@ -38,7 +38,7 @@ export const rule = filesRule(
   },
 )
 
-/** Names the causes that the server's own message does not reveal. */
+/** Returns a remedy for causes that are not obvious from the server's error message. */
 function remedyFor(member: Member, serverError: string): string | undefined {
   const settings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
   const servers = settings.filter(({ key }) => key.startsWith('server.'))

@@ -21,7 +21,7 @@ export function byLevel(a: Finding, b: Finding): number {
 
 export interface LintContext {
   readonly release: Release
-  /** The release includes a patch number, so problems of that particular release apply. */
+  /** True if the release includes a patch number, so that rules for specific releases apply. */
   readonly exactRelease: boolean
   /** The members whose files could be read. */
   readonly members: readonly Member[]

@@ -31,7 +31,7 @@ export const rule = memberRule(
   },
 )
 
-/** Returns the key that the server reads a setting as, which depends on whether it is a flag or a file entry. */
+/** Returns the spec that applies to a setting, which depends on whether it is a JVM flag or a file entry. */
 function specOf(setting: Setting, flags: ReadonlyMap<string, Setting>): KeySpec | undefined {
   if (flags.get(setting.key) !== setting) {
     const spec = keySpec(setting.key)
