@@ -34,7 +34,7 @@ export interface QuorumPlan {
   readonly empty: readonly number[]
   /** The number of simultaneous failures to tolerate (default: 1, or 0 if the initial ensemble tolerates none). */
   readonly failures?: number | undefined
-  /** A failed member comes back with an empty disk. */
+  /** Whether a failed member comes back with an empty disk. */
   readonly emptyReturns: boolean
 }
 
@@ -50,7 +50,7 @@ export interface Counterexample {
   readonly away: readonly number[]
   /** The members whose loss causes the failure. */
   readonly lost: readonly number[]
-  /** The membership that has no quorum, or that elects a leader without the writes. */
+  /** The membership that has no quorum, or that elects a leader which lacks acknowledged writes. */
   readonly membership: Membership
   /** These three lists contain only voters of `membership`. */
   readonly down: readonly number[]

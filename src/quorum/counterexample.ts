@@ -4,7 +4,7 @@ import { type Membership, votersOf } from './quorum.ts'
 
 export type Names = (id: number) => string
 
-/** One sentence without its full stop. */
+/** Returns one sentence, without a trailing period. */
 export function counterexampleText(example: Counterexample, names: Names): string {
   const { kind, step, phase, lost, membership, quorums, old } = example
   const when = whenText(step, phase, all(example.away, names))
@@ -80,7 +80,7 @@ function absences({ down, behind, empty, observing, lost }: Counterexample, name
   ]
 }
 
-/** `zk1, zk2 and zk3` */
+/** Formats a list such as `zk1, zk2 and zk3`. */
 function all(ids: readonly number[], names: Names): string {
   const texts = ids.map(names)
   return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`

@@ -7,11 +7,11 @@ import { oneByOne } from './one-by-one.ts'
 import { type Membership, type Role, votersOf } from './quorum.ts'
 
 export interface RollingChange {
-  /** The list that the members run with. */
+  /** The server list that the members currently use. */
   readonly from: Membership
-  /** The list that they will read at their next start. */
+  /** The server list that the members will read at their next start. */
   readonly to: Membership
-  /** Further lists that some members run with, for example after an unfinished rollout. */
+  /** Other lists that some members use, for example after an unfinished rollout. */
   readonly alsoRunning?: readonly Membership[]
   readonly leader?: number | undefined
   /** Members that stay down throughout. They affect only `outage`. */
@@ -27,7 +27,7 @@ export type RollingVerdict =
   | {
       readonly safe: true
       readonly order: readonly RolloutStep[]
-      /** A state of the rollout without a quorum. Clients wait in it, but no write is lost. */
+      /** A state of the rollout that has no quorum, if any. Clients are blocked during it, but no write is lost. */
       readonly outage: Counterexample | null
     }
   | {
@@ -38,7 +38,7 @@ export type RollingVerdict =
       readonly lists: readonly Membership[] | null
     }
 
-/** Judges a rolling change. Addresses are not compared. Throws `usage` for more voters than can be checked. */
+/** Checks a rolling change for safety. Addresses are not compared. Throws `usage` if there are too many voters. */
 export function judgeRollingChange(change: RollingChange): RollingVerdict {
   const { from, to, alsoRunning = [], down = [] } = change
   const counterexample = [from, ...alsoRunning].map((list) => split(list, to)).find((found) => found !== null)
@@ -56,15 +56,15 @@ function firstFault(from: Membership, steps: readonly Step[], down: readonly num
   return checkPlan({ from, steps, down, behind: [], empty: [], failures: 0, emptyReturns: false }).counterexample
 }
 
-/** Two quorums without a common member while both lists are in use, or null. Throws `usage` for too many voters. */
+/** Finds two disjoint quorums while both lists are in use, or returns null. Throws `usage` for too many voters. */
 export function split(from: Membership, to: Membership): Counterexample | null {
   const fault = firstFault(from, [{ kind: 'files', to }])
   return fault?.kind === 'two-leaders' ? fault : null
 }
 
 /**
- * A member follows only a leader that votes in its own list. So the leader restarts last, when all others have the new
- * list, unless it loses its vote: then it goes first. Other leaving members stop last, because the old list counts them.
+ * A member follows only a leader that is a voter in its own list. The leader therefore restarts last, once all others
+ * have the new list, or first if it loses its vote. Other departing members stop last, as the old list counts them.
  */
 function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
   const ids = [...new Set([...from.servers.keys(), ...to.servers.keys()])].sort((a, b) => b - a)
@@ -82,7 +82,7 @@ function rolloutOrder({ from, to, leader }: RollingChange): RolloutStep[] {
   return steps.sort((a, b) => rank(a) - rank(b))
 }
 
-/** Changes one voter at a time, in the order of a StatefulSet. Changes that affect only observers join the next list. */
+/** Changes one voter at a time, in StatefulSet order. Observer-only changes are merged into the next list. */
 function safeLists(from: Membership, to: Membership): Membership[] | null {
   const lists: Membership[] = []
   const voters = (list: Membership): string => [...votersOf(list)].sort((a, b) => a - b).join()

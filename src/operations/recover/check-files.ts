@@ -1,6 +1,6 @@
 /*
- * `recover verify` before the start: predicts how servers will load the new members' directories. Each is checked file
- * by file as a server would, and all must have the same membership, tree and raised epoch.
+ * `recover verify` before startup: predicts how servers will load the new members' directories. Each is checked file by
+ * file as a server would read it, and all must have the same membership, tree and raised epoch.
  */
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -29,7 +29,7 @@ export interface MembersOptions {
 
 export interface WantedMembers {
   readonly base: Member
-  /** No survivor's settings are known. */
+  /** True if no survivor's zoo.cfg was supplied, so minimal settings are used. */
   readonly plain: boolean
   readonly members: readonly NewMember[]
   readonly joiners: readonly Joiner[]
@@ -73,7 +73,7 @@ export function wantedMembers({ from, servers, inventory, ensemble }: MembersOpt
   }
 }
 
-/** The client address defaults to that of a survivor, and is never plaintext if the survivor's was not. */
+/** The client address defaults to that of a survivor. If the survivor has no plaintext port, none is added. */
 function joinerFor(member: NewMember, given: string, base: Member): Joiner {
   const { id, line, value, onHost } = member
   const derived = given.includes(';') ? undefined : joinerLike(id, given, base)
@@ -101,7 +101,7 @@ export function generateMembers(
     const logs = given.dataLogDir ?? settingOf(base, 'dataLogDir')?.value
     const logDir = paths.logDir ?? (logs === undefined ? undefined : perMember(logs))
     const confDir = paths.confDir ?? perMember(given.confDir)
-    // Naming the port enables the AdminServer where it is off by default.
+    // Setting the port enables the AdminServer in releases where it is off by default.
     const namesPort = onHost !== null || (plain && isAdminOptIn(release))
     const admin = adminPort ?? (namesPort ? Number(adminPortOf(base)) + (onHost ?? 0) : undefined)
     const inputs = { base, release, present: groups, joiners, companions, layout } as const

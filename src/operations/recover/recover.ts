@@ -80,7 +80,7 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
   )
   const tree = await draftTree({ ...options, ...input, zookeeper, until: {}, compression: 'none' })
   const old = await oldMembers(tree.content, wanted.base.ensemble, survivors, options.signal)
-  // That znode exists since 3.5.
+  // /zookeeper/config was added in 3.5, so a tree without it is from 3.4.
   const release = releaseFor(zookeeper ?? (tree.content.tree.lookup('/zookeeper/config') ? undefined : '3.4'))
   const { generated, refused: rejected } = generateMembers(wanted, release, options, tree.required)
   const epoch = raisedEpoch(survivors.knownEpoch, options.epoch)

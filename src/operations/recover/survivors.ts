@@ -24,7 +24,7 @@ export interface SurvivorOptions extends EpochOptions {
 }
 
 type DroppedRange = Pick<CompareDataResult['only'][number], 'where' | 'fromZxid' | 'toZxid' | 'records'> & {
-  /** This directory continues past the end of the authoritative one, and is damaged later. */
+  /** True if this directory extends past the end of the authoritative one but is damaged further on. */
   readonly extendsFurther: boolean
 }
 
@@ -89,7 +89,7 @@ function highestEpochOf(member: MemberEpochs): bigint {
   return [accepted, currentTmp].reduce((max, epoch) => maxOf(max, numberIn(epoch) ?? 0n), highestOf(member))
 }
 
-/** The transactions that are missing from the history of `truth`. Those before its first log are in its snapshot. */
+/** The transactions missing from the `authoritative` history. Those before its first log are in its snapshot. */
 function droppedRangesOf({ only, directories }: CompareDataResult, authoritative: string): readonly DroppedRange[] {
   const missing = only.filter(
     ({ lacking, kind }) => lacking === authoritative && ['behind', 'branch', 'hole'].includes(kind),
@@ -123,7 +123,7 @@ function undecided({ why, directories }: CompareDataResult): Refusal {
   }
 }
 
-/** A forgotten separate log directory would silently lose everything since the last snapshot. */
+/** Refuses a survivor without logs: omitting a separate log directory would lose all writes since the snapshot. */
 function withoutLogs({ location, reach }: MemberEpochs): Refusal | null {
   if (reach.logs.length > 0) return null
   const since = `everything since ${reach.snapshot?.file ?? 'the first transaction'} may be missing`

@@ -35,7 +35,7 @@ import { verifyRoll } from './verify.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
 
-/** An observation may miss a member that is busy. */
+/** How long to wait for the gates to open, because a single poll may miss a busy member. */
 const GATE_WAIT_MS = 5000
 const POLL_MS = 500
 

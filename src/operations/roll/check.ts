@@ -31,7 +31,7 @@ export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
 /** The refusals that failed handshakes can cause, because the affected members are running but not serving. */
 const STRANDED = ['refused.degraded', 'refused.no-leader']
 
-/** `steps` are the remaining ones, in order. */
+/** `steps` lists the remaining steps in order. */
 export async function checkRoll(
   steps: readonly RollStep[],
   { surveys, pending, unhealthy }: RollEvidence,

@@ -33,7 +33,7 @@ export interface ConfigDiff {
 export function diffOf({ id, file, before, after, pending }: MemberDraft, release: Release): ConfigDiff {
   const current = pending === undefined || Buffer.compare(pending, after) === 0 ? before : pending
   const [old, now] = [parseProperties(current), parseProperties(after)]
-  // A dynamic file is not replaced, and its path may mean another file on this machine.
+  // The dynamic file is ignored: it is not replaced, and its path may refer to a different file on this machine.
   const [from, to] = [current, after].map((bytes) => ({ ...loadMember(file, bytes).member, dynamic: null }))
   const settings = compareMembers(from!, to!, release).map(({ key, a, b }): SettingChange => {
     const [before = null, after = null] = [a, b].map(({ file, value }) => file && shownLines([value!])[0])

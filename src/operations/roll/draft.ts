@@ -17,13 +17,13 @@ export interface MemberDraft {
   readonly file: string
   readonly before: Uint8Array
   readonly after: Uint8Array
-  /** The file on disk, if a failed roll left one that the member does not run with. */
+  /** The file on disk, if a failed roll installed one that the member has not loaded. */
   readonly pending?: Uint8Array
 }
 
 export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember => members.find((one) => one.id === id)!
 
-/** Members without a draft stay as they are. `kept` has the copies; `what` prefixes the plan's detail. */
+/** Skips members without a draft. `kept` is the directory of saved files, and `what` prefixes the plan's detail. */
 export function draftPhase(drafts: readonly MemberDraft[], kept: string, env: RollEnv, what = ''): RollPhase {
   const draft = (member: RollMember) => drafts.find(({ id }) => id === member.id)
   const installed = new Set<number>()

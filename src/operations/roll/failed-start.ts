@@ -9,9 +9,9 @@ import type { RollEnv } from './work.ts'
 export interface StartWatch {
   /** True if the member's process started after the restart began, and otherwise undefined. */
   isNew(): Promise<true | undefined>
-  /** Call it while the member does not answer. */
+  /** Whether the process has exited. Call it only while the member is not responding. */
   hasExited(): Promise<boolean>
-  /** The likely cause in what the member has logged since the restart. */
+  /** The likely cause of the failure, based on the member's log since the restart. */
   cause(): Promise<DiagnosisFinding | undefined>
 }
 
@@ -21,10 +21,10 @@ interface StartEvidence {
 }
 
 const SURVEY_MS = 2000
-/** The time that a launcher gets to start a new process, in addition to the restart delay of its unit. */
+/** The time allowed for a launcher to start a new process, in addition to its systemd unit's restart delay. */
 const RETRY_MS = 5000
 const SURVEY_TIMEOUT_MS = 10_000
-/** The boot time, from which a start time is computed, is in whole seconds. */
+/** The tolerance for process start times, which are derived from a boot time in whole seconds. */
 const START_TIME_ERROR_MS = 1000
 
 /** Call it before the restart command runs. `oldPid` is the process that the preflight found. */

@@ -75,11 +75,11 @@ function hintOf({ hint }: ZkopsError): string {
   return hint === undefined ? '' : `${hint.replace(/(?<![.?])$/, '.')} `
 }
 
-/** Whether the new file may be why the member is not serving. */
+/** Whether the new file may have prevented the member from starting. */
 function failedToStart({ member, view: before }: Attempt, view: RollView, { resumed }: RollWork): boolean {
   const now = view.members.find(({ id }) => id === member.id)
   if (now === undefined || now.ready) return false
-  // If another member went down, this one may just lack a quorum, or the command may have hit the other one.
+  // If another member went down, this one may just lack a quorum, or the command may have stopped the wrong member.
   const otherDown = lostSince(before, view, member.id).some(({ answer }) => answer === null)
   if (otherDown) return member.ready && now.answer === null
   return member.ready || resumed !== null

@@ -39,7 +39,7 @@ export function inOrder(members: readonly RollMember[], rollout?: RollView['roll
 
 /**
  * A member that every quorum needs is restarted after the leader, because its restart forces an election. With groups,
- * members without reconfigEnabled can then never join a leader that has it: they reject its configuration version.
+ * members without reconfigEnabled could not join a new leader that has it: they reject its configuration version.
  */
 function rankOf({ ready, role, state, indispensable }: RollMember): number {
   if (!ready) return 0
@@ -68,7 +68,7 @@ export function noLeaderHint({ members, overview }: RollView): string {
     : noQuorumHint(overview)
 }
 
-/** The lists differ temporarily in a rollout, and permanently if the user has accepted that. */
+/** Whether all members must have the same server list: not in a rollout, or if the user has accepted differences. */
 const needsOneList = ({ rollout, allowDifferentLists }: RollView): boolean =>
   rollout === undefined && allowDifferentLists !== true
 
@@ -136,7 +136,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   return degraded(`${name} is not serving, and ${why}: start ${name} first`)
 }
 
-/** As `notCounted`. In a rollout, the leader counts only the members that have the same role in its own list. */
+/** Like `notCounted`. In a rollout, the leader counts only the members that have the same role in its own list. */
 export function uncounted(view: RollView): string | undefined {
   const { rollout, members } = view
   const leader = members.find(({ state }) => state === 'leading')
@@ -214,10 +214,10 @@ function differs(own: RollMember, leader: RollMember, before: RollView): boolean
   return hadSameVersion && own.configVersion !== leader.configVersion
 }
 
-/** The number of outstanding requests that is still normal (health.outstanding). */
+/** The highest number of outstanding requests that is considered normal (health.outstanding). */
 const OUTSTANDING = 50
 
-/** Returns why `id` does not count as back yet. `before` is the view from before its restart. */
+/** Returns why member `id` is not yet considered to have rejoined. `before` is the view from before its restart. */
 export function notRejoined(view: RollView, id: number, before: RollView): string | undefined {
   const own = view.members.find((member) => member.id === id)
   if (own?.unreached) return `server ${id} is ${UNREACHED}`

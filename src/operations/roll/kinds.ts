@@ -1,4 +1,4 @@
-/* The kinds of roll, by the name in their journals. */
+/* Looks up a kind of roll by the name recorded in its journal. */
 
 import { ZkopsError } from '../../support/errors.ts'
 import { resumedConfig } from './config.ts'
@@ -7,7 +7,7 @@ import { resumedTls } from './tls.ts'
 import { resumedUpgrade } from './upgrade.ts'
 import type { KindData, KindName, RollKindOf } from './work.ts'
 
-/** The kinds of roll that other command topics define, by the name in their journals. */
+/** The kinds of roll that other command groups define, keyed by the name recorded in the journal. */
 export type OtherKinds = { readonly [K in KindName]?: (data: KindData[K]) => RollKindOf }
 
 const OWN_KINDS: OtherKinds = {

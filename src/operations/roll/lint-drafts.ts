@@ -93,7 +93,7 @@ function rejection(
   return refusal('config', `${member.name} would reject the new ${draft.file}: ${error}${override}`, draft)
 }
 
-/** The findings that `others` lacks. One that several members share is listed once. */
+/** Returns the findings that are not in `others`. A finding that several members share is listed once. */
 function difference(
   findings: readonly Finding[],
   others: readonly Finding[],

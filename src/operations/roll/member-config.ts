@@ -17,7 +17,7 @@ import type { RollEnv } from './work.ts'
 
 export interface MemberConfig {
   readonly file: string
-  /** The file is on this machine, so the files around it can be read too. */
+  /** The file is on this machine, so neighbouring files can be read too. */
   readonly isLocal: boolean
 }
 
@@ -61,7 +61,7 @@ export async function runOnMember(member: RollMember, command: string, env: Roll
   throw new ZkopsError('stopped.command', `a command failed on ${member.name}: ${problem || `exit code ${exitCode}`}`)
 }
 
-/** The old file stays in place unless all of the new one arrives. */
+/** The script that replaces the file. It keeps the old file unless the new content is received in full. */
 const replaceBy = (file: string, { length }: Uint8Array) =>
   [
     'set -e',

@@ -19,7 +19,7 @@ interface IncompleteStep {
   readonly trace: Trace
 }
 
-/** The drafts of those rolls. `before` is the file that the member is running with. */
+/** Returns the drafts of the pending files. `before` is the file that the member is running with. */
 export async function notInEffectYet(env: RollEnv): Promise<readonly MemberDraft[]> {
   const journals = filterByKind<RollJournal>('roll', await journalsOf(journalName(env.found.target)))
   const begun = new Map<number, IncompleteStep>()

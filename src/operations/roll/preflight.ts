@@ -32,7 +32,7 @@ export type Surveys = ReadonlyMap<number, Survey | undefined>
 
 type Roll = RollEnv & { readonly kind: RollKind }
 
-/** Surveys the members `ids` and all that answer, because their certificates and server lists matter to a restart. */
+/** Surveys the members in `ids` and all that respond, because their certificates and server lists affect a restart. */
 export async function surveyMembers(view: RollView, ids: readonly number[], env: RollEnv): Promise<Surveys> {
   const members = knownServers(view).filter(({ id, answer }) => answer !== null || ids.includes(id))
   const surveyed = members.map(async (member) => {
@@ -44,7 +44,7 @@ export async function surveyMembers(view: RollView, ids: readonly number[], env:
   return new Map(await Promise.all(surveyed))
 }
 
-/** A member that reports no release is assumed to run that of the inventory or of its peers. */
+/** If a member reports no release, the release in the inventory or that of its peers is assumed. */
 export function releaseFor(member: RollMember, { observer, found }: RollEnv): Release {
   const versions = [member.version, found.target.zookeeper, ...observer.first.members.map(({ version }) => version)]
   return [...versions, DEFAULT_RELEASE_LINE].flatMap((version) => nearestRelease(version ?? '') ?? [])[0]!

@@ -79,7 +79,7 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
   return changeOf(widened, checked, more, pending)
 }
 
-/** A leaving member is restarted only to hand over the leadership, and only if its own file still lists it. */
+/** A departing member is restarted only to transfer leadership, and only if its own file still lists it. */
 export function withRollout(roll: Unplanned, rollout: Rollout, ids: readonly number[] | undefined): Unplanned {
   const observer = rolloutObserver(roll.observer, rollout)
   const starts = (id: number): boolean =>

@@ -12,7 +12,7 @@ import { hostOf } from './member-config.ts'
 import { actionMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
-/** A comment, so that it is harmless if a shell reads it. */
+/** Test input for the `exec` command. It is a shell comment, so it is harmless if a shell reads it. */
 const INPUT = '#zkops'
 
 /**

@@ -31,7 +31,7 @@ export interface ResumeRollOptions extends JournalOptions {
   readonly otherKinds?: OtherKinds
   /** Overrides the command that the roll began with. */
   readonly exec: string | undefined
-  /** In addition to what was accepted when the roll began. */
+  /** Risks to accept in addition to those accepted when the roll began. */
   readonly accept?: readonly string[] | undefined
   readonly rollback?: boolean | undefined
 }

@@ -16,11 +16,11 @@ export const votesIn = (list: Membership, id: number): boolean => list.servers.g
 
 export const isLeaving = ({ rollout }: RollView, id: number): boolean => rollout?.to.servers.has(BigInt(id)) === false
 
-/** Every server that was observed, whether or not a running list has it. */
+/** All observed servers, including those that are not in any server list in use. */
 export const knownServers = ({ overview }: RollView): readonly RollMember[] =>
   viewOf({ ...overview, membership: null }).members
 
-/** Observes the members of the new list, and the leaving members while they are still serving. */
+/** Observes the members of the new list, and the departing members while they are still serving. */
 export function rolloutObserver(observer: Observer, rollout: Rollout): Observer {
   const { from, to } = rollout
   const widened = (view: RollView): RollView => {
@@ -36,7 +36,7 @@ export function rolloutObserver(observer: Observer, rollout: Rollout): Observer 
   return { first: widened(observer.first), poll: async (lists) => widened(await observer.poll(lists)) }
 }
 
-/** The list that a member will start with. A leaving leader is restarted with its old list, to force an election. */
+/** The list that a member will start with. A departing leader restarts with its old list, to force an election. */
 export const nextList = ({ from, to }: Rollout, id: number): Membership => (to.servers.has(BigInt(id)) ? to : from)
 
 /** The list that a member currently uses to count votes. If it reports none, the old list is assumed. */

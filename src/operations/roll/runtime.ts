@@ -36,7 +36,7 @@ export function executorOf(member: RollMember, { actions }: Pick<RollEnv, 'actio
   return exec === null ? null : { ...values, exec }
 }
 
-/** Returns undefined without access to the member's host. A survey that a failure cut short lacks the later facts. */
+/** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */
 export async function surveyOf(
   member: RollMember,
   { actions, signal }: Pick<RollEnv, 'actions' | 'signal'>,

@@ -35,7 +35,7 @@ export interface Attempt {
   readonly view: RollView
   /** The member's process on its host, if the survey found it. */
   readonly pid: number | undefined
-  /** No step follows. */
+  /** Whether this is the last step of the roll. */
   readonly last: boolean
 }
 
@@ -91,7 +91,7 @@ async function runAction(action: MemberAction, down: boolean, signal: AbortSigna
   })
 }
 
-/** Restarts a member whose start failed, and waits until it serves. Throws as `restartMember` does. */
+/** Restarts a member whose start failed, and waits until it serves. Throws the same errors as `restartMember`. */
 export async function restartAgain(member: RollMember, before: RollView, work: RollWork): Promise<void> {
   const { actions, signal } = work
   const own = actionMember(member)
@@ -195,7 +195,7 @@ const isDown = ({ answer, unreached }: RollMember): boolean => answer === null &
 
 const networkCheck = ({ found }: RollWork): string => `the network (zkops health network${found.target.flags})`
 
-/** Only a member that is known to be down needs a start. */
+/** The hint suggests starting a member only if it is known to be down. */
 function othersLost(name: string, lost: readonly RollMember[], restarted: boolean, work: RollWork): ZkopsError {
   const [down, others] = [lost.filter(isDown), lost.filter((member) => !isDown(member))]
   const what = lost.every(({ unreached }) => unreached)

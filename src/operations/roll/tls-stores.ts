@@ -26,7 +26,7 @@ import type { RollEnv } from './work.ts'
 /** Each of these findings makes members reject each other. */
 const FATAL = ['certs.expired', 'certs.store', 'certs.untrusted', 'certs.usage']
 
-/** `drafts` has the files after the last phase. */
+/** `drafts` contains each member's configuration as it will be after the last phase. */
 export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv): Promise<Judgement> {
   const refuse = (why: string, server: number): Judgement => ({
     refused: refusal('stores', why, drafts.find(({ id }) => id === server) ?? drafts[0]!),

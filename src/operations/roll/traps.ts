@@ -133,7 +133,7 @@ const RULES: readonly Rule[] = [
   },
 ]
 
-/** A release line gets the traps of all its releases. An error that only some of them have is a warning. */
+/** For a release line, returns the traps of all its releases. Errors that affect only some of them become warnings. */
 export function trapsBetween(from: Release, to: Release): readonly Trap[] {
   const targets = releasesIn(to)
   return RULES.flatMap(({ code, severity, applies, message }): readonly Trap[] => {

@@ -22,7 +22,7 @@ import {
 
 export interface RollMember {
   readonly id: number
-  /** `server 2`. */
+  /** The display name, such as `server 2`. */
   readonly name: string
   readonly address: MemberAddress
   readonly role: 'participant' | 'observer'
@@ -31,7 +31,7 @@ export interface RollMember {
   readonly ready: boolean
   readonly version: string | null
   readonly configVersion: bigint | null
-  /** Equal for equal members, groups and weights. Null if the member does not report them. */
+  /** The members, groups and weights in canonical form. Null if the member does not report them. */
   readonly config: string | null
   readonly outstanding: number | null
   /** Null if the member does not respond. */
@@ -51,7 +51,7 @@ export interface RollView {
   /** Null if no member reports it. */
   readonly membership: Membership | null
   readonly overview: Overview
-  /** Present while a deployed static server list is being brought into use. */
+  /** Set while a deployed static server list is being rolled out. */
   readonly rollout?: Rollout
   /** The user has accepted that members run with different server lists. */
   readonly allowDifferentLists?: boolean
@@ -165,7 +165,7 @@ export function configText(membership: Membership | null): string | null {
   ].join('\n')
 }
 
-/** Describes how the server lists of the members differ; undefined if those that are reported agree. */
+/** Describes how the members' server lists differ. Returns undefined if all reported lists agree. */
 export function listsDiffer({ members }: RollView): string | undefined {
   return differingLists(members.map(({ address, answer }) => ({ address, answer, failures: [] })))
 }

@@ -28,7 +28,7 @@ export interface RollOptions {
   readonly accept?: readonly string[] | undefined
   /** If false, a member that fails to rejoin keeps its new file. */
   readonly rollback?: boolean | undefined
-  /** Names the plan if the executor is refused before the kind can be built. */
+  /** The kind to show in the plan if the executor check fails before the `RollKind` can be built. */
   readonly kind?: RollKind['kind']
 }
 
@@ -69,7 +69,7 @@ export interface RollKind<K extends KindName = KindName> {
   readonly downtime?: boolean
   /** Each phase is completed on all members, one at a time, before the next begins. */
   readonly phases: readonly RollPhase[]
-  /** Members whose file is from a failed roll. One of them may be down, and is then repaired first. */
+  /** Members whose file was installed by a failed roll. One of them may be down, and is then repaired first. */
   readonly repairs?: readonly number[]
   /** The release that the members will start with, if the roll changes it. */
   readonly release?: Release
@@ -143,7 +143,7 @@ export interface RollData {
 export interface RollBase extends PlanBase {
   /** The membership, which must not change during the roll, except to `deployed`. */
   readonly configuration: string | null
-  /** The static server list that the roll brings into use. */
+  /** The static server list that the roll activates. */
   readonly deployed?: string
 }
 

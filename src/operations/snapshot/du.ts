@@ -24,7 +24,7 @@ export interface UsageOfTree {
   readonly findings: readonly Finding[]
 }
 
-/** Throws as openTree and diskUsage do. */
+/** Throws the errors of `openTree` and `diskUsage`. */
 export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTree> {
   const { path, ncdu } = options
   const input = await openInput(options, 'tree')

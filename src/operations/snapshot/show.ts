@@ -27,7 +27,7 @@ export interface ShownSnapshot {
 export interface ShownTree {
   /** The base snapshot. Null if the tree is built from the logs alone. */
   readonly snapshot: ShownSnapshot | null
-  /** Names of the files. */
+  /** The base names of the input files. */
   readonly source: { readonly snapshot: string | null; readonly logs: readonly string[] }
   readonly zxid: bigint | null
   readonly timeMs: number | null
@@ -48,7 +48,7 @@ export interface ShownTree {
   readonly findings: readonly Finding[]
 }
 
-/** Throws as openTree does. */
+/** Throws the errors of `openTree`. */
 export async function showSnapshot(options: TreeOptions): Promise<ShownTree> {
   const offline = await openOfflineTree(await openInput(options, 'tree'))
   const { tree, snapshot, logs, zxid, timeMs, digests, findings } = offline

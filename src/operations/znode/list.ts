@@ -21,13 +21,13 @@ async function warnIfWide(source: TreeSource, { path, onFindings }: ListOptions)
   limitOldSpaceGrowth()
 }
 
-/** The sorted names of the children of a live znode. Throws as `required` does. */
+/** The sorted names of the children of a live znode. Throws the errors of `required`. */
 export async function listNames(source: TreeSource, options: ListOptions): Promise<readonly string[]> {
   await warnIfWide(source, options)
   return required(source, options.path, await source.children(options.path))
 }
 
-/** The children of a live znode, sorted by name. Each takes one request. Throws as `required` does. */
+/** The children of a live znode, sorted by name. Each takes one request. Throws the errors of `required`. */
 export async function listZnode(
   source: TreeSource,
   options: ListOptions & AclOption,
@@ -38,7 +38,7 @@ export async function listZnode(
   return listing
 }
 
-/** The znodes below a live znode, in batches, sorted by path. Throws as `required` does. */
+/** The znodes below a live znode, in batches, sorted by path. Throws the errors of `required`. */
 export async function* descendants(
   source: TreeSource,
   below: string,

@@ -22,7 +22,7 @@ export interface SetOptions extends ChangeOptions {
 export async function planSet(connection: Connection, options: SetOptions): Promise<PreparedZnodes> {
   const { path, ifVersion, showSecrets } = options
   const real = connection.real(path)
-  // The write depends on this version, however long the editor stays open.
+  // The write is conditional on the version read here, however long the editor stays open.
   const live = await readZnode(connection, path)
   if (live.state === 'missing') throw noZnode(path)
   const version = live.stat?.version

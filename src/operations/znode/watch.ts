@@ -51,8 +51,8 @@ type Trigger = WatchReport['event'] | 'check'
 const RETRY_MS = 500
 
 /**
- * Runs until the signal fires. After the session timeout without a connection it opens a new session, because servers
- * with older data refuse the old one. Throws as withLiveSession does if that fails for the recovery period.
+ * Runs until the signal fires. If disconnected for the session timeout, it opens a new session, because servers with
+ * older data reject the old one. Throws the errors of `withLiveSession` if that fails throughout the recovery period.
  */
 export async function watchZnode(options: LiveOptions, context: LiveContext, watch: WatchOptions): Promise<void> {
   checkPath(watch.path)

@@ -6,8 +6,8 @@ export interface CsvOptions {
 }
 
 /**
- * Text that gets a leading apostrophe: a formula, or text that looks already escaped or encoded. The kernels have the
- * same rule in formats/kernel/assembly/csv-field.ts.
+ * Matches text that needs a leading apostrophe: a formula, or text that already looks escaped or encoded. The kernels
+ * apply the same rule in formats/kernel/assembly/csv-field.ts.
  */
 const NEEDS_ESCAPE = /^(?:'|base64:| *[=+\-@\t\r\n＝＋－＠])/
 

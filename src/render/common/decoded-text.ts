@@ -68,7 +68,7 @@ function fieldTexts(fields: MessageFields): readonly string[] {
     .map(([name, value]) => `${name} ${fieldText(value)}`)
 }
 
-/** A server is written as HBase writes it in znode names and logs. */
+/** Formats a server name as HBase does in znode names and logs. */
 function fieldText(value: unknown): string {
   if (isRecord(value) && 'startCode' in value) return `${value.host},${value.port},${value.startCode}`
   return typeof value === 'string' ? value : JSON.stringify(value)

@@ -35,7 +35,7 @@ function wellFormed(bytes: Uint8Array, at: number): number {
   return isUtf8(bytes.subarray(at, at + length)) && at + length <= bytes.length && first >= 0xc2 ? length : 0
 }
 
-/** How many bytes Java replaces by one U+FFFD. */
+/** The number of bytes that Java replaces with one U+FFFD. */
 function malformed(bytes: Uint8Array, at: number): number {
   const [first, second, third, fourth] = bytes.subarray(at, at + 4) as unknown as [number, ...(number | undefined)[]]
   const continues = (byte: number | undefined) => byte !== undefined && (byte & 0xc0) === 0x80

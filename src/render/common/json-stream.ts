@@ -24,7 +24,7 @@ export function jsonArray<T, Json>(items: Iterable<T>, convert: (item: T) => Jso
   }) as unknown as Json[]
 }
 
-/** Writes the text of `jsonText` in pieces. The arrays of `jsonArray` are streamed in the result, and in their own items. */
+/** Writes the same text as `jsonText` in chunks. `jsonArray` fields of the result and of their items are streamed. */
 export function writeJson(result: unknown, write: (text: string) => void): void {
   if (!hasStreamedField(result)) return write(jsonText(result))
   writeValue(result, '\n', write)

@@ -16,7 +16,7 @@ export function isRedacted(path: Uint8Array | null, data: Uint8Array | null | un
   return !options.showSecrets && secretIn(path, data) !== undefined
 }
 
-/** Like `isRedacted`, for a body that is printed undecoded. One with a value starts with `path:ustring data:buffer`. */
+/** Like `isRedacted`, for an undecoded body. A body that has a value starts with `path:ustring data:buffer`. */
 export function isRedactedBody(body: Uint8Array, options: Redaction): boolean {
   const end = fieldEnd(body)
   const length = end > 0 ? fieldEnd(body.subarray(end)) : 0
@@ -25,7 +25,7 @@ export function isRedactedBody(body: Uint8Array, options: Redaction): boolean {
   return !(length > 0 && body[4] === 0x2f) && isRedacted(body, body, options)
 }
 
-/** Where the string or buffer at the start of a body ends; 0 if the body does not start with one. */
+/** The end offset of the string or buffer at the start of a body, or 0 if the body does not start with one. */
 function fieldEnd(body: Uint8Array): number {
   const end = body.length < 4 ? 0 : 4 + new DataView(body.buffer, body.byteOffset, 4).getUint32(0)
   return end <= body.length ? end : 0

@@ -6,7 +6,7 @@ import type { Style } from './style.ts'
 const UNKNOWN_CODE = /[.-](not-(checked|compared|seen|asked|told|listed)|unknown|unreadable|unverified)\b/
 const LIMIT = /\b(not|not be|cannot be) (checked|compared|detected)\b/
 
-/** Findings of severity `info` that are more than a note. */
+/** The codes of `info` findings that are shown even without --verbose. */
 export const ESSENTIAL_CODES: ReadonlySet<string> = new Set([
   // The result is incomplete, or depends on an assumption.
   'backup.other-timelines',

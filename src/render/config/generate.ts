@@ -31,7 +31,7 @@ export function explainedText(members: readonly ExplainedMember[], evidence: str
   return read + texts
 }
 
-/** Shows a change that several members share once. Only --verbose shows the comments, which give the reasons. */
+/** Prints each change once, even if several members share it. Comments, which give the reasons, need --verbose. */
 export function groupedDiffsText(diffs: readonly FileDiff[], { color, verbose }: Style): string {
   const shown = (lines: readonly string[]): string[] => lines.filter((line) => verbose || !/^\s*(#|$)/.test(line))
   const changes = diffs.flatMap(({ file, before, after }) => {

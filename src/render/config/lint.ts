@@ -10,7 +10,7 @@ import { hiddenText } from '../common/verbose.ts'
 
 const MAX_NAMES = 7
 
-/** These notes limit what the result means, so they are printed without --verbose. */
+/** These notes state limitations of the result, so they are printed even without --verbose. */
 const LIMITS: ReadonlySet<string> = new Set([
   'config.dynamic-file',
   'config.live-not-seen',
@@ -76,7 +76,7 @@ function verdictText(verdicts: readonly FileVerdict[], { color }: Style): string
   ].join('')
 }
 
-/** A finding that every member has in a file other than its configuration is listed under the configurations. */
+/** If all members share a finding in an auxiliary file, it is listed under their configuration files. */
 function findingEntry(group: readonly Finding[], configs: readonly string[], { color }: Style): Entry {
   const first = group[0]!
   const { severity, level = severity, code, key, message, file = '', evidence, remedy } = first

@@ -64,7 +64,7 @@ export function clientLines({ clients, servers, findings }: DiagnoseResult, { co
 export function timelineLines(result: DiagnoseResult, { color }: Style, maxRows: number): readonly string[] {
   const all = timelineRows(result)
   if (all.length === 0) return []
-  // The rows from shortly before the cause matter most.
+  // Start just before the cause, because those rows are the most relevant.
   const causeAt = all.findIndex(({ time }) => time !== null && time >= (result.findings[0]?.time ?? 'z'))
   const from = maxRows >= all.length ? 0 : Math.max(0, (causeAt === -1 ? all.length : causeAt) - 1)
   const isShown = (i: number): boolean => i >= from && i < from + maxRows

@@ -12,7 +12,7 @@ import { printable } from '../common/style.ts'
 import { columns } from '../common/table.ts'
 import { ageText, blockView, firstRows, listRow, MAX_ROWS, type Rows, type View } from './common.ts'
 
-/** If nothing has a problem, up to this many entries are shown in full. */
+/** If all entries are healthy, up to this many are shown in full. */
 const MAX_HEALTHY = 10
 
 const NOUN = 'ClickHouse tables'

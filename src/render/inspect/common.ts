@@ -15,7 +15,7 @@ import { historyLines } from './history.ts'
 export type Rows = readonly (readonly string[])[]
 
 export interface View<Entry> {
-  /** The plural, as in "no locks found". */
+  /** The plural noun for the entries, as in "no locks found". */
   readonly noun: string
   lines(entries: readonly Entry[], style: Style): readonly string[]
 }

@@ -164,7 +164,7 @@ function dataLines(event: ZnodeEvent, { decode, dataWidth, showSecrets }: EventO
   const [left, right] = [decodedLinesOf(before), decodedLinesOf(after)]
   if (!redacted && before !== undefined && after !== undefined && (left === null) === (right === null)) {
     const lines = left === null || right === null ? [] : decodedDiff(left, right, form)
-    // A change that decoding does not show is shown in the bytes.
+    // If the decoded values are equal, compare the raw bytes instead.
     return lines.length > 0 ? lines : dataDiff(before, after, form)
   }
   return [...dataSide('-', before, left, form), ...dataSide('+', after, right, form)]

@@ -6,7 +6,7 @@ import { type NcduOptions, ncduFile, ncduItems, type WriteItem } from './ncdu-fi
 
 const ROOT = Buffer.from('/')
 
-/** Throws as `required` and ncduFile do. */
+/** Throws the errors of `required` and `ncduFile`. */
 export async function writeNcdu(source: TreeSource, path: string, options: NcduOptions): Promise<void> {
   const sizes = required(source, path, await source.sizes(path))
   const { root: top, firsts } = sizes

@@ -73,7 +73,7 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
   const closeWide = (level: number, open: number): void => {
     const children = numbers[open + USAGE_LEVEL.children]!
     if (children <= widest.minimum()) return
-    // The list has one int for the count and one before each name.
+    // A serialized child list has a 4-byte count, and a 4-byte length before each name.
     const names = numbers[open + USAGE_LEVEL.childPathBytes]! - children * (numbers[open + USAGE_LEVEL.pathBytes]! + 1)
     widest.put(children, { path: wide[level]!, children, listBytes: 4 + 4 * children + names })
   }

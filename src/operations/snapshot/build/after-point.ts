@@ -1,4 +1,4 @@
-/* What the source contains after the restore point: the loss, and whether the point itself is trustworthy. */
+/* Examines the source after the restore point, to determine what is lost and whether that point can be trusted. */
 
 import type { Restored } from '../../../datadir/read/restore.ts'
 import { findSnapshots, logsFrom } from '../../../datadir/snapshot-files.ts'

@@ -66,7 +66,7 @@ export interface TreeDraft {
   readonly check: Check
   /** Describes the content and how far it is verified. */
   readonly detail: string
-  /** What is missing up to the restore point. */
+  /** The data that is missing before the restore point. */
   readonly loses: Loss
   /** Everything that the result omits, including the transactions after the restore point. */
   readonly omitted: Loss

@@ -18,11 +18,11 @@ export interface BuildProof {
    * last one. `unproved`: there are no digests (3.4, 3.5, or disabled). `differs`: a digest does not match.
    */
   readonly verdict: 'proved' | 'partly' | 'unproved' | 'differs'
-  /** First and last transaction that was replayed; null without any. */
+  /** The first and last replayed transactions. `fromZxid` is null if nothing was replayed. */
   readonly fromZxid: bigint | null
   readonly toZxid: bigint
   readonly txns: number
-  /** Digests compared. */
+  /** The number of digests that were compared. */
   readonly checked: number
   readonly firstMismatch: {
     readonly zxid: bigint

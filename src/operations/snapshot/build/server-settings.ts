@@ -1,4 +1,4 @@
-/* Puts the properties that a tree requires into the files of a server. */
+/* Adds the system properties that a restored tree requires to a server's configuration files. */
 import { parseProperties } from '../../../config/java/properties.ts'
 import type { JoinerFile } from '../../../config/joiner/joiner.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
@@ -17,7 +17,7 @@ export function launcherTexts(required: readonly RequiredProperty[]): readonly M
   return required.length === 0 ? [] : [{ name: 'java.env', text: launcherLines(required, null) }]
 }
 
-/** Adds the properties to the files of a member that is modelled on `base`. A larger limit of `base` is kept. */
+/** Adds the properties to the files of a member modelled on `base`. If `base` has a higher limit, it is kept. */
 export function withRequired(
   files: readonly JoinerFile[],
   required: readonly RequiredProperty[],

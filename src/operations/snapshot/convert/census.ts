@@ -14,7 +14,7 @@ export interface SelectionCounts {
   readonly nodes: number
   readonly removed: number
   readonly removedBytes: number
-  /** At most MAX_ZNODES. */
+  /** The paths of the first MAX_ZNODES removed znodes. */
   readonly removedZnodes: readonly string[]
   readonly unmatchedPath: string | undefined
   readonly block: DigestBlock | null

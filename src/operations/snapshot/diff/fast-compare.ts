@@ -41,7 +41,7 @@ export class FastComparison {
     this.pair.startBatch()
   }
 
-  /** Compares a node with the one of the same path on the left. Takes the rows of a batch in order. */
+  /** Compares a node with the left node that has the same path. The rows of a batch must be passed in order. */
   compare({ table, bytes }: NodeBatch, row: number): number {
     const { pair } = this
     const word = row * ROW_WORDS

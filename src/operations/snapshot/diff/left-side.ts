@@ -21,13 +21,13 @@ import { fileError, ZkopsError } from '../../../support/errors.ts'
 export interface LeftSide {
   readonly index: NodeIndex
   readonly acls: AclTable
-  /** Bytes of a node, by its offset; fewer at the end of the file. Valid until the next call. */
+  /** Reads `length` bytes at a node's offset, or fewer at the end of the file. Valid until the next call. */
   bytes(offset: number, length: number): Buffer
-  /** Views, valid until the next call. */
+  /** Reads the node at `offset`. Its fields are views that are valid until the next call. */
   node(offset: number): SnapshotNode
   /** Undefined without WebAssembly. */
   readonly pair: NodePair | undefined
-  /** Makes the node at `offset` the left one of `pair`, until the next read. Returns false if it is too large. */
+  /** Loads the node at `offset` as the left side of `pair`, until the next read. Returns false if it is too large. */
   select(offset: number): boolean
   close(): Promise<void>
 }

@@ -4,7 +4,7 @@ import type { Count } from '../../../support/json-types.ts'
 /** The limit per code. Further findings are only counted. */
 const MAX_LISTED = 100
 
-/** How many findings of a code are not listed. */
+/** The number of unlisted findings with a given code. */
 export interface Omitted {
   readonly code: string
   readonly count: Count

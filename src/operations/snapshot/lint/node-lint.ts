@@ -25,7 +25,7 @@ interface Level {
   pathBytes: number
   children: number
   listBytes: number
-  /** Copied with the first child. */
+  /** Set when the first child is read. */
   path: string
 }
 

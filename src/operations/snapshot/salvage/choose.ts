@@ -40,7 +40,7 @@ export interface Proof {
   readonly text: string
 }
 
-/** What was taken from the older tree. */
+/** Describes the data that was taken from the older tree. */
 export interface Filled {
   readonly older: OlderReplay
   readonly comparison: Comparison

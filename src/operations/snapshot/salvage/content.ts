@@ -105,7 +105,7 @@ export async function openRuns({ file, namedForm }: SnapshotFile, signal: AbortS
   const reader = rangesOf(file, source)
   let position = 0
   let last: Uint8Array = new Uint8Array()
-  // The buffer is reused, because garbage of this size is collected late.
+  // The buffer is reused, because the garbage collector is slow to free allocations of this size.
   let buffer = new Uint8Array(2 * STEP_BYTES)
   let fill = 0
   const append = async (bytes: Uint8Array): Promise<void> => {

@@ -11,7 +11,7 @@ export interface LogDigest {
   readonly file: string
 }
 
-/** Null where no log has that transaction with a digest. Throws `input.*`. */
+/** Returns null if no log contains a digest for that transaction. Throws `input.*`. */
 export async function logDigest(zxid: bigint, options: ReadLogsOptions): Promise<LogDigest | null> {
   if (options.logPaths.length === 0) return null
   const wanted = BigInt.asIntN(64, zxid)

@@ -3,11 +3,11 @@ import type { LostRange, NodeRun } from '../../../formats/snapshot/salvage/node-
 import type { Part } from './content.ts'
 
 export interface ReplacementRows {
-  /** Rows for each lost range, by its number. */
+  /** The rows for each lost range, keyed by the index of the range. */
   readonly rows: ReadonlyMap<number, readonly number[]>
   /** The replacement row for each damaged znode, by offset. */
   readonly replaced: ReadonlyMap<number, { readonly to: number; readonly row: number }>
-  /** The root, when it is lost. */
+  /** The row that replaces a lost root, or null if the root is intact. */
   readonly root: number | null
 }
 

@@ -52,7 +52,7 @@ export interface SalvageSnapshotOptions extends OlderOptions {
 
 const MAX_ZNODES = 1000
 
-/** Throws `input.*` when something is missing or cannot be read. */
+/** Throws `input.*` if an input file is missing or unreadable. */
 export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Promise<Change> {
   const { file, output } = options
   await keepStdin([file], options.signal)

@@ -31,7 +31,7 @@ export interface Request {
   readonly key: unknown
   readonly undoes?: string
   readonly parents?: PlannerOptions['parents']
-  /** The number of deletes for all runs together. */
+  /** The maximum number of deletes across all runs. */
   readonly limit?: number | undefined
 }
 

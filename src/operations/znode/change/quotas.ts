@@ -27,7 +27,7 @@ interface Quota {
   readonly usage: Values
 }
 
-/** An ensemble without quotas costs one request. */
+/** Takes only one request if the ensemble has no quotas. */
 export async function quotaFindings({ connection, data, edits }: PlanContext): Promise<Finding[]> {
   if (edits.phases.create.count + edits.phases.set.count + edits.counters.pairs === 0) return []
   const quotas = await connection.read((session) => overlappingQuotas(session, connection.real(data.path), ''))

@@ -34,12 +34,12 @@ export async function recordedChanges(connection: Connection): Promise<RecordedC
 
 const realPathOf = ({ data }: ZnodeJournal): string => prefixChroot(data.chroot, data.path)
 
-/** With a chroot, only changes inside it count, so that tenants of one ensemble do not undo each other's. */
+/** With a chroot, only changes inside it count, so that tenants of one ensemble cannot undo each other's changes. */
 async function isOnThisEnsemble({ connection, match }: RecordedChanges, journal: ZnodeJournal): Promise<boolean> {
   return isWithin(realPathOf(journal), connection.chroot ?? '/') && (await match(journal)) !== 'other'
 }
 
-/** Without an id: the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
+/** Defaults to the latest change that is not an undo, or the change whose undo is unfinished. Throws `input.*`. */
 export async function selectChange(recorded: RecordedChanges, requestedId: string | undefined): Promise<ZnodeJournal> {
   const { journals, unreadable, connection } = recorded
   const hint = `To list the recorded changes, run: zkops znode undo --list${connection.target.flags}`

@@ -30,7 +30,7 @@ export interface Side {
   /** Whether containers and TTL znodes can be distinguished from persistent ones. */
   readonly hasTypes: boolean
   readonly findings: readonly Finding[]
-  /** The subtree at `path` under `chroot`, with its paths moved to `as`. */
+  /** Reads the subtree at `path` under `chroot`, and rebases its paths onto `as`. */
   records(path: string, chroot: string | null, as: string): AsyncIterable<ZnodeRecord>
 }
 
