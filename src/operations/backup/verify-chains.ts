@@ -53,7 +53,7 @@ function asWarnings({ proof, findings }: Replayed): Replayed {
   return { proof, findings: findings.map((finding) => ({ ...finding, severity: 'warning', remedy })) }
 }
 
-/** Adds the rollbacks that it finds to the catalog. `without` has the keys of the objects that cannot be read. */
+/** Adds any rollbacks that it finds to the catalog. `without` holds the keys of unreadable objects. */
 export async function checkChains(
   catalog: Catalog,
   without: ReadonlySet<string>,

@@ -78,7 +78,7 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
   await pooled(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository, key)))
 
-  // An expiry may have run in the meantime, and an archiver may have published more.
+  // In the meantime, objects may have expired and an archiver may have published new ones.
   const now = await new Catalog(repository).refresh()
   const live = new Set(now.objects().map(({ key }) => key))
   const without = new Set([...objects.map(({ key }) => key).filter((key) => !live.has(key)), ...damage.keys()])

@@ -1,4 +1,4 @@
-/* config diff: compares two configurations, two directories of members, or a file and a running member by meaning. */
+/* config diff: semantically compares two configurations, two directories of members, or a file and a running member. */
 import { compareMembers, type Difference, type Side } from '../../config/compare.ts'
 import { type ConfigLocation, configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'

@@ -32,7 +32,7 @@ import { ignoredCodes, suppress } from './suppression.ts'
 
 export interface LintOptions {
   readonly paths: readonly string[]
-  /** A release or release line. If undefined, all are checked, and the rules use the default or inferred one. */
+  /** A release or release line. If undefined, all lines are checked, and the rules use the default or inferred line. */
   readonly zookeeper?: string | undefined
   readonly checkFiles: boolean
   readonly resolve: boolean

@@ -92,7 +92,7 @@ function differenceFinding(
   }
 }
 
-/** A file without an id can be matched only if there is exactly one server. */
+/** A configuration without a myid can be matched only if there is exactly one server. */
 function runningMember(member: Member, { members, silent }: RunningConfig): RunningMember | undefined {
   const id = memberId(member)
   if (id === null) return members.length === 1 && silent.length === 0 ? members[0] : undefined

@@ -2,8 +2,8 @@
  * data compare: compares the data directories of several members.
  *
  * 1. The logs of every pair are compared record by record (`compareLogs`).
- * 2. If the directories are all of the members, a transaction is certainly committed when a majority has it, and these
- *    members did not commit the later ones (compare/judge-members.ts). Observers count neither here nor in an election.
+ * 2. If the directories cover all members, a transaction is known to be committed when a majority has it, and later
+ *    ones were not committed (compare/judge-members.ts). Observers count neither here nor in an election.
  * 3. The election winner among the members that start is decided by currentEpoch, last zxid and id, in this order.
  * 4. The trees are restored and passed to the data verdict (compare/trees.ts). Only the trees determine which directory
  *    to continue with (compare/choose.ts).
@@ -101,7 +101,7 @@ export interface CompareDataResult {
 export interface CompareDataOptions extends EpochOptions {
   /** Also report the digests at the highest common zxid. */
   readonly trees: boolean
-  /** The directories are the only surviving members, and the caller reports what the choice loses. */
+  /** The directories are the only surviving members, and the caller reports any data loss caused by the choice. */
   readonly survivors?: boolean
 }
 
@@ -257,7 +257,7 @@ function withoutLogs({ directory }: ComparedMember): Finding {
 
 const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as const
 
-/** Returns the worst verdict, and at best `bestVerdict`, because a directory without logs is a prefix of any other. */
+/** Returns the worst verdict, no better than `bestVerdict`: a directory without logs is a prefix of any other. */
 function worst(pairs: readonly MemberPair[], bestVerdict: CompareLogsResult['verdict']): CompareLogsResult['verdict'] {
   const worstIndex = Math.max(
     ...[bestVerdict, ...pairs.map(({ logs }) => logs.verdict)].map((verdict) => VERDICTS_BY_SEVERITY.indexOf(verdict)),

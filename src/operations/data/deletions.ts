@@ -24,7 +24,7 @@ export interface Deletions {
   readonly possible: readonly LackingWrite[]
 }
 
-/** `absent` has the znodes of another member that this member lacks. Throws `input.*`. */
+/** `absent` holds the znodes of another member that this member lacks. Throws `input.*`. */
 export async function deletionsOf(
   member: MemberTree,
   absent: ReadonlyMap<string, ZnodeState>,

@@ -76,13 +76,13 @@ const ZERO_STAT = new Uint8Array(60)
  */
 const withoutStat = (digest: number, stat: Uint8Array): number => digest ^ crc32(stat)
 
-/** The `value` of a `ZnodeState`. In a digest, the path of the root is empty. */
+/** Computes the `value` of a `ZnodeState`. The digest uses an empty path for the root znode. */
 export function valueFingerprint(path: string, data: Uint8Array | null): number {
   const start = crc32(data ?? new Uint8Array(), crc32(Buffer.from(path === '/' ? '' : path)))
   return withoutStat(crc32(ZERO_STAT, start), ZERO_STAT)
 }
 
-/** The `acl` of a `ZnodeState`. Order and duplicates do not count. */
+/** Computes the `acl` of a `ZnodeState`, ignoring order and duplicates. */
 export function aclFingerprint(acl: readonly Acl[]): string {
   return [...new Set(acl.map(({ perms, scheme, id }) => `${perms} ${scheme} ${id}`))].sort().join('\n')
 }
@@ -135,7 +135,7 @@ function treeOf({ tree: { kernel }, snapshot, proof, findings }: Restored): Rest
   const isSnapshotWrong = snapshotDigest === 'wrong' && proof.checked === proof.mismatches
   const snapshotZxid = snapshot?.zxid ?? 0n
   const isJoined = fromZxid === null || follows(snapshot?.zxid ?? null, fromZxid)
-  // A replay stops at damage, but continues after a gap, whose finding has the last zxid before it.
+  // A replay stops at damage but continues after a gap. The finding for a gap records the last zxid before it.
   const breaks = findings.flatMap(({ severity, evidence }) =>
     severity === 'error' && typeof evidence?.previous === 'bigint' ? [evidence.previous] : [],
   )

@@ -27,7 +27,7 @@ export async function anchorOf(
   for (const snapshot of snapshots) {
     if (snapshot.stray || (since !== undefined && snapshot.nameZxid! > since)) continue
     const { result, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
-    // If the name has a higher zxid than the contents, a purge would delete the only copy of the transactions between.
+    // If the name has a higher zxid than the contents, a purge would delete the only copy of the skipped transactions.
     const nameMismatch = result.findings.find(({ code }) => code === 'snapshot.name-mismatch')
     if (!isIntact || result.verdict !== 'valid' || !result.serverAccepts || nameMismatch !== undefined) {
       const { message } = nameMismatch ?? result.findings[0] ?? { message: 'a server cannot load it' }

@@ -2,7 +2,7 @@
 import type { CompareLogsResult } from '../log/diff/compare.ts'
 import type { CompareDataResult } from './compare.ts'
 
-/** Judges two members without the records that one of them discarded in a snapshot sync. */
+/** Recomputes the verdict for two members, ignoring the records that one of them discarded in a snapshot sync. */
 export function withoutDeadBranches(logs: CompareLogsResult): CompareLogsResult {
   const { verdict, compared, only, onlyOmitted } = logs
   const hasLiveBranch = only.some(({ kind, dead }) => kind === 'branch' && !dead)

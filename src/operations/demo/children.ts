@@ -1,4 +1,4 @@
-/* The demo's steps are child processes, as a user would start them. */
+/* Runs the demo's steps as child processes, just as a user would run them. */
 import { spawn } from 'node:child_process'
 import { access } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'

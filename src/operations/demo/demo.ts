@@ -1,6 +1,6 @@
 /*
  * The tour starts with the four main jobs: generating zoo.cfg, changing members, repairing files and checking health.
- * Diagnosis and restores follow. It uses the sample files of the package and, with Java and Maven, a real ensemble.
+ * Diagnosis and restores follow. It uses the packaged sample files and, if Java and Maven are found, a real ensemble.
  * Every step is the command that a user would type, run as a child process with the same output. The demo has a time
  * limit, cleans up after itself, and reports the steps that it skipped.
  */

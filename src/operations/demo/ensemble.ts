@@ -59,7 +59,7 @@ async function runScenario(guide: Guide, name: string): Promise<void> {
   // Several elections without a write, as on a slow machine, cause a warning.
   await exiting([0, 1], 'Check the epoch files', 'epoch', 'check', broken.config)
   await zkops('Start the repaired server', 'sandbox', 'start', name, id)
-  // Four voters are a finding, and a slow machine may cause others.
+  // An ensemble of four voters triggers a finding, and a slow machine may trigger others.
   await exiting([0, 1], 'Check health, as cron or monitoring would', 'health', 'check', ...ensemble)
 }
 

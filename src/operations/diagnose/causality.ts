@@ -1,4 +1,4 @@
-/* A problem is a consequence of another if that kind can cause it and the two overlap in time. */
+/* A problem is a consequence of another if the other's kind can cause it and the two overlap in time. */
 import type { MemberEvent } from '../../serverlog/members.ts'
 import { lastTime, type Problem } from './problem.ts'
 

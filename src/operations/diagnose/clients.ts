@@ -51,7 +51,7 @@ export function clientProblems({ clients, members }: History): readonly Problem[
   })
 }
 
-/** Whether a record only repeats another fault in more general words. */
+/** Whether a record merely repeats another fault with a more generic message. */
 function isEcho({ clientFault, text, time }: MemberEvent, all: readonly MemberEvent[]): boolean {
   const isNear = (other: MemberEvent): boolean =>
     !(time < other.time - RECONNECT_MS || time > other.until + RECONNECT_MS)

@@ -31,7 +31,7 @@ export interface DiagnoseOptions extends LogOptions {
   readonly withWriteRates: boolean
 }
 
-/** Throws `usage` without any input, and `input.unrecognized` if no input is ZooKeeper's. */
+/** Throws `usage` if there is no input, and `input.unrecognized` if none of it is recognized as ZooKeeper data. */
 export async function diagnoseIncident(options: DiagnoseOptions): Promise<DiagnoseResult> {
   const { paths, live, signal, progress } = options
   if (paths.length === 0 && live === undefined) {
@@ -71,7 +71,7 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
   )
   const present = observed && withConnectionLimits(observed, limited)
   notes.push(...logLevelNotes(fromLogs, logsWithoutInfo))
-  // The directories in a collected log are those of another host.
+  // The directories named in a collected log are on another host.
   const isCollected = ({ files }: Member): boolean => files.some((file) => bundles?.origins.has(file))
   const suspects = fromLogs.flatMap(({ finding, member }) =>
     finding.severity === 'error' && isDataFault(finding.code) && !isCollected(member) ? [member] : [],

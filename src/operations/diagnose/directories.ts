@@ -1,4 +1,4 @@
-/* Runs the doctor on each data directory, with the release, role and directories that its member's log shows. */
+/* Runs the doctor on each data directory, using the release, role and directories found in its member's log. */
 import { isAbsolute, resolve } from 'node:path'
 import { nearestRelease } from '../../config/release.ts'
 import { configuredPaths, relocate } from '../../datadir/resolve/configs.ts'

@@ -27,9 +27,9 @@ interface Fault {
   readonly describe: (worst: MemberEvent, all: readonly MemberEvent[]) => string
   /** The evidence that the fault ended: serving after a restart, serving after the last occurrence, or none. */
   readonly endsWith?: 'restart' | 'serving'
-  /** The severity while the logs show no end. */
+  /** The severity to use if the logs do not show that the fault ended. */
   readonly severity?: Severity
-  /** The smallest value that makes a finding. */
+  /** The minimum value that triggers a finding. */
   readonly threshold?: number
 }
 

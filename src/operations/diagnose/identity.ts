@@ -41,7 +41,7 @@ function restartedAfter(event: MemberEvent): Recovery | undefined {
     : undefined
 }
 
-/** Each election dials every listed voter, so a member that never reports an absent peer does not have it listed. */
+/** Each election dials every listed voter, so a member that never reports an absent peer does not list that peer. */
 export function unsharedPeers({ members, events }: History): readonly Problem[] {
   const peerErrors = events.filter(({ kind, peer }) => kind.startsWith('peer-') && peer !== undefined)
   const unshared = [...groupBy(peerErrors, ({ peer }) => peer)].flatMap(([peer, all]) => {
@@ -90,7 +90,7 @@ export function unlistedPeers({ members, events }: History): readonly Problem[] 
   })
 }
 
-/** An ensemble on one host may use loopback addresses, so this needs a sign of other hosts, and a symptom. */
+/** A single-host ensemble may use loopback addresses, so this requires evidence of other hosts as well as a symptom. */
 export function loopbackBinds({ members, events }: History, symptoms: readonly Problem[]): readonly Problem[] {
   const dialed = events.flatMap(({ kind, subject }) => (/peer-unreachable|join-failed/.test(kind) && subject) || [])
   return members.flatMap((member): Problem[] => {

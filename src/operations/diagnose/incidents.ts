@@ -2,7 +2,7 @@
 import type { MemberEvent } from '../../serverlog/members.ts'
 import type { Recovery } from './problem.ts'
 
-/** A fault that returns within this time after its recovery continues the incident. */
+/** A fault that recurs within this time after recovery is part of the same incident. */
 const RELAPSE_MS = 60_000
 const MAX_INCIDENTS = 5
 

@@ -1,4 +1,4 @@
-/* Sorts the arguments, and the files below them, into server logs, configurations, data directories and bundles. */
+/* Classifies the arguments, and the files under them, as server logs, configurations, data directories or bundles. */
 import { type Dirent, readdirSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { isMemberFile } from '../../datadir/names.ts'
@@ -42,7 +42,7 @@ const LOG_NAME = /\.(?:log|out|err)(?:$|[.-])|^(?:messages|syslog|journal|stdout
 const NOT_A_LOG =
   /\.(?:jar|class|so|java|[cm]?[jt]s|py|sh|cmd|md|html?|xml|ya?ml|properties|cfg|conf|env|pem|key|crt|jks|p12|keytab|hprof|pid|png)$/
 const ZOOKEEPER_TEXT = /zookeeper|\[myid|QuorumPeer/i
-/** These are searched first, because the search can end at its limit. */
+/** These directories are searched first, because the search may stop at its entry limit. */
 const LIKELY_DIRECTORY = /zoo|zk|kafka|^(?:var|logs?)$/i
 const VIRTUAL_DIRECTORY = /^\/(?:proc|sys|dev)$/
 
@@ -135,7 +135,7 @@ function kindOf(file: string, isArgument: boolean): 'log' | 'config' | 'data' | 
   if (isMemberFile(file)) return isArgument || DATA_FILE.test(name) ? 'data' : 'other'
   const head = readHead(file)
   const mayBeLog = isArgument || LOG_NAME.test(name)
-  // Reading it again reports why it is unreadable.
+  // If the file is unreadable, the later attempt to read it reports the reason.
   if (head === undefined) return CONFIG_NAME.test(name) ? 'config' : mayBeLog ? 'log' : 'other'
   const text = head.toString('latin1')
   if (

@@ -1,4 +1,4 @@
-/* The live part of a diagnosis: the health check, and the suggestion to collect. */
+/* The live part of a diagnosis: the health check, and the hint to use --collect. */
 
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { MemberHealth } from '../../ensemble/member-status.ts'

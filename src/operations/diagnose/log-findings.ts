@@ -32,7 +32,7 @@ export interface LogFinding {
   readonly impact: Severity
   readonly incident: Ranked['incident']
   readonly root: Ranked['root']
-  /** Whether the cause of its incident can keep running members from answering, and has not stopped. */
+  /** Whether the root cause of the incident is still active and can prevent running members from responding. */
   readonly blocksResponses: boolean
 }
 

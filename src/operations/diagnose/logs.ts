@@ -14,7 +14,7 @@ import { markProbes } from './probes.ts'
 import type { DiagnosedLog, DiagnosisFinding, RoutineRecords } from './result.ts'
 
 export interface LogOptions {
-  /** The zone of times without one. Undefined: UTC is assumed. */
+  /** The time zone for timestamps that do not specify one (default: UTC). */
   readonly timeZone: { readonly name: string; readonly zone: TimeZone } | undefined
   readonly signal: AbortSignal
   readonly progress: Progress
@@ -32,7 +32,7 @@ export interface LogOrigin {
 
 export interface ReadLogs {
   readonly history: History
-  /** The changes of state are complete after this time. */
+  /** No state changes were dropped from the history after this time. */
   readonly completeSince: number
   readonly logs: readonly DiagnosedLog[]
   readonly findings: readonly DiagnosisFinding[]
@@ -44,7 +44,7 @@ export interface ReadLogs {
 /** A shorter log is an excerpt, from which the log level cannot be inferred. */
 const FRAGMENT_LINES = 20
 
-/** `origins` has the collected logs, which are read in addition. */
+/** `origins` holds the collected logs, which are read in addition to the input files. */
 export async function readServerLogs(
   { logs: files, named }: Inputs,
   { timeZone, signal, progress }: LogOptions,
@@ -89,7 +89,7 @@ export async function readServerLogs(
     findings.push(incomplete('info', message, undefined, 'Pass only the older logs to see them.'))
   }
   const [streams, events] = [scanned.flatMap((log) => log.streams), store.all()]
-  // A peer's return is logged at INFO level.
+  // A peer's reconnection is logged at INFO level.
   for (const log of scanned) if (!log.hasInfo) for (const { departures } of log.streams) departures.clear()
   identify(streams, [...events, ...streams.flatMap(({ departures }) => departures.events())], origins)
   const history = historyOf(streams, events, (file) => named.has(file) || origins.has(file))

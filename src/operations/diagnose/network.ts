@@ -1,4 +1,4 @@
-/* Findings about the paths between members that are running: an isolated member and a blocked quorum port. */
+/* Findings about connectivity between running members: an isolated member and a blocked quorum port. */
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
 import { incidentsOf } from './incidents.ts'
@@ -39,7 +39,7 @@ export function isolatedMembers({ members }: History): readonly Problem[] {
       .findLast((isolation) => isolation !== undefined)
     return last ?? []
   })
-  // If several members reach no peer, the ports are blocked for all of them.
+  // If several members cannot reach any peer, the ports are blocked for all of them.
   const open = found.filter(({ wait }) => wait.end === undefined)
   return found.filter((one) => open.length < 2 || !open.includes(one)).map(isolationProblem)
 }
@@ -50,13 +50,13 @@ function isolationOf(member: Member, wait: Wait, others: readonly Member[]): Iso
   const until = end?.time ?? member.lastTime
   if (!(until - start.time >= JOINING_MS) || (end !== undefined && end.kind !== 'serving')) return undefined
   const next = member.states[member.states.indexOf(start) + 1]
-  // The time after the election belongs to the sync with the leader.
+  // The time after the election is spent syncing with the leader.
   const elected = next?.time ?? until
   const hasReceivedVote = [...member.votes].some(
     ([peer, time]) => peer !== member.id && time > start.time + ELECTION_MS,
   )
   if (end === undefined && (hasReceivedVote || next !== undefined)) return undefined
-  // If the log lacks the LOOKING line, the election began some time before the line that shows it.
+  // If the log lacks the LOOKING line, the election began some time before the first line that indicates it.
   const since = start.time - (start.rule.kind === 'looking' ? 0 : UNLOGGED_MS)
   const during = member.events.filter(({ time, order }) => time >= since && !(order > (end?.order ?? Number.NaN)))
   const persistent = (wanted: string): readonly MemberEvent[] =>
@@ -119,8 +119,8 @@ function isolationProblem({ member, wait: { rounds, end }, peerErrors, stalls, i
 }
 
 /**
- * Finds followers that elect a leader and cannot connect to it. One failed attempt is normal if the leader stops just
- * then. The resulting election loops become part of this problem, and the others are returned unchanged.
+ * Finds followers that elect a leader but cannot connect to it. One failed attempt is normal if the leader has just
+ * stopped. The resulting election loops become part of this problem, and the other loops are returned unchanged.
  */
 export function withBlockedQuorumPorts({ events }: History, loops: readonly Problem[]): readonly Problem[] {
   const attempts = events.filter(

@@ -4,7 +4,7 @@ import { quoted } from '../../support/shell-words.ts'
 import { isDataFault, type Problem } from './problem.ts'
 import type { DiagnosisFinding } from './result.ts'
 
-/** Checks the address from where the client runs. */
+/** Suggests a command that checks the server address from the client's host. */
 export function nextForClient({ code, shown: { subject, clientFault } }: Problem): string | undefined {
   const connect = subject?.replace(/\/.*(?=:\d+$)/, '')
   if (
@@ -17,7 +17,7 @@ export function nextForClient({ code, shown: { subject, clientFault } }: Problem
   return code.startsWith('server.') ? undefined : `zkops explain ${code}`
 }
 
-/** The paths are those of the server's host, as its log shows them. */
+/** Paths in the command refer to the server's host and are taken from its log. */
 export function nextCommand({ code, shown, recovery, suspect, variant }: Problem): string {
   const { config, version, dataDir, dataLogDir } = suspect ?? shown.member
   const target = config?.startsWith('/') ? config : (dataDir ?? config)

@@ -1,10 +1,10 @@
-/* Orders all findings: what is wrong now and why, then the incidents that are over, then advice. */
+/* Orders all findings: current faults and their causes first, then past incidents, then advice. */
 import { SEVERITIES, type Severity } from '../../support/finding.ts'
 import type { LogFinding } from './log-findings.ts'
 import { canBeStalled, type LiveState, unavailableMembers } from './present.ts'
 import type { DiagnosisFinding } from './result.ts'
 
-/** Other errors of lint are risks, such as disabled ACL checks. */
+/** Other lint errors, such as disabled ACL checks, are only risks. */
 const FATAL_LINT: ReadonlySet<string> = new Set([
   'config.jvm-flag-invalid',
   'config.myid',
@@ -44,12 +44,12 @@ export function isSymptom(code: string): boolean {
   )
 }
 
-/** Advice about the configuration and notes about the input explain no outage. */
+/** Configuration advice and notes about the input never explain an outage. */
 export function isCause({ code, severity, source }: DiagnosisFinding): boolean {
   return source === 'lint' ? severity === 'error' && FATAL_LINT.has(code) : source !== 'input' && severity !== 'info'
 }
 
-/** `logs` are ranked already, and keep their order within a tier. */
+/** `logs` are already ranked, and keep their order within a tier. */
 export function ordered(
   logs: readonly LogFinding[],
   others: readonly DiagnosisFinding[],
@@ -61,7 +61,7 @@ export function ordered(
     unavailable.length === 0 || ids.length === 0 || ids.some((id) => id === null || unavailable.includes(id))
 
   const hasOutage = unavailable.length > 0 || others.some((one) => one.source === 'health' && isCause(one))
-  // A stall or the connection limit is the reason why members that are running do not answer.
+  // A stall or the connection limit explains why running members do not respond.
   const reasons = new Set(
     logs.flatMap(({ blocksResponses, root, finding, memberIds }) => {
       if (!blocksResponses || !hasOutage || present === undefined || finding.code !== root.code) return []
@@ -122,7 +122,7 @@ function severityRank(severity: Severity): number {
   return SEVERITIES.indexOf(severity)
 }
 
-/** For a duplicate id, the host's finding is more precise and is kept. For any other fault, the log's finding is. */
+/** For a duplicate id, keeps the host finding, which is more precise. For any other fault, keeps the log finding. */
 function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
   const hasDuplicate = entries.some(({ tier }) => tier === 'duplicate id')
   const isLogged = ({ code, member }: DiagnosisFinding): boolean =>
@@ -137,14 +137,14 @@ function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
   )
 }
 
-/** Links the absence of a member, and what the others log about it, to a present cause. */
+/** Links a member's absence, and the other members' log messages about it, to a current cause. */
 function linked({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): DiagnosisFinding {
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
   const cause = earlier.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
     const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
     if (tier === 'absence') return isSameMember
-    // The causes in the logs are linked already, and a closed client port does not disturb the quorum.
+    // Causes found in the logs are already linked, and a closed client port does not affect the quorum.
     if (candidate.finding.source !== 'host' || candidate.finding.code === 'diagnose.client-port') return false
     return finding.code === 'diagnose.no-leader' || (isSameMember && isSymptom(finding.code))
   })

@@ -18,14 +18,14 @@ export interface ObservedState {
   readonly state: MemberState | undefined
   /** The member answered through its AdminServer, but not on its client port. */
   readonly isClientPortClosed?: boolean
-  /** Why the member did not answer, if nothing listens, its name does not resolve here, or its relay failed. */
+  /** Why the member did not respond: connection refused, name not resolvable from this machine, or relay failure. */
   readonly failure?: 'refused' | 'unresolved' | 'relay' | undefined
 }
 
 /** The current state, with internal fields that are not part of the result. */
 export interface LiveState extends Present {
   readonly members: readonly LiveMemberState[]
-  /** Whether the logs were collected at this time, so that they are complete up to it. */
+  /** Whether the logs were collected at the time of the check, and so are complete up to that time. */
   readonly endsLogs: boolean
 }
 
@@ -37,10 +37,10 @@ interface LiveMemberState extends PresentMember {
 
 /** The exec errors that mean that the host does not respond at all. */
 const NO_ANSWER = /timed out|did not (?:finish|answer|respond)|No route to host|unreachable|Host is down/i
-/** The faults that end when their members serve. */
+/** Faults that count as resolved once the affected members are serving. */
 const OUTAGE = /^diagnose\.(?:peer-un|no-leader|election-loop|isolated|sync-timeout|leader-epoch-behind)/
 
-/** `hosts` has what was collected from the members at the same time. */
+/** `hosts` holds the data collected from the members at the time of the check. */
 export function presentOf({ at, hasQuorum, members }: Observation, hosts: readonly CollectedMember[] = []): LiveState {
   const conditionOf = (
     { state, isClientPortClosed, failure }: ObservedState,
@@ -85,7 +85,7 @@ function isAmong({ id }: PresentMember, ids: readonly (number | null)[], { membe
   return ids.includes(id) || (members.length === 1 && (id === null || ids.includes(null)) && ids.length > 0)
 }
 
-/** Whether a stall of these members can be why the ensemble, or one of them, does not serve. */
+/** Whether a stall on these members could explain why the ensemble, or one of these members, is not serving. */
 export function canBeStalled(now: LiveState, ids: readonly (number | null)[]): boolean {
   const stopped = now.members.filter(({ isStopped }) => isStopped)
   const isStuck = now.members.some(
@@ -111,7 +111,7 @@ export function unavailableMembers(present: Present | undefined): readonly Prese
 export function withLiveRecovery(problem: Problem, present: Present | undefined): Problem {
   const { code, events, recovery, stopsStart, peer, variant, severity } = problem
   const isOutage = stopsStart === true || events[0]!.kind === 'exited' || OUTAGE.test(code)
-  // Members keep serving behind a blocked election port, until the next election.
+  // Members whose election port is blocked keep serving until the next election.
   if (present === undefined || recovery !== undefined || !isOutage || variant === 'blocked') return problem
   const concerned = [...new Set(events.map(({ member }) => member.id)), ...(peer === undefined ? [] : [peer])]
   if (!areServing(present, concerned)) return problem

@@ -1,6 +1,6 @@
 /*
- * A connection that never got a session or a valid server id is a probe. Its rejected greeting can look like a fault,
- * such as a TLS handshake on a plaintext port, and counts as one only if the attempts continue.
+ * A connection that never got a session or a valid server id is a probe. Its rejected handshake, such as TLS on a
+ * plaintext port, can look like a fault, but counts as one only if the attempts continue.
  */
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { PLAINTEXT_CLIENT } from '../../serverlog/rules/runtime.ts'
@@ -68,7 +68,7 @@ function isDuringScan(visit: readonly MemberEvent[], foreign: readonly MemberEve
   return new Set(near.map(({ decoded }) => decoded)).size > 1
 }
 
-/** A few probes of one kind are not worth a note, unless they are all that an excerpt shows. */
+/** A few probes of one kind are not reported, unless the log is an excerpt that shows nothing else. */
 export function isOccasionalProbe(events: readonly MemberEvent[]): boolean {
   const { code, member, decoded } = events[0]!
   const isUniform = events.every((event) => decoded !== undefined && event.decoded === decoded)

@@ -23,14 +23,14 @@ export interface Problem {
   readonly peer?: number | undefined
   /** Whether the events are failed starts. */
   readonly stopsStart?: boolean
-  /** The kind of fault within the code, and its remedy. Both default to the advice of the shown event. */
+  /** The fault's subtype within its code, and its remedy. Both default to the advice for the `shown` event. */
   readonly variant?: string | undefined
   readonly remedy?: string | undefined
   /** Members that the problem is about although they did not log its events. */
   readonly involved?: readonly Member[]
   /** The member that needs attention, if that is not the one that logged the events. */
   readonly suspect?: Member | undefined
-  /** The fault is logged each time that it happens, so it is over once the logs continue without it. */
+  /** The fault is logged on every occurrence, so it has ended once the logs continue without it. */
   readonly recurs?: boolean
 }
 
@@ -47,12 +47,12 @@ export function occurrences(events: readonly MemberEvent[]): number {
   return events.reduce((sum, { count }) => sum + count, 0)
 }
 
-/** NaN if the events have no times. */
+/** Returns NaN if the events have no timestamps. */
 export function lastTime(events: readonly MemberEvent[]): number {
   return events.reduce((last, { until }) => (Number.isNaN(last) ? until : Math.max(last, until || last)), Number.NaN)
 }
 
-/** ` at 2026-01-02 03:04:05`, or nothing without a time. */
+/** Returns ` at 2026-01-02 03:04:05`, or an empty string if the time is unknown. */
 export function atTime(time: number): string {
   return Number.isNaN(time) ? '' : ` at ${new Date(time).toISOString().slice(0, 19).replace('T', ' ')}`
 }
@@ -82,7 +82,7 @@ export function listText(items: readonly string[], conjunction = 'and'): string 
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
 }
 
-/** The changes of state of an event's member after its last occurrence. */
+/** Returns the state changes of an event's member after the event's last occurrence. */
 export function statesAfter({ member, order, until }: MemberEvent): readonly MemberEvent[] {
   return member.states.filter((state) => state.order > order && !(state.time < until))
 }
@@ -124,7 +124,7 @@ export function servingAfter(event: MemberEvent): Recovery | undefined {
   return serving && recoveredAt('serving again', serving.time)
 }
 
-/** Splits events in time order wherever they pause for longer than `gapMs`. */
+/** Splits time-ordered events into series at every gap longer than `gapMs`. */
 export function seriesOf(events: readonly MemberEvent[], gapMs: number): readonly (readonly MemberEvent[])[] {
   const series: MemberEvent[][] = []
   for (const [i, event] of events.entries()) {

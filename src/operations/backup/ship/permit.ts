@@ -30,7 +30,7 @@ export class Permit {
   readonly #proof: Proof | undefined
   /** The other timelines that the source was compared with. */
   readonly #others: readonly number[]
-  /** The proof does not cover later records, which may either confirm or contradict the history. */
+  /** True if the proof does not cover later records, which may either confirm or contradict the history. */
   readonly #isFinal: boolean
   /** Members on a new timeline's parent that have a record of the new branch. They count towards its majority. */
   readonly #peers: Position[]
@@ -116,7 +116,7 @@ export class Permit {
     return zxid === 0n || this.#chains.some((chain) => isOnChain(chain, zxid))
   }
 
-  /** Throws `SourceChanged` for the snapshot of a sync that came after the proof. */
+  /** Throws `SourceChanged` for a snapshot from a leader sync that happened after the proof. */
   admitSnapshot(entry: SnapshotEntry): SnapshotEntry {
     if (this.isAttached(entry.zxid)) return entry
     if (!this.#snapshots.includes(entry.zxid)) throw new SourceChanged()

@@ -2,7 +2,7 @@
  * Decides whether a chain of a source may be stored on a timeline. It reads no file and no clock.
  *
  * A record has exactly one history, so a common record implies the same history up to it. In an ensemble, the rest of
- * its epoch is the same too, because an epoch has one leader. In a standalone server, the rest of its log is, because
+ * its epoch is also the same, because an epoch has one leader. On a standalone server, so is the rest of its log, as
  * every start opens a new log. Stored data that a replay could join to the chain must be covered by one of these rules.
  */
 import type { Position } from '../../../backup/format.ts'
@@ -37,11 +37,11 @@ export interface Proof {
   readonly verdict: 'continues' | 'unproven' | 'diverges'
   /** The first zxid that is known to differ. */
   readonly conflict: bigint | undefined
-  /** The last record before the conflict that both have, or zero. */
+  /** The zxid of the last common record before the conflict, or zero. */
   readonly agreed: bigint
-  /** Like `agreed`, but the stats in snapshots also count as evidence. Zero if the two have nothing in common. */
+  /** Like `agreed`, but the stats in snapshots also count as evidence. Zero if the histories have nothing in common. */
   readonly common: bigint
-  /** The epochs in which both had the same leader. */
+  /** The epochs in which the chain and the timeline had the same leader. */
   readonly terms: ReadonlySet<bigint>
   /** The timeline has advanced past the chain. */
   readonly isBehind: boolean
@@ -51,7 +51,7 @@ export interface Proof {
 
 /** Every create, change and deletion leaves its zxid in a stat, so this never decreases along a history. */
 const lastChangeOf = ({ applied }: SnapshotFacts): bigint => applied.at(-1)?.zxid ?? 0n
-/** Orders members also by the epoch that they have joined. */
+/** A sort key for members that accounts for both their last zxid and the epoch that they have joined. */
 export const progressOf = ({ zxid, epoch }: Position): bigint => maxOf(zxid, BigInt(epoch) << 32n)
 
 export function prove(subject: Subject, content: TimelineContent): Proof {

@@ -74,7 +74,7 @@ export function markAt(batch: RecordBatch, row: number): Mark {
   const { bytes, table } = batch
   const payload = table[2 * row]! + FIELD.session
   const { header, digest } = txnAt(batch, row)
-  // Members may encode a body differently, but the session, cxid, zxid, time and type are the leader's.
+  // Members may encode a body differently, but the leader assigns the session, cxid, zxid, time and type.
   const hash = sha256(bytes.subarray(payload, payload + HASHED_BYTES)).slice(0, 8)
   return { zxid: header.zxid, timeMs: Number(header.timeMs), ...(digest ? { tree: treeTag(digest.value) } : {}), hash }
 }

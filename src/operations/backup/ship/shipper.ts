@@ -29,7 +29,7 @@ export interface ShipperOptions extends IdentifyOptions {
 
 /** The interval at which stored logs are published while more are being stored. */
 const PUBLISH_AFTER_MS = { create: 600_000, archive: 2000 } as const
-/** Two writers that have both withdrawn a manifest try again at different times. */
+/** The random backoff range, so that two writers that have both withdrawn a manifest retry at different times. */
 const BACKOFF_MS = [20, 300] as const
 
 export class Shipper {
@@ -44,7 +44,7 @@ export class Shipper {
   readonly #target: UploadTarget
   /** The intact snapshots of the timeline, and those that are waiting for their manifest. */
   #snapshots: SnapshotEntry[]
-  /** The detached snapshots that the source has too. */
+  /** The detached snapshots that also exist on the source. */
   readonly #detached = new Set<SnapshotEntry>()
   readonly #links: Set<string>
   #successions: readonly Succession[]
@@ -160,7 +160,7 @@ export class Shipper {
     this.#pendingSinceMs ??= Date.now()
   }
 
-  /** Writes a manifest if anything is new. `isAtEnd` says that all logs of the listing were read. Throws `SourceChanged`. */
+  /** Writes a manifest if anything is new. `isAtEnd` is true once all listed logs were read. Throws `SourceChanged`. */
   async commit(listing?: Listing, isAtEnd = listing !== undefined): Promise<void> {
     const [catalog, { permit }, timeline] = [this.#catalog, this, this.timeline.id]
     const { logs, links } = this.#pending

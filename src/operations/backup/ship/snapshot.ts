@@ -117,7 +117,7 @@ export async function examine(
   return { facts }
 }
 
-/** Zxids are handled as pairs of 32-bit numbers here, because a BigInt per stat would dominate the time. */
+/** Zxids are handled as pairs of 32-bit numbers here, because a BigInt per stat would dominate the run time. */
 class StatSummary {
   /** The highest counter in each epoch. */
   readonly counters = new Map<number, number>()

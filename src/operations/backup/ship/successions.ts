@@ -10,7 +10,7 @@ export interface Candidate extends Proof {
   readonly isEligible: boolean
 }
 
-/** The source is stored on the given timeline. `candidates` are its comparisons with all timelines that have data. */
+/** The source is stored on the given timeline. `candidates` holds its comparison with each timeline that has data. */
 export function successionsOf(
   catalog: Catalog,
   { id, reason, parent, forkZxid }: TimelineDocument,

@@ -7,7 +7,7 @@ import { hostPort } from '../../../support/host-port.ts'
 import { Scratch } from './scratch.ts'
 import type { Listing, Source } from './source.ts'
 
-/** Downloads the snapshot at once. Throws `server.*`. */
+/** Downloads the snapshot immediately. Throws `server.*`. */
 export async function adminSource(
   address: Endpoint,
   access: AdminSettings,

@@ -28,7 +28,7 @@ export interface SourceOptions {
 const ADMIN_PORT = 8080
 const SNAPSHOT_TIMEOUT_MS = 3_600_000
 
-/** Throws `usage`, and the errors of reaching the member. */
+/** Throws `usage`, or the error from a failed attempt to reach the member. */
 export async function openSource(options: SourceOptions, context: LiveContext): Promise<Source> {
   const { directory, config, logDir, server, admin, live } = options
   const isLocal = (directory ?? config ?? logDir) !== undefined

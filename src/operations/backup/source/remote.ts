@@ -1,4 +1,4 @@
-/* A member whose files are read through the `exec` of the inventory. Each file is transferred when it is first needed. */
+/* A member whose files are read through its inventory `exec` command. Each file is transferred on first use. */
 import { rm } from 'node:fs/promises'
 import { MARKER_NAME, parseMarker } from '../../../backup/restore-marker.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
@@ -55,7 +55,7 @@ export async function remoteSource(server: InventoryServer, signal: AbortSignal)
     async open({ kind, name }) {
       if (copies.has(name)) return copies.get(name)
       const isPlain = name.split('.').length === 2
-      // Compression shrinks the preallocated zeros of a log. Readers detect it by the content.
+      // Compression shrinks the preallocated zeros of a log. Readers detect compression from the content.
       const reader = isPlain ? 'if command -v gzip >/dev/null 2>&1; then gzip -1 -c; else cat; fi' : 'cat'
       const file = quoted(`${directories[kind]}/${name}`)
       const script = `[ -e ${file} ] || exit ${MISSING}; { ${reader}; } < ${file}`

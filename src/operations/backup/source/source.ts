@@ -19,7 +19,7 @@ export interface Listing {
   /** The epochs are read before the directories, so the files are at least as new. */
   readonly currentEpoch: number | null
   readonly acceptedEpoch: number | null
-  /** When the member joined its current epoch, according to the modification time of that file. */
+  /** When the member joined its current epoch, according to the modification time of the currentEpoch file. */
   readonly joinedMs?: number | undefined
   readonly marker: RestoreMarker | undefined
   /** The member's myid, and the number of voters in its configuration. A standalone server has one voter. */

@@ -63,7 +63,7 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
   return { ...detected, findings: [...detectFindings(detected)] }
 }
 
-/** Implements generate --detect: fills in the facts that no flag specifies from this machine. */
+/** Implements generate --detect: fills in any facts not set by flags with values detected on this machine. */
 export function detectedFacts(facts: SizingFacts, dataDir: string, logDir: string | null): SizingFacts {
   const { blocks, bsize } = statfsSync(nearestExisting(logDir ?? dataDir))
   return {
@@ -125,7 +125,7 @@ function namesIn(directory: string): readonly string[] {
   }
 }
 
-/** Finds the Java that would start a server, and reads its version from the `release` file. */
+/** Finds the Java executable that would start a server, and reads its version from the `release` file. */
 function findJava(): DetectResult['java'] {
   const homes = process.env.JAVA_HOME ? [join(process.env.JAVA_HOME, 'bin')] : []
   const directories = [...homes, ...(process.env.PATH ?? '').split(delimiter).filter((directory) => directory !== '')]

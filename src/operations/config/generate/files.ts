@@ -1,4 +1,4 @@
-/* The files of one member, from its values and the templates. */
+/* Renders the files of one member from its values and the templates. */
 
 import { formatEntry } from '../../../config/java/properties.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'

@@ -67,7 +67,7 @@ export interface GenerateOptions {
   readonly mailTo?: string | undefined
   /** `key=value`. */
   readonly set: readonly string[]
-  /** Detects the facts that no flag specifies on this machine. */
+  /** Detects any facts not set by flags from this machine. */
   readonly detect: boolean
   /** The name of the ensemble, which is used in the names of generated resources. */
   readonly name: string
@@ -106,7 +106,7 @@ export type ExplainedResult = (PlanResult | ChangeResult) & Partial<Pick<Generat
 
 const DEFAULT_LOG_DIR = '/var/lib/zookeeper-log'
 
-/** Reads the facts that no flag specifies from the data directory, if one is given. Throws `usage`, `input.*`. */
+/** Reads any facts not set by flags from the data directory, if one is given. Throws `usage`, `input.*`. */
 export async function generateConfig(
   options: GenerateOptions,
   { location, ...reading }: Omit<FromDataOptions, 'location'> & { readonly location: string | undefined },
@@ -167,7 +167,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     ...lintOutput(files, options.output, inputs),
   ]
   const fatal = startRefusal(linted)
-  // Files that no server accepts may have no server list to deploy.
+  // If a server would reject the files, they may not contain a server list to deploy.
   const deployed =
     fatal === undefined
       ? planDeployment({ output, generated, release, zookeeperHome, extras: kept.files }, options)

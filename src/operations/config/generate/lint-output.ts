@@ -15,7 +15,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { ruleFindings } from '../lint.ts'
 import type { NewFile } from './files.ts'
 
-/** As errors, these findings mean that a server cannot start. */
+/** At error severity, these findings mean that a server cannot start. */
 const FATAL = [
   'generate.heap-short',
   'config.rejected',

@@ -8,7 +8,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 
 const MIB = 2 ** 20
 
-/** Rejects capacities that no machine has, which usually means that the unit was left out. */
+/** Rejects implausible capacities, which usually mean that the unit was omitted. */
 export function checkCapacities({ ramBytes, logDeviceBytes }: SizingFacts): void {
   const hint = 'A number without a unit means bytes. Add a unit, for example 8GiB or 8192MiB.'
   if (ramBytes !== null && (ramBytes < MIN_RAM || ramBytes > 2 ** 46)) {

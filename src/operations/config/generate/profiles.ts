@@ -21,7 +21,7 @@ export function profileNames(): readonly string[] {
   return templateNames('profiles').flatMap((file) => (file.endsWith(EXTENSION) ? [basename(file, EXTENSION)] : []))
 }
 
-/** A profile by name, or by its file. Throws `usage.unknown-profile`, `input.*`. */
+/** Loads a profile by name or file path. Throws `usage.unknown-profile`, `input.*`. */
 export function loadProfile(nameOrFile: string): Profile {
   const file = profileFile(nameOrFile)
   return profileOf(basename(file, EXTENSION), mergedPart(file, []), file)

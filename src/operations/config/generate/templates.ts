@@ -25,7 +25,7 @@ export interface Template {
   /** The path relative to the templates directory. */
   readonly name: string
   readonly file: string
-  /** A file of the user overrides the packaged template. */
+  /** True if a user-provided file overrides the packaged template. */
   readonly own: boolean
 }
 
@@ -85,7 +85,7 @@ function quoteScalars(template: string, values: Readonly<Record<string, string |
 /** In one release, install.sh had this comment in place of the line that installs the unit. */
 const LOST_UNIT = /^# This file allows one start without data\. The server removes it\.\n(?=systemctl daemon-reload$)/m
 
-/** Repairs copies that were ejected from that release, unless the user already has. */
+/** Repairs copies that were ejected from that release, unless the user has already fixed them. */
 function withUnitInstalled(template: string): string {
   if (template.includes('/systemd/')) return template
   return template.replace(LOST_UNIT, "install -m 644 '{{unit}}' /etc/systemd/system\n")
@@ -96,7 +96,7 @@ function prepared(name: string, template: string, values: Readonly<Record<string
   return /\.ya?ml$/.test(name) ? quoteScalars(template, values) : template
 }
 
-/** Throws `input.*` when a template cannot be read or does not fit its values. */
+/** Throws `input.*` when a template cannot be read or its placeholders do not match the values. */
 export function rendered(name: string, values: Readonly<Record<string, string | number>>): string {
   const file = templateFile(name) ?? join(packageRoot(), 'templates', name)
   const text = readText(file)

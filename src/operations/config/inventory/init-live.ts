@@ -51,7 +51,7 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
   })
 }
 
-/** Uses the address at which a member answered if the one in its entry does not accept connections from here. */
+/** Falls back to the address at which a member responded if its configured one is unreachable from this machine. */
 async function reachable(
   server: InventoryServer,
   members: readonly RunningMember[],

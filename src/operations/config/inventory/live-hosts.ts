@@ -8,7 +8,7 @@ import type { RunningConfig } from '../../../ensemble/running-config.ts'
 import { configZnode } from '../../../net/observe/from-client.ts'
 import type { Membership } from '../../../net/observe/membership.ts'
 
-/** If no other member reports the host, it is the one in the inventory, or else the one at which the member answered. */
+/** If no other member reports the host, uses the inventory's host, or else the one at which the member responded. */
 export async function withLiveHosts(
   { membership, members }: RunningConfig,
   target: Target,

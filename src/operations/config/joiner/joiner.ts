@@ -4,7 +4,7 @@
  * 1. The settings and the membership are read from one member's zoo.cfg or from all members' files. If running members
  *    are queried, the membership and settings that they report are authoritative (running.ts).
  * 2. Unsafe requests are refused (config/joiner/refuse.ts).
- * 3. The new files are derived from a member's (config/joiner/joiner.ts), and checked as the server would parse them.
+ * 3. The new files are derived from a member's files (config/joiner/joiner.ts) and checked with the parser model.
  * 4. The plan writes the files and lists the next steps.
  */
 import { dirname, join } from 'node:path'
@@ -53,7 +53,7 @@ export interface JoinerOptions {
   readonly dataDir: string | undefined
   readonly logDir: string | undefined
   readonly adminPort: number | undefined
-  /** If undefined, the unit is a copy of a member's, or else runs /opt/zookeeper. */
+  /** If undefined, the unit is copied from an existing member, or else runs /opt/zookeeper. */
   readonly zookeeperHome?: string | undefined
   /** Leaves zkops.yaml unchanged. */
   readonly keepInventory?: boolean

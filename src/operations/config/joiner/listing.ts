@@ -20,7 +20,7 @@ import type { GeneratedJoiner } from './member-files.ts'
 export interface Listing {
   /** Returns the inventory's settings for a server, including the defaults of the ensemble. */
   serverAt(id: number, host: string): InventoryServer
-  /** Returns the new inventory, and the ids for which it yields exactly the joiner's entry. */
+  /** Returns the updated inventory, and the ids of the joiners whose server entries it reproduces exactly. */
   update(
     joiners: readonly GeneratedJoiner[],
     write: boolean,

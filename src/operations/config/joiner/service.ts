@@ -1,4 +1,4 @@
-/* A joiner's systemd unit and install script. The unit is a copy of a member's where one can be read. */
+/* A joiner's systemd unit and install script. The unit is copied from an existing member if possible. */
 import { posix } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { joinerFinding } from '../../../config/joiner/findings.ts'

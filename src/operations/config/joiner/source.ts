@@ -19,7 +19,7 @@ import { companionsOf, launcherOf } from './member-files.ts'
 import { DEFAULT_UNIT, type MemberUnit, unitOf } from './service.ts'
 
 export interface Source {
-  /** The first one is copied, and the others must agree with it. */
+  /** The first member is copied, and the others must agree with it. */
   readonly members: readonly Member[]
   readonly companions: readonly JoinerFile[]
   /** The mode of the new files, or undefined for the default. */

@@ -10,7 +10,7 @@ import type { MemberTrees } from './trees.ts'
 
 export interface ChoiceEvidence {
   readonly members: readonly ComparedMember[]
-  /** One for each member. */
+  /** One row per member. */
   readonly rows: readonly ComparedDirectory[]
   readonly compared: MemberTrees
   readonly wouldWin: ComparedDirectory | undefined

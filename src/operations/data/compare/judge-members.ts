@@ -103,7 +103,7 @@ function mayShare(member: ComparedMember, other: ComparedMember, pair: MemberPai
   return bySnapshot && divergencePoints(pair.logs).length === 0 ? last : agreement(pair)
 }
 
-/** FastLeaderElection.totalOrderPredicate; undefined when the first two are equal. */
+/** Applies FastLeaderElection.totalOrderPredicate. Returns undefined if the top two candidates are tied. */
 function best(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined {
   const sorted = [...rows].sort((a, b) => electionOrder(b, a))
   if (sorted.length > 1 && electionOrder(sorted[0]!, sorted[1]!) === 0) return undefined
@@ -141,7 +141,7 @@ function tails(rows: readonly ComparedDirectory[], majority: number, voters: num
 
 /**
  * Reports transactions discarded in a snapshot sync, unless enough voters skipped them to rule out a commit. A voter
- * that has been wiped since has no logs from that time, and may have had them.
+ * that has since been wiped has no logs from that time, so it may have had those transactions.
  */
 function discardedFindings(
   members: readonly ComparedMember[],

@@ -1,4 +1,4 @@
-/* Copies taken from running members differ only in their last zxid. No member needs a wipe or a znode export then. */
+/* Copies taken from running members differ only in their last zxid. In that case, no wipe or znode export is needed. */
 
 import { ascending } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -8,7 +8,7 @@ import type { CompareDataResult } from '../compare.ts'
 /** The findings that assume that all members stopped together. */
 const EXPLAINED = ['compare.tail', 'compare.exclusive', 'compare.wrong-winner', 'diff.behind']
 
-/** Replaces those findings by one, if each history is a prefix of the next and the longest voter would win an election. */
+/** Merges those findings into one if each history is a prefix of the next and the most advanced voter would lead. */
 export function withPrefixesExplained(result: CompareDataResult): CompareDataResult {
   const { verdict, data, truth, wouldWin, directories, findings } = result
   const rows = directories.toSorted((a, b) => ascending(a.lastZxid, b.lastZxid))

@@ -152,7 +152,7 @@ function tallyOf(own: Znodes, other: Znodes, exactPzxid: boolean): ReturnType<ty
   return tally
 }
 
-/** `undeleted` has the znodes of `own` that `other` may have deleted. */
+/** `undeleted` lists the znodes of `own` that `other` may have deleted. */
 async function compareHistory(
   own: Side,
   other: Side,
@@ -169,7 +169,7 @@ async function compareHistory(
   return { ...tally.result(logged, diverged || isMismatched), undeleted: possible }
 }
 
-/** The digests that --trees shows: those at the highest zxid that all members reach. */
+/** Returns the digests for --trees, taken at the highest zxid that all members reach. */
 export async function commonDigests(
   { trees }: MemberTrees,
   zxid: bigint,

@@ -1,4 +1,4 @@
-/* Checks for data that is inspected from a rescue environment, whose user and mounts are not the server's. */
+/* Checks for data that is inspected from a rescue environment, whose user and mounts differ from the server's. */
 import type { Stats } from 'node:fs'
 import { join } from 'node:path'
 import { isServerFileName } from '../../../datadir/file-kind.ts'
@@ -28,7 +28,7 @@ export function readOnlyDirectory({ logs, snapshots, dataDir, layout }: ServerPa
   return layout.readOnly ? [logs, snapshots, dataDir].find(isReadOnly) : undefined
 }
 
-/** Whether a configuration names the data at its current path. */
+/** Whether a configuration file refers to the data at its current path. */
 export function isConfiguredHere({ layout }: ServerPaths): boolean {
   return layout.config.value !== null && layout.relocatedFrom === undefined
 }

@@ -98,7 +98,7 @@ async function tryStart(options: Options, release: Release): Promise<Trial> {
   return { serverPaths, settings, start, losses: await lossesOf(start, judgeOptions) }
 }
 
-/** Releases of one format differ only on irregular files and in a few settings, so intact data is loaded once. */
+/** Releases that share a format differ only on irregular files and in a few settings, so intact data is loaded once. */
 function isRoutine(trial: Trial): boolean {
   const { start, losses, serverPaths, settings } = trial
   if (isFaulty(trial)) return false

@@ -113,7 +113,7 @@ export interface DoctorResult {
   readonly alternatives: readonly Alternative[]
 }
 
-/** The diagnosis with the evidence behind it. */
+/** The diagnosis and its supporting evidence. */
 export interface Examination {
   readonly result: DoctorResult
   readonly start: Start

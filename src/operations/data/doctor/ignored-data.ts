@@ -24,7 +24,7 @@ interface IgnoredDirectory extends DirectoryListing {
   readonly zxid: bigint
 }
 
-/** Lists the ignored directories with data newer than the last zxid of the start, newest first. */
+/** Lists the ignored directories with data newer than the last zxid reached at startup, newest first. */
 function findIgnoredDirectories(
   { empty, lastZxid, refusal }: Start,
   { dataDir, snapshots, logs, layout }: ServerPaths,

@@ -1,4 +1,4 @@
-/* Collects the findings of a predicted start about the directory, the snapshots and the logs. */
+/* Collects the directory, snapshot and log findings for a predicted start. */
 
 import { nameFindings, strayFindings } from '../../../datadir/read/file-findings.ts'
 import { uncheckedFindings } from '../../../datadir/startup/directory-checks.ts'
@@ -58,7 +58,7 @@ function logFindings({ end, findings }: ReadLog, { oversized }: Start): readonly
   return findings.map((one) => (one.code === 'log.length' ? { ...one, remedy: raiseLimit(oversized.longest) } : one))
 }
 
-/** Reports why the server does not start, unless a finding of the log already does. */
+/** Reports why the server does not start, unless a log finding already does. */
 function refusalFindings(start: Start, logLevelFindings: readonly Finding[]): readonly Finding[] {
   const { refusal } = start
   if (refusal === null || logLevelFindings.some((finding) => isRefusal(finding, start))) return []

@@ -18,7 +18,7 @@ import { quoted } from '../../../support/shell-words.ts'
 import { type RemedyContext, repairProposal, shellProposal } from './proposals.ts'
 import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
-/** `wrong` has the misplaced files. An empty or identical file whose name exists in the target is quarantined. */
+/** `wrong` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
 export async function misplacedFilesProposal(one: RemedyContext, code: string, wrong: string): Promise<Proposal> {
   const { snapshots, logs } = one.serverPaths
   const { listings } = one.start
@@ -53,7 +53,7 @@ export async function misplacedFilesProposal(one: RemedyContext, code: string, w
   return repairProposal(one, code, treatment, NOTHING, 'moves the logs and snapshots to their configured directories')
 }
 
-/** The other moves of the same repair: epoch files found only in the log directory, and the logs of a complete swap. */
+/** Additional moves for the same repair: epoch files found only in the log directory, and the logs of a full swap. */
 function companions(listings: Start['listings'], kind: string): readonly Move[] {
   const { snapshots, logs } = listings
   const epochs = EPOCH_FILES.filter((name) => logs.names?.includes(name) && !snapshots.names?.includes(name))

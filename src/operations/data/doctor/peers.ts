@@ -1,4 +1,4 @@
-/* Finds the peers that have the zxids that a start drops. This is only a hint: log patch verifies the records. */
+/* Finds the peers that have the zxids dropped at startup. This is only a hint: log patch verifies the records. */
 import { join } from 'node:path'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'

@@ -26,7 +26,7 @@ export interface RemedyContext {
   readonly harmfulCodes: ReadonlySet<string>
   readonly serverPaths: ServerPaths
   readonly given: DoctorArguments & { readonly peers: readonly string[] }
-  /** The peers as the user passed them. `given.peers` has their log directories. */
+  /** The peers as the user passed them. `given.peers` holds their log directories. */
   readonly members: readonly string[]
   readonly options: JudgeOptions
 }

@@ -19,7 +19,7 @@ export type Treatment =
   | { readonly kind: 'rebuild' }
   | { readonly kind: 'resync' }
   | { readonly kind: 'seed'; readonly zookeeper: string }
-  /** `directories` includes the other members. `logDirs` has every member's log directory if any is separate. */
+  /** `directories` includes the other members. `logDirs` lists every member's log directory if any is separate. */
   | {
       readonly kind: 'epochs'
       readonly directories: readonly string[]

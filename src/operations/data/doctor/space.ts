@@ -1,4 +1,4 @@
-/* Checks that the file systems of dataDir and dataLogDir have space for what a start writes. */
+/* Checks that the file systems of dataDir and dataLogDir have enough space for the files written at startup. */
 import { existsSync, statfsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { dataFinding } from '../../../datadir/startup/findings.ts'
@@ -38,7 +38,7 @@ function writesOf({ picked, listings }: Start, { release, role }: LoaderSettings
   return [{ directory: listings.snapshots.path, what: `a snapshot of about ${bytes} bytes`, bytes: bytes || 1 }, log]
 }
 
-/** `writes` go to one file system. */
+/** All `writes` must be on the same file system. */
 function shortage(writes: readonly Write[], { dataDir, snapshots, logs }: ServerPaths): readonly Finding[] {
   const file = writes[0]!.directory
   const { bavail, bsize, files, ffree } = statfsSync(file)

@@ -24,7 +24,7 @@ export interface Qualified {
   readonly proposals: readonly Proposal[]
 }
 
-/** Healthy servers of 3.4 leave directories that later releases refuse for these reasons. */
+/** Healthy 3.4 servers can leave directories that later releases reject with these codes. */
 const NORMAL_FOR_OLD_RELEASES: ReadonlySet<string> = new Set(['data.no-snapshot', 'data.mixed'])
 
 export function qualify(trials: Trials, proposals: readonly Proposal[], given: DoctorArguments): Qualified {

@@ -2,8 +2,8 @@
  * epoch repair:
  *
  * 1. The values are derived from the data and the other members (values.ts). If none differs, nothing is done.
- * 2. Before currentEpoch gets the epoch of the data, the predicted start must reach the last zxid without damage, gaps
- *    or digest mismatches.
+ * 2. Before currentEpoch is set to the epoch of the data, the predicted start must reach the last zxid without damage,
+ *    gaps or digest mismatches.
  * 3. The old files are saved in an undo bundle, each new one is written atomically, and the server's rules are checked
  *    again.
  */

@@ -12,7 +12,7 @@ export function rangeOf({ firstZxid, lastZxid }: Loss, directory: string): strin
   return firstZxid === null || lastZxid === null ? directory : `${hex64(firstZxid)}..${hex64(lastZxid)}`
 }
 
-/** `provable`: the running members have not been queried, and could show that nothing is lost. */
+/** `provable` is true if the running members have not been queried, but could confirm that nothing is lost. */
 export function needsConsent(loses: Loss, typed: string, command: string, provable: boolean = false): Refusal {
   const { txns, firstZxid, lastZxid, bytes } = loses
   const count = txns === 0 ? '' : ` (${txns} ${txns === 1 ? 'transaction' : 'transactions'})`

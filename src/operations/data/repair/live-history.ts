@@ -130,7 +130,7 @@ function whyUnread(error: unknown): null | undefined {
 async function readZnode(session: Session, path: string): Promise<ServerZnode | null | undefined> {
   const [value, access] = await Promise.all([session.read(path).catch(whyUnread), session.acl(path).catch(whyUnread)])
   if (value === null) return null
-  // Older releases show the stat of a znode whose value is denied.
+  // Older releases return the stat of a znode even if read access to its value is denied.
   const stat = value?.stat ?? (await session.exists(path).catch(whyUnread))
   if (stat == null) return stat
   const isCurrent = access?.stat.czxid === stat.czxid && access.stat.aversion === stat.aversion

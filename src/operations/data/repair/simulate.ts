@@ -69,7 +69,7 @@ export async function staging<T>(work: () => Promise<T>): Promise<T> {
 
 async function stageDirectory(directory: string, stage: string, changes: readonly FileChange[]): Promise<void> {
   const { names, state } = listDirectory(directory)
-  // A missing directory stays missing in the stage, and one that cannot be listed appears empty, as to a server.
+  // A missing directory stays missing in the staged copy, and an unlistable one appears empty, as it would to a server.
   if (state === 'there') await mkdir(stage, { recursive: true })
   else await mkdir(dirname(stage), { recursive: true })
   const own = changes.filter(({ target }) => dirname(resolve(target)) === resolve(directory))

@@ -1,4 +1,4 @@
-/* Remedies that rewrite logs, from their own valid records or with those of another member. */
+/* Remedies that rewrite logs, using their own valid records or those of another member. */
 import { existsSync, statSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'

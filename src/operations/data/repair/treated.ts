@@ -32,7 +32,7 @@ export interface Treated {
   readonly mayLeaveDamage?: boolean
   /** Whether `stageChanges` writes files. */
   readonly writes: boolean
-  /** Checks again, just before data is discarded, that the other members have it. Returns the reason if not. */
+  /** Rechecks, just before data is discarded, that the other members have it. Returns the reason if they do not. */
   readonly stillSafe?: () => Promise<string | undefined>
   /** Returns the changes. New files are written to the given directory, which does not exist yet. */
   stageChanges(stagingDir: string): Promise<readonly FileChange[]>

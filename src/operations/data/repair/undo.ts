@@ -29,7 +29,7 @@ import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
 export interface UndoTarget {
-  /** A bundle's id, its directory, or the data directory; in any order. */
+  /** A bundle id, a bundle directory or the data directory, in any order. */
   readonly args: readonly string[]
   readonly config?: string | undefined
 }

@@ -1,4 +1,4 @@
-/* The format of a diagnostic bundle (docs/formats.md). A collection is always diagnosed from this form. */
+/* The format of a diagnostic bundle (docs/formats.md). Collected data is always diagnosed from a bundle. */
 import { lstatSync } from 'node:fs'
 import { join } from 'node:path'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -19,7 +19,7 @@ export type MemberFile = (typeof MEMBER_FILES)[number]
 export interface SavedHealth {
   readonly status: HealthStatus
   readonly findings: readonly Finding[]
-  /** These two are absent in bundles of earlier releases. */
+  /** `hasQuorum` and `members` are absent in bundles from earlier releases. */
   readonly hasQuorum?: boolean | null
   readonly members?: readonly ObservedState[]
 }
@@ -63,7 +63,7 @@ export function contentOf(
   return isRead ? readBounded(join(directory, copyOf(id, wanted)), limit).toString('latin1') : undefined
 }
 
-/** The output of ls for the data directories, or nothing. Throws `input.too-long`. */
+/** The ls output for the data directories, or an empty string. Throws `input.too-long`. */
 export function listingOf({ directory }: Bundle, { id }: CollectedMember): string {
   const file = join(directory, memberDirectory(id), 'data-files.txt')
   return lstatSync(file, { throwIfNoEntry: false })?.isFile() ? readTextFile(file, LIMITS.state) : ''

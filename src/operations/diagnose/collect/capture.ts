@@ -11,7 +11,7 @@ export interface Limits {
 export interface Output {
   /** One character per byte. */
   readonly text: string
-  /** Why the command failed or was ended. The output up to then is kept. */
+  /** Why the command failed or was terminated. Any output up to that point is kept. */
   readonly problem: string | undefined
 }
 

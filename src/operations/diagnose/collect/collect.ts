@@ -24,7 +24,7 @@ import { bundleWriter } from './writer.ts'
 
 export interface CollectOptions {
   readonly live: LiveOptions
-  /** Undefined: the last 24 hours. */
+  /** Defaults to the last 24 hours. */
   readonly sinceMs: number | undefined
   /** The archive to write. */
   readonly save: string | undefined
@@ -36,7 +36,7 @@ const SURVEY_TIMEOUT_MS = 30_000
 const LOGS_TIMEOUT_MS = 120_000
 const LOG_BYTES = 16 << 20
 
-/** Returns the directory of the bundle, which lasts as long as the process. Throws `usage`, `refused.target-exists`. */
+/** Returns the bundle directory, which exists until the process exits. Throws `usage`, `refused.target-exists`. */
 export async function collectBundle({ live, sinceMs, save, signal, progress }: CollectOptions): Promise<string> {
   const startedMs = Date.now()
   const since = Math.max(0, sinceMs ?? startedMs - DAY_MS)
@@ -96,7 +96,7 @@ function collectableName({ ensemble, servers }: Target): string {
   })
 }
 
-/** Two entries that lead to one server must not be mistaken for two servers with one id. */
+/** Two inventory entries that point to the same server must not be mistaken for two servers with the same id. */
 function unlessShared(own: Surveyed, all: readonly Surveyed[]): Surveyed {
   const sharing = all.filter(({ survey }) => survey !== undefined && survey.identity === own.survey?.identity)
   const owner = sharing.find(({ server, survey }) => survey?.files.myid?.content.trim() === String(server.id))

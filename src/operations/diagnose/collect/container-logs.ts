@@ -27,7 +27,7 @@ export function containerLogs(server: TargetServer, sinceSeconds: number | undef
   const verb = words.indexOf('exec', tool)
   if (tool === -1 || verb === -1) return []
   const [before, after] = [words.slice(0, verb), words.slice(verb + 1)]
-  // Compose 1 has no --since, and exits with 0 after a usage error. The period is cut out later in any case.
+  // Compose 1 has no --since, and exits with 0 after a usage error. The log is trimmed to the period later anyway.
   const since = sinceSeconds && !words[tool]!.endsWith('docker-compose') ? [`--since=${sinceSeconds}s`] : []
   const options = ['--timestamps', `--tail=${MAX_LINES}`, ...since]
   if (KUBERNETES.test(words[tool]!)) {
@@ -43,7 +43,7 @@ export function containerLogs(server: TargetServer, sinceSeconds: number | undef
   const container = after.find((word, i) => !word.startsWith('-') && !DOCKER_FLAG_WITH_VALUE.test(after[i - 1] ?? ''))
   if (!container) return []
   const source = `${words[tool]!.replace(/.*\//, '')} logs`
-  // Docker passes the container's standard error on as its own.
+  // Docker forwards the container's standard error to its own.
   const shell = `exec ${[...before, 'logs', ...options, container].map(quoted).join(' ')} 2>&1`
   return [
     {

@@ -1,4 +1,4 @@
-/* Opens bundles for the diagnosis. This is the only way in which collected data reaches it. */
+/* Opens bundles for the diagnosis, which reads collected data only through this module. */
 import { join } from 'node:path'
 import type { Member } from '../../../serverlog/members.ts'
 import { timeZoneOf } from '../../../support/time-zone.ts'

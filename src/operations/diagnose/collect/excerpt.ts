@@ -1,4 +1,4 @@
-/* Cuts a member's logs down to the requested period. */
+/* Trims a member's logs to the requested period. */
 import { type LogLine, parseLine } from '../../../serverlog/layout.ts'
 import { instantsAt, offsetName, timeZoneOf } from '../../../support/time-zone.ts'
 import type { RawLog } from './read-logs.ts'
@@ -53,7 +53,7 @@ function cut(log: RawLog, period: Period): { excerpt: Excerpt; lines: readonly s
   })
   const { clock = Number.NaN, offset = Number.NaN } = last === -1 ? {} : parse(lines[last]!)
   const endMs = modifiedMs ?? (clock - (Number.isNaN(offset) ? zone(clock) : offset) || period.nowMs)
-  // The JVM and the start script print their errors without a time.
+  // The JVM and the start script print their errors without a timestamp.
   const undated = endMs >= period.sinceMs ? last + 1 : lines.length
   const keepsAllLines = first !== -1 && lines.slice(0, first).every((line) => Number.isNaN(parse(line).clock))
   const from = keepsAllLines ? 0 : first === -1 ? undated : first

@@ -1,4 +1,4 @@
-/* Lints the configurations in a bundle. The paths and host names in them are the members', so none is looked up here. */
+/* Lints the configurations in a bundle. Their paths and host names refer to the members and are not resolved here. */
 import { join } from 'node:path'
 import { loadMember } from '../../../config/files/load.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
@@ -23,7 +23,7 @@ export interface BundleLint {
 /** Every name resolves to this address, which RFC 5737 reserves for documentation. */
 const ANY_HOST = { address: '192.0.2.1' }
 
-/** `versions` are the releases that the logs show. Findings that explain no outage become informational. */
+/** `versions` are the releases found in the logs. Findings that cannot explain an outage are downgraded to info. */
 export function lintBundle(bundle: Bundle, versions: readonly string[]): BundleLint {
   const logged = new Set(versions.flatMap((version) => nearestRelease(version)?.name ?? []))
   const release =

@@ -1,4 +1,4 @@
-/* Decides where a member's logs can be, from its process, its logging configuration and its launcher. */
+/* Determines a member's possible log locations from its process, its logging configuration and its launcher. */
 import { posix } from 'node:path'
 import { expand, systemProperties } from '../../../ensemble/survey/flags.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
@@ -95,7 +95,7 @@ function appenderFiles(survey: Survey): readonly string[] {
     for (const [name, value] of systemProperties(survey.flags)) values.set(name, value)
     return [...text.matchAll(APPENDER_FILE)].flatMap((match) => {
       const template = match[1] ?? match[2] ?? match[3]!
-      // Kafka's file has further appenders that only brokers use.
+      // Kafka's logging configuration has additional appenders that only brokers use.
       if (/kafka\.logs\.dir/.test(template)) return []
       return [values, declared].flatMap((known) => {
         const path = expand(expand(template, known).slice(0, 4096), known)

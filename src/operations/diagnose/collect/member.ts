@@ -1,4 +1,4 @@
-/* Collects one member into its directory of a bundle. Nothing that the member returns selects a path on this machine. */
+/* Collects one member's data into its bundle directory. No data returned by the member determines a local path. */
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
 import { systemProperties } from '../../../ensemble/survey/flags.ts'
@@ -19,7 +19,7 @@ export interface Surveyed {
   /** Undefined if the member's host was not reached. */
   readonly survey: Survey | undefined
   readonly problem: string | undefined
-  /** Whether `exec` can lead to logs at all. */
+  /** Whether the host is local or has an `exec` command, so that its logs can be read. */
   readonly hasAccess: boolean
 }
 

@@ -16,7 +16,7 @@ function isOwnRecord(line: LogLine): boolean {
 }
 
 /**
- * The lines of the programs that wrote a record of a server or its launcher. A journal or syslog names the program on
+ * Keeps the lines of every program that logged a server or launcher record. A journal or syslog names the program on
  * each line. Any other log is kept or dropped as a whole.
  */
 export function ownRecords(log: string): string {

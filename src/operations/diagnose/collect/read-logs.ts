@@ -29,7 +29,7 @@ export interface RawLog {
   readonly text: string
   /** Whether the start is missing because of the size limit. */
   readonly isTruncated: boolean
-  /** The time of the last write, by the member's clock. Undefined for the output of a command. */
+  /** The time of the last write, according to the member's clock. Undefined for command output. */
   readonly modifiedMs: number | undefined
 }
 
@@ -43,9 +43,9 @@ export interface RawLogs {
 }
 
 export interface LogRequest extends Limits {
-  /** The start of the period, by this machine's clock. */
+  /** The start of the period, according to this machine's clock. */
   readonly sinceMs: number
-  /** The limit for one log. A member's files together get twice as much. */
+  /** The size limit for one log. The total limit for a member's files is twice this value. */
   readonly logBytes: number
 }
 
@@ -87,7 +87,7 @@ export async function readLogs(
     ),
   ])
   const logs = parts.flatMap((part) => part.logs)
-  // The search also covers paths that this server does not use. They matter unless it runs and has a current log.
+  // The search also covers paths that this server does not use. Skip their problems if it is up and has a current log.
   const isFound = parts.some((part) => part.isFound)
   const isNeeded = !isUp || logs.length === 0 || server.logs != null
   return {

@@ -48,7 +48,7 @@ export function isSecretKey(key: string): boolean {
   return SUSPECT_KEY.test(key)
 }
 
-/** `known` are the texts from `knownSecrets`. */
+/** `known` holds the strings returned by `knownSecrets`. */
 export function redactLog(text: string, known: readonly string[]): string {
   const escaped = known
     .filter((value) => value.length >= MIN_KNOWN_LENGTH)
@@ -58,7 +58,7 @@ export function redactLog(text: string, known: readonly string[]): string {
     .split('\n')
     .map((line) => (SUSPECT.test(line) ? redactLine(line) : line))
     .join('\n')
-  // A password such as "zookeeper" is left in class names and paths.
+  // A password such as "zookeeper" is not redacted inside class names and paths.
   const literals = new RegExp(String.raw`(?<![\w./-])(?:${escaped.join('|')})(?![\w/-]|\.\w)`, 'g')
   return escaped.length === 0 ? redacted : redacted.replace(literals, REDACTED)
 }
@@ -70,7 +70,7 @@ function redactLine(line: string): string {
   return withoutShapes(assigned.replace(FLAG, disclosedFlag))
 }
 
-/** Removes the secrets that are recognized by their form. */
+/** Redacts the secrets that can be recognized by pattern. */
 function withoutShapes(line: string): string {
   return REPLACEMENTS.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line)
 }
@@ -96,8 +96,8 @@ export function redactFlag(flag: string): string {
 }
 
 /**
- * The texts to remove from logs, with one character per byte: the value of each password, and `name=value` for every
- * other value that is not public. Such a value alone may be a host name or a path that the diagnosis needs.
+ * Returns the strings to redact from logs, with one character per byte: each password, and `name=value` for every other
+ * non-public value. On its own, such a value may be a host name or a path that the diagnosis needs.
  */
 export function knownSecrets(
   config: string,
@@ -114,7 +114,7 @@ export function knownSecrets(
   return [...new Set(values.flatMap((value) => [value, Buffer.from(value).toString('latin1')]))]
 }
 
-/** The passwords in a command of the inventory, which its program may repeat in an error. */
+/** Extracts passwords from an inventory command, because the program may echo them in error messages. */
 export function commandSecrets(command: string): readonly string[] {
   const words = command.split(/[\s"']+/)
   return words.flatMap((word, i) => {

@@ -1,4 +1,4 @@
-/* Diagnoses what a member has logged since its restart, for a rolling restart in which it does not return. */
+/* Diagnoses what a member has logged since its restart, when it fails to rejoin during a rolling restart. */
 import { join } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'

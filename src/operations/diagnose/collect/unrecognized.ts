@@ -5,7 +5,7 @@ import { isBanner, parseLine } from '../../../serverlog/layout.ts'
 import type { Bundle } from './bundle.ts'
 import type { CollectedMember } from './result.ts'
 
-/** `recognized` has the files in which the diagnosis found the messages of a server or client. */
+/** `recognized` holds the files in which the diagnosis found server or client messages. */
 export function unrecognizedLogs(
   { directory }: Bundle,
   { logs }: CollectedMember,
@@ -20,7 +20,7 @@ export function unrecognizedLogs(
         return !Number.isNaN(line.clock) || isBanner(line)
       })
   const without = logs.filter(({ file }) => !hasRecord(join(directory, file)))
-  // Beside the server's log, a file with redirected output often holds only notices of the JVM.
+  // If the server has a separate log, a file with redirected output often contains only JVM notices.
   return without
     .filter(({ source }) => !source.startsWith('/') || without.length === logs.length)
     .map(({ source }) => `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`)

@@ -1,4 +1,4 @@
-/* The only code that writes into a bundle. Each method redacts, so callers pass what they collected as it is. */
+/* The only code that writes to a bundle. Every method redacts its input, so callers pass collected data unmodified. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileError } from '../../../support/errors.ts'
@@ -8,7 +8,7 @@ import { BUNDLE_MANIFEST } from '../inputs.ts'
 import type { Manifest } from './bundle.ts'
 import { redactFlag, redactLog, redactProperties } from './redact.ts'
 
-/** Texts have one character per byte. */
+/** All `text` arguments have one character per byte (Latin-1). */
 export interface BundleWriter {
   text(name: string, text: string): void
   properties(name: string, text: string): void
@@ -16,10 +16,10 @@ export interface BundleWriter {
   manifest(manifest: Manifest): void
 }
 
-/** These fields hold one of a few fixed words, which may happen to be a password. */
+/** These fields hold enum values, which must not be redacted even if they happen to match a password. */
 const ENUM_FIELD = /^(?:code|failure|kind|process|setting|severity|state|status)$/
 
-/** `secrets` are the texts from `knownSecrets`, for all members. */
+/** `secrets` holds the strings returned by `knownSecrets` for all members. */
 export function bundleWriter(directory: string, secrets: readonly string[]): BundleWriter {
   const write = (name: string, text: string, encoding: BufferEncoding): void => {
     const file = join(directory, name)
@@ -45,7 +45,7 @@ export function bundleWriter(directory: string, secrets: readonly string[]): Bun
   }
 }
 
-/** The launcher splits the variable at spaces, so an argument that contains one can only be a comment. */
+/** The launcher splits the variable at spaces, so an argument that contains a space is written as a comment. */
 function javaEnv(flags: readonly string[]): string {
   const comments = flags.filter((flag) => /\s/.test(flag)).map((flag) => `# ${JSON.stringify(flag)}\n`)
   return `SERVER_JVMFLAGS=${quoted(flags.filter((flag) => !/\s/.test(flag)).join(' '))}\n${comments.join('')}`

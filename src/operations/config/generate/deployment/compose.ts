@@ -44,7 +44,7 @@ export function composeDeployment(inputs: DeploymentInputs): Deployment {
     names(ids).map((name) => `While all other members are healthy, recreate ${name}: ${recreate(name)}`)
   const remove = (ids: readonly number[]): string[] =>
     containers(ids).map((name) => `Remove ${name}, whose volumes stay: docker stop ${name} && docker rm ${name}`)
-  /** zkops.yaml has the new container names, so "zkops roll" could not run commands in the old containers. */
+  /** After a rename, zkops.yaml has the new names, so "zkops roll" cannot run commands in the old containers. */
   const isRenamed = ({ staying }: ListChange): boolean =>
     staying.some((id) => old.get(id)?.container !== now.get(id)?.container)
 

@@ -26,7 +26,7 @@ export interface ListChange {
 
 /** Except in `redeploy`, no step may stop more than one member of the ensemble at a time. */
 export interface Deployment {
-  /** The list in the replaced files, or undefined if the output directory did not have this deployment. */
+  /** The server list in the replaced files, or undefined if the output directory did not contain this deployment. */
   readonly from: ServerList | undefined
   readonly to: ServerList
   readonly target: readonly string[]
@@ -38,7 +38,7 @@ export interface Deployment {
   redeploy(change: ListChange): string[]
   /** Deploys changed settings, sizes or releases to the same members. */
   update(change: ListChange): string[]
-  /** Rolls out another static server list. */
+  /** Rolls out a new static server list. */
   replaceList(change: ListChange): string[]
   /** Adds start and stop steps to the reconfig commands: servers start before they join, and leave before they stop. */
   reconfigure(change: ListChange, commands: readonly string[]): string[]
@@ -92,7 +92,7 @@ export function volumeSteps({ from, to, joining }: ListChange): string[] {
   return [...(from.hasLogDir === to.hasLogDir ? [] : [logs]), ...stepIf(needsData ? joining : [], data)]
 }
 
-/** The variable that makes start.sh accept this list unchecked. Its value must equal the output of `voters` there. */
+/** The variable that makes start.sh accept this list unchecked. Its value must equal that script's `voters` output. */
 export function acceptVoters(list: ServerList): string {
   const quorumRules = [
     ...[...list.groups].map(([group, ids]) => `group.${group}=${ids.join(':')}`),

@@ -1,4 +1,4 @@
-/* The steps for members that run as systemd services on hosts of their own. */
+/* The steps for members that run as systemd services on dedicated hosts. */
 import { join } from 'node:path'
 import { DEBIAN_HOME } from '../../../../config/jvm-env.ts'
 import { votersOf } from '../../../../quorum/quorum.ts'

@@ -37,7 +37,7 @@ interface Entry {
   readonly commands: Readonly<Record<string, unknown>>
 }
 
-/** Recognizes the `exec` of an entry, also after the user has added flags or a wrapper. */
+/** Recognizes the `exec` of an entry, even after the user has added flags or a wrapper. */
 const EXEC = { compose: /docker|podman|nerdctl/, kubernetes: /kubectl|\{pod\}/ } as const
 
 export function containerInventory(

@@ -16,7 +16,7 @@ import { kubernetesDeployment } from './kubernetes.ts'
 import { deploymentSteps } from './steps.ts'
 
 export interface PlanInputs extends Omit<DeploymentInputs, 'target'> {
-  /** The files of --with. */
+  /** The files generated for --with. */
   readonly extras: readonly NewFile[]
   readonly zookeeperHome: string
 }

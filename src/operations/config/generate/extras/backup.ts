@@ -14,7 +14,7 @@ export interface BackupTarget {
 }
 
 interface Repository {
-  /** The flags that select it. None of them needs quoting. */
+  /** The flags that select the repository. None of them needs quoting. */
   readonly args: readonly string[]
   /** Null for S3. */
   readonly directory: string | null

@@ -8,7 +8,7 @@ export interface Service {
   readonly project: string
   readonly name: string
   readonly container: string
-  /** The same two names with the placeholders of zkops.yaml, so that they fit every member. */
+  /** `name` and `container` with zkops.yaml placeholders, so that they apply to every member. */
   readonly namePattern: string
   readonly containerPattern: string
   readonly publishedPort: number | undefined
@@ -21,7 +21,7 @@ interface ComposeFile {
   readonly services?: Readonly<Record<string, { readonly container_name?: unknown; readonly hostname?: unknown }>>
 }
 
-/** The services by member id. A file that is missing or damaged has none. */
+/** Returns the services by member id. The map is empty if the file is missing or invalid. */
 export function servicesIn(read: ReadFile): ReadonlyMap<number, Service> {
   const yaml = readYaml(read(COMPOSE_FILE) ?? '')
   const file = ('value' in yaml ? yaml.value : null) as ComposeFile | null

@@ -1,4 +1,4 @@
-/* The installation of the generated cron jobs and timers: a script beside them, and the commands that run it. */
+/* Provides the install script for the generated cron jobs and timers, and the commands that run it. */
 import { join, posix } from 'node:path'
 import type { NewMember } from '../../../../config/profiles/members.ts'
 import { ZkopsError } from '../../../../support/errors.ts'
@@ -12,7 +12,7 @@ import type { GeneratedMember } from './extra.ts'
 const SCRIPT = 'install-job.sh'
 const DEFAULT_RECIPIENT = 'root'
 
-/** The jobs of the whole ensemble, by the start of their file name. */
+/** The ensemble-wide jobs, keyed by file name prefix. */
 const PURPOSES: Readonly<Record<string, string>> = {
   'zkops-health': 'the health check on one monitoring host',
   'zkops-metrics': 'the metrics job on one host with the node exporter',

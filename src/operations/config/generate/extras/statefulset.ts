@@ -1,4 +1,4 @@
-/* Reads the generated StatefulSet, and keeps the fields that the API server does not allow an update to change. */
+/* Reads the generated StatefulSet, and preserves the fields that the API server treats as immutable. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Document, isNode, isSeq, parseDocument } from 'yaml'
 import { finding } from '../../../../config/profiles/findings.ts'
@@ -15,7 +15,7 @@ const UNITS = 'KMGTPE'
 export interface StatefulSet {
   readonly name: string
   readonly namespace: string | undefined
-  /** The container of the server. */
+  /** The name of the ZooKeeper container. */
   readonly container: string
   /** The container's memory limit, or NaN if it has none. */
   readonly memoryBytes: number
