@@ -13,7 +13,7 @@ const FOREIGN_NAMES: readonly (readonly [name: RegExp, product: string])[] = [
 ]
 const UNSUPPORTED_ARCHIVE = /\.(tar\.(xz|bz2|zst|lz4)|txz|tbz2?|7z|rar)$/i
 
-/** Names the product that writes files with this name, if it is one that gets mistaken for ZooKeeper. */
+/** Returns the product that uses this file name, for products whose files are easily mistaken for ZooKeeper's. */
 export function foreignProduct(name: string): string | undefined {
   return FOREIGN_NAMES.find(([pattern]) => pattern.test(name))?.[1]
 }

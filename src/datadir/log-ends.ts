@@ -1,6 +1,6 @@
 /*
  * Finds the first and last record of a log without reading the rest. The last record is searched backwards from the
- * last non-zero byte: its length field must lead exactly there, and its checksum must match.
+ * last non-zero byte: according to its length field it must end exactly there, and its checksum must match.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { adler32 } from '../formats/checksum/adler32.ts'

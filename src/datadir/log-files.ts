@@ -14,7 +14,7 @@ export interface LogFile {
   readonly file: string
   /** The zxid in the file name; undefined if the name is not that of a log. */
   readonly nameZxid: bigint | undefined
-  /** A copy such as log.5.bak, which 3.6 and later read; `compressed` if they would read it without decompressing. */
+  /** `copy` for a name such as log.5.bak, which 3.6 and later read; `compressed` if they would not decompress it. */
   readonly stray: false | 'copy' | 'compressed'
 }
 

@@ -18,7 +18,7 @@ export function zxidFromName(name: string, prefix: 'log' | 'snapshot'): bigint |
   return zxid < 1n << 63n && zxid >= -(1n << 63n) ? zxid : undefined
 }
 
-/** Whether a name has more than two parts, other than an ordinary compressed file's. */
+/** Whether a name has more than two parts, not counting a regular .gz or .snappy extension. */
 export function isStrayName(name: string): boolean {
   const parts = name.split('.')
   return parts.length > 2 && !(parts.length === 3 && /^(gz|snappy)$/i.test(parts[2]!))

@@ -12,7 +12,7 @@ import { fileError, isKind, systemErrorCode, ZkopsError } from '../support/error
 import { rootOf } from './log-files.ts'
 import { obstacle, resolveRealPath } from './target-checks.ts'
 
-/** A directory under construction. Unless `commit` succeeds, nothing of it is kept. */
+/** A directory under construction. It is discarded unless `commit` succeeds. */
 export interface NewDirectory {
   /** The directory that holds the files until the commit. */
   readonly temporary: string

@@ -2,8 +2,8 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 
 /**
- * Allows overwriting only an empty file or an earlier result, which begins with `start`. `what` names the expected kind
- * of file, such as "export for ncdu". Throws `refused.target-exists` and the errors of `open`.
+ * Allows overwriting only an empty file or previous zkops output, recognized by the prefix `start`. `what` names the
+ * expected kind of file, such as "export for ncdu". Throws `refused.target-exists` and the errors of `open`.
  */
 export async function refuseForeignOverwrite(file: string, start: string, what: string): Promise<void> {
   let handle: FileHandle

@@ -156,7 +156,7 @@ export async function isAnotherServer(socket: string, root: string): Promise<boo
   return named.length > 0 && named.every((directory) => directory !== undefined && directory !== own)
 }
 
-/** Identifies the directories in a server's configuration as its process sees them, as it may be in a container. */
+/** Identifies the configured directories from the server process's point of view, since it may run in a container. */
 async function directoriesIn(pid: number, command: readonly string[]): Promise<readonly (string | undefined)[]> {
   // ZooKeeperServerMain also accepts "PORT DATADIR [TICKTIME [MAXCNXNS]]".
   const [, dataDir] = command.slice(command.findIndex(isServerMain) + 1)

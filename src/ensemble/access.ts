@@ -1,4 +1,4 @@
-/* Loads the credentials of a target in the form that connections take. */
+/* Loads the credentials of a target in the form that the connection code expects. */
 import { isImplicitScheme, type TargetAdmin, type TargetSasl } from '../config/inventory/credentials.ts'
 import type { TlsFiles } from '../config/inventory/inventory.ts'
 import type { AdminAccess } from '../net/admin/admin-access.ts'

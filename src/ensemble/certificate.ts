@@ -69,8 +69,8 @@ export function isTrusted(chain: readonly X509Certificate[], trusted: readonly X
 }
 
 /**
- * The certificates of a chain whose dates Java checks: those below the trust anchor. If `trusted` is unknown, that is
- * only the first one, unless it is self-signed and so must be an anchor itself.
+ * Returns the certificates whose validity dates Java checks: those below the trust anchor. If `trusted` is unknown,
+ * only the leaf is returned, unless it is self-signed and therefore must be an anchor itself.
  */
 export function certificationPath(
   chain: readonly X509Certificate[],

@@ -27,7 +27,7 @@ async function identify(executor: Executor, signal: AbortSignal): Promise<Probe>
   const configured = await configuredDirectories(host, config)
   const directories = [...new Set([dataDir, configured.dataDir])].filter((one) => one !== null)
   if (directories.length === 0 && config !== null) {
-    // A relative dataDir starts at the working directory of the server, which the survey finds.
+    // A relative dataDir is resolved against the server's working directory, which the survey determines.
     const path = (await surveyHost(executor, { signal })).survey?.dataDir?.path
     if (path !== undefined) directories.push(path)
   }

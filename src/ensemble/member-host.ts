@@ -1,4 +1,4 @@
-/* Scripts and files on a member's host: through an `exec`, or on this machine without one. */
+/* Runs scripts and reads files on a member's host through its `exec`, or locally if it has none. */
 import { isAbsolute } from 'node:path'
 import { lastEntries, parseProperties } from '../config/java/properties.ts'
 import { addressesOf } from '../net/lookup.ts'

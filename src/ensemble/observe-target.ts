@@ -80,7 +80,7 @@ export function memberAddressesOf(target: Target): readonly MemberAddress[] {
     }))
   }
   const addresses = target.servers.map(({ clientHost, ports }) => ({ host: clientHost, port: ports.client }))
-  // The same address twice for one host of an inventory is a mistake, which health.wrong-id reports.
+  // If all inventory entries are on one host, a duplicate address is a mistake, which health.wrong-id reports.
   const mayShare = target.source.kind === 'config' || new Set(target.servers.map(({ host }) => host)).size > 1
   return target.servers.map(({ id, clientHost: host, host: peerHost, ports, role }, i) => ({
     ...(mayShare && isSharedLoopback(addresses[i]!, addresses) ? { peerHost } : {}),

@@ -54,7 +54,7 @@ export function cutOffError(code: ErrorCode, before: string = ''): ZkopsError {
   return new ZkopsError(code, `${before}${CUT_OFF}`, { hint: CUT_OFF_HINT })
 }
 
-/** What to do about an ensemble in which no quorum is visible. */
+/** Returns advice for an ensemble in which no quorum is visible. */
 export function noQuorumHint(observed: Observed): string {
   if (isCutOff(observed)) return CUT_OFF_HINT
   const unreached = unreachedVoters(observed).map(memberName)

@@ -65,7 +65,7 @@ export function isFormerMember(member: ObservedMember, membership: Membership | 
   return member.answer === null && id !== null && Boolean(membership?.version) && !membership!.servers.has(BigInt(id))
 }
 
-/** Names the members whose server list differs from the most common one, and the entries. Undefined if all agree. */
+/** Describes the members whose server list differs from the most common one, and how. Undefined if all agree. */
 export function differingLists(members: readonly ObservedMember[]): string | undefined {
   const [common, ...others] = listGroups(members)
   if (common === undefined || others.length === 0) return undefined

@@ -31,7 +31,7 @@ export interface Votes {
   readonly moreVoters: boolean
 }
 
-/** A response counts for the id that it reports, not for the one that the inventory expects at that address. */
+/** A response is attributed to the id that it reports, not to the id that the inventory expects at that address. */
 function voterId(member: ObservedMember): number | null {
   const { answer } = member
   return answer?.id && answer.state !== 'standalone' ? answer.id : idOf(member)
@@ -130,7 +130,7 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   }
 }
 
-/** `2 are needed`, for a sentence that has just said how many voters are serving. */
+/** Returns text such as `2 are needed`, to follow the number of serving voters in a message. */
 export function neededText({ needed, weightless = 0 }: QuorumView): string {
   const text = `${needed - weightless} ${needed - weightless === 1 ? 'is' : 'are'} needed`
   return weightless === 0 ? text : `${text}, not counting the ${weightless} with weight 0`

@@ -51,7 +51,7 @@ export function markUnreachable(
   })
 }
 
-/** If this host may be the one that lost the network, members that it cannot reach are unknown and not down. */
+/** If this host may have lost its own network, unreachable members are marked as unknown instead of down. */
 export function markCutOff(members: readonly ObservedMember[], membership: Ensemble | null): readonly ObservedMember[] {
   if (!isCutOff({ members, membership })) return members
   return members.map((member) => (isUnreached(member) ? { ...member, unreachable: 'cut-off' } : member))

@@ -1,4 +1,4 @@
-/* A remedy that names a command ends with it, so that the command can be completed here and copied by the user. */
+/* A command in a remedy always comes last, so that flags can be appended here and the user can copy it. */
 import type { Finding } from '../support/finding.ts'
 import { quoted } from '../support/shell-words.ts'
 import type { Target } from './inventory/target.ts'

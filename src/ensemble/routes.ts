@@ -116,7 +116,7 @@ function commonExecutor(servers: readonly InventoryServer[]): InventoryServer | 
   return servers.every(({ exec, via }) => exec === first!.exec && via === first!.via) ? first : undefined
 }
 
-/** The id for `{id}` before a server has reported its own. Pod 0 is usually server 1. */
+/** Guesses the value of `{id}` from the host name until the server reports its id. Pod 0 is usually server 1. */
 function idInName(host: string): number {
   return (isIP(host) === 0 && Number(/\d+$/.exec(firstLabel(host))?.[0])) || 1
 }

@@ -42,7 +42,7 @@ export interface RunningConfig {
   readonly silent: readonly string[]
   /** The release line of all members. Null if it differs or is unknown. */
   readonly zookeeper: string | null
-  /** A release of a member that is newer than all known ones. */
+  /** The release of a member, if it is newer than every release line that zkops knows. */
   readonly newerRelease: string | null
   /** The flags that select the same ensemble in other commands. */
   readonly flags: string

@@ -28,7 +28,7 @@ export type SessionAccess = Required<Pick<SessionOptions, 'timeoutMs' | 'tls' | 
 export interface LiveContext {
   readonly prompt: SecretPrompt
   readonly signal: AbortSignal
-  /** A digest login that is already known, or null for none. It replaces that of the target. */
+  /** Overrides the target's digest credentials. Null disables the digest login. */
   readonly auth?: SessionAuth | null
   /** See SessionOptions. */
   readonly readOnly?: boolean
@@ -102,7 +102,7 @@ export async function sessionAccess(target: Target, prompt: SecretPrompt): Promi
   return { timeoutMs, tls, sasl, routes, auth: await authOf(target, prompt) }
 }
 
-/** Only the digest login; sessions take `sessionAccess`. Throws as passwordOf does. */
+/** Returns only the digest credentials; use `sessionAccess` to open a session. Throws as passwordOf does. */
 export async function authOf({ auth }: Target, prompt: SecretPrompt): Promise<SessionAuth | null> {
   if (auth === null) return null
   return { scheme: auth.scheme, credentials: `${auth.user}:${await passwordOf(auth, prompt)}` }

@@ -1,8 +1,8 @@
-/* Recognizes the start of a systemd unit in a shell command of the user. */
+/* Detects whether a user-supplied shell command starts a systemd unit. */
 
 const START = /\b(systemctl(?: +-\S+)* +)(?:re)?start(?: +-\S+)* +(["']?)([\w{][\w.@{}-]*)\2(?=$|[\s;&|'")])/
 
-/** Returns the unit that a command starts or restarts, as the command spells it. */
+/** Returns the name of the unit that a command starts or restarts, exactly as written. */
 export function startedUnit(command: string): string | undefined {
   return START.exec(command)?.[3]
 }

@@ -33,10 +33,10 @@ type Member = ExecutorOptions['members'][number]
 /** One way in which a change addresses a member: its `exec`, or a command that runs on this machine. */
 interface Route {
   readonly member: Member
-  /** As written in the inventory or in --exec. */
+  /** The command as written in the inventory or in --exec. */
   readonly template: string
   readonly subject: string
-  /** A command of the change runs through it. */
+  /** At least one command of the change uses this route. */
   readonly required: boolean
   /** The change may proceed with a warning if myid cannot be read. */
   readonly plausible: boolean

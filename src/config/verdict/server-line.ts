@@ -4,7 +4,7 @@
  *
  *   3.4    host:quorumPort[:electionPort[:role]]
  *   3.5    host:quorumPort:electionPort[:role][;[clientHost:]clientPort]
- *   3.6 on the part before ; may be several of these, joined by |
+ *   3.6+   the part before ; may be several of these, joined by |
  *   3.10   the client part may be empty, and may be followed by ;[secureHost:]securePort
  *
  * A host may be an IPv6 literal in brackets.

@@ -17,9 +17,9 @@ import { consumedAs, readStatic } from './static-keys.ts'
 /** `hidden` means that permissions prevent checking whether the file exists. */
 export type Problem = 'missing' | 'hidden' | 'directory' | 'denied' | 'special'
 
-/** The parser's access to the machine. */
+/** The files, JVM flags and name lookups that the parser uses. */
 export interface ServerView {
-  /** A file as properties, or why it cannot be read. */
+  /** Parses a properties file, or returns why it cannot be read. */
   properties(path: string): PropertiesFile | Problem
   /** The first line of the myid file of a dataDir; null when the file is empty. */
   myid(dataDir: string): { readonly line: string | null } | Problem

@@ -24,7 +24,7 @@ export interface SubtreeDeletion {
   readonly event: ZnodeEvent
   /** The deletes below the root by the same session that preceded that transaction. */
   readonly run: DeleteRun | undefined
-  /** The first of the deletes that came shortly before, but are not known to belong to the same recursive delete. */
+  /** The earliest run of deletes that came shortly before, but is not known to be part of this recursive delete. */
   readonly earlier: DeleteRun | undefined
 }
 
@@ -66,7 +66,7 @@ export class DeleteRuns {
     const lastMs = Number(timeMs)
     const next: DeleteRun = { firstZxid: zxid, firstMs: lastMs, lastMs, count: 1, isEphemeral: kind === 'ephemeral' }
     let run = this.bySession.get(session)
-    // The tree before the run lacks this znode, so no single point in time has everything that the run deleted.
+    // This znode was created after the run began, so no single point in time has every znode that the run deleted.
     if (run !== undefined && (this.created.get(path) ?? 0n) > run.firstZxid) {
       if (!run.isEphemeral) this.refilled = joined(this.refilled, run)
       run = undefined

@@ -1,6 +1,6 @@
 /*
- * Tracks the ephemerals of one session from creation until any session deletes them or their own session ends. Memory
- * holds the live ephemerals and a limited number of removed ones.
+ * Tracks the ephemerals of one session from creation until they are deleted or the session ends. All live ephemerals
+ * and a limited number of removed ones are kept in memory.
  */
 import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'

@@ -32,7 +32,7 @@ export interface DeletionSearch {
   readonly findings: readonly Finding[]
 }
 
-/** Includes deletes in a multi, the removal of containers and TTL znodes, and the end of the owning session. */
+/** Finds the last deletion of `path`, including by a multi, container or TTL cleanup, or the end of its session. */
 export async function lastDeletion(path: string, logs: ReadLogsOptions): Promise<DeletionSearch> {
   const runs = new DeleteRuns(path)
   const findings: Finding[] = []

@@ -112,7 +112,7 @@ export async function* logHistory(
   }
 }
 
-/** Yields, in order, the rows that may name the path and the closeSession rows of owners of watched znodes. */
+/** Yields, in order, the rows that may contain the path, and closeSession rows for sessions that own watched znodes. */
 function* rowsToRead(
   { view, table, count }: LogBatch,
   named: readonly number[],

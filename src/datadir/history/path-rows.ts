@@ -4,7 +4,7 @@
  */
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
 
-/** Returns rows in ascending order. A row may be a false positive that has the bytes outside a path. */
+/** Returns rows in ascending order. False positives are possible, because the bytes may occur in another field. */
 export type PathRows = (batch: RecordBatch) => readonly number[]
 
 /** With `recursive`, descendants of the path match too. */

@@ -5,11 +5,11 @@
  *    these logs contain it.
  * 2. A closeSession removes the znodes that its record lists (3.6 and later) and those that the session is known to
  *    own.
- * 3. After a gap in the logs, or a version that is not the next one, the contents of a znode are unknown: a member that
- *    received a snapshot has no records of the changes in between.
+ * 3. After a gap in the logs or a non-consecutive version, the contents of a znode are unknown: a member that received
+ *    a snapshot has no records of the changes in between.
  *
- * Memory holds one state per live znode below the path, and at most `KEPT_BYTES` of data. Beyond that, the values that
- * were set longest ago are evicted and counted.
+ * One state per live znode below the path is kept in memory, with at most `KEPT_BYTES` of data in total. Beyond that,
+ * the least recently set values are evicted and counted.
  */
 
 import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
@@ -148,7 +148,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     return { path: name, change: 'deleted', cause: cause(node), ...traitsOf(node), before, after: null }
   }
 
-  /** `part` has the fields that change. */
+  /** Applies a setData or setACL. `part` contains only the changed fields. */
   const set = (name: string, change: 'data' | 'acl', part: ZnodeState, zxid: bigint): Change => {
     const known = current(name)
     if (known.version !== undefined && part.version !== undefined && part.version !== -1) {

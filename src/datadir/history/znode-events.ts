@@ -19,7 +19,7 @@ export type Cause =
 /** An absent field is not known from the logs. */
 export interface ZnodeState {
   readonly data?: Uint8Array | null
-  /** Null for null data; may be known where the data is not kept. */
+  /** Null for null data. The size may be known even if the data itself is not kept. */
   readonly dataBytes?: number | null
   readonly version?: number
   readonly acl?: AclList

@@ -4,7 +4,7 @@
  * 1. The snapshot is read to its end, checking the structure, the checksums and the references of nodes
  *    (formats/snapshot/node-checks.ts), and computing the tree digest.
  * 2. If the parent of a node is not among its open ancestors, a second pass searches for it. A server accepts a parent
- *    anywhere earlier in the file, although none writes that order.
+ *    anywhere earlier in the file, although no server writes nodes in that order.
  * 3. The computed digest must match the stored one if the stored zxid equals the zxid in the file name, and nothing
  *    in the tree is newer.
  * 4. The verdict is "damaged" if any finding is an error. Whether a server loads the file is decided separately

@@ -66,7 +66,7 @@ interface LogWithHeader {
   readonly header: LogHeader
 }
 
-/** Reports headers that no server writes: a version other than 2, or a database id that is not 0 or not the usual. */
+/** Reports unexpected headers: a version other than 2, or a database id that is nonzero or differs from other logs. */
 export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
   const usual = usualDbId(logs)
   return logs.flatMap(({ file, header: { version, dbId } }) => {

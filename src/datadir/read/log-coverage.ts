@@ -58,7 +58,7 @@ export async function logCoverage(
 export interface SpanTracker {
   /** Passes the parts through and records what they cover. */
   track(parts: AsyncIterable<LogBatch | LogDone>): AsyncGenerator<LogBatch | LogDone>
-  /** The findings for an empty result: none without a filter. */
+  /** Returns the findings for an empty result, or none if no filter is set. */
   noMatch(): readonly Finding[]
 }
 

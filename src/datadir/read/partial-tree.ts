@@ -22,7 +22,7 @@ import { type ReadSnapshotOptions, readSnapshot } from './read-snapshot.ts'
 import type { TreeFocus } from './tree-focus.ts'
 
 const IRREGULAR = NODE_FLAG.parentNotOpen | NODE_FLAG.overLimit | NODE_FLAG.noSlash
-/** Bounds the memory of the search for duplicate paths. In a longer child list, it covers this many children at a time. */
+/** Limits the memory used to detect duplicate paths. Longer child lists are checked in chunks of this size. */
 const MAX_SIBLINGS = 1_000_000
 const DIGEST_VERSION = 2
 

@@ -6,7 +6,7 @@
  *             (ZooKeeperServer.loadData), and stored the digest of the last transaction.
  *   missing   That start replayed nothing (a second start with no write in between).
  *
- * The older snapshot and its logs must then lead to the same tree, and every digest in that replay is compared.
+ * Replaying the logs onto an older snapshot must then produce the same tree. Every digest in that replay is compared.
  */
 import { isCode } from '../../support/errors.ts'
 import { explain } from '../../tree/digest.ts'
@@ -32,7 +32,7 @@ export async function restoreVerified(options: RestoreOptions, missing = false):
   }
 }
 
-/** Replays from an older snapshot. Returns null if that does not lead to the same tree. */
+/** Replays from an older snapshot. Returns null if that does not produce the same tree. */
 async function replayFromOlderSnapshot(
   { tree, snapshot }: Restored,
   options: RestoreOptions,

@@ -68,11 +68,11 @@ export interface PassOptions extends Pick<ScanOptions, 'passUnknown' | 'passFlaw
 export interface OpenLogs extends FoundLogs {
   /** Yields all records, with the files in zxid order and a LogDone after each. */
   read(options?: PassOptions): AsyncGenerator<LogBatch | LogDone>
-  /** The same for one of `logs`. */
+  /** Like `read`, for a single entry of `logs`. */
   readOne(index: number, options?: PassOptions): AsyncGenerator<LogBatch | LogDone>
 }
 
-/** How many times the end of a log that is being written is read before its state is accepted. */
+/** The maximum number of times to read the end of a log that is still being written. */
 const MAX_READ_ATTEMPTS = 8
 const PAUSE_MS = 25
 const MIN_CHUNK_BYTES = 1 << 16

@@ -25,7 +25,7 @@ export interface ResolvedPointInTime {
 /** The zxids and time spans that the data covers. */
 interface Coverage {
   exists(zxid: bigint): boolean
-  /** One for each history that has transactions. */
+  /** One span per history that has transactions. */
   readonly spans: readonly LogSpan[]
 }
 

@@ -87,7 +87,7 @@ export interface Restored {
   /** The files, indexed by the source number in the location of a value. The snapshot is 0. */
   readonly sources: readonly string[]
   readonly proof: ReplayProof
-  /** Whether the point came before the end of the logs. */
+  /** Whether the replay reached the restore point before the end of the logs. */
   readonly stopped: boolean
   /** The zxid of the first transaction after the restore point; null if the logs end before it. */
   readonly nextZxid: bigint | null

@@ -26,7 +26,7 @@ const MIN_COMPRESSED_BYTES = 1 << 20
 
 /**
  * Loads only the focus into an empty tree. Returns undefined, with the tree still empty, if the whole snapshot has to be
- * loaded. `isFinal` says whether no transaction will be applied to the tree.
+ * loaded. `isFinal` returns true if no transaction will be applied to the tree.
  */
 export async function loadFocus(
   tree: Tree,

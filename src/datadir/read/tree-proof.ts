@@ -2,7 +2,7 @@ import type { Count } from '../../support/json-types.ts'
 import type { Mismatch } from '../../tree/replay.ts'
 import type { OpenTree } from './open-tree.ts'
 
-/** How far the digests in the logs and the snapshot verify a tree. */
+/** The result of verifying a tree against the digests in the logs and the snapshot. */
 export interface TreeProof {
   /** @description The first transaction replayed; null if there is none. */
   readonly fromZxid: bigint | null

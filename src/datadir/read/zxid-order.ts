@@ -18,7 +18,7 @@ const MAX_GAPS = 100_000
 /** Further findings in a file are only counted, in the last finding. */
 const MAX_PER_FILE = 20
 
-/** Compares each zxid with the previous one, across files. `snapshots` has the zxids of the available snapshots. */
+/** Compares each zxid with the previous one, across files. `snapshots` lists the zxids of the available snapshots. */
 export function orderCheck(snapshots: readonly bigint[]) {
   const gaps: Gap[] = []
   let gapsOmitted = 0
@@ -74,7 +74,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
       }
       previous = { zxid: zxidAt(batch, count - 1), file: log.file }
     },
-    /** Notes that consecutive records up to this zxid follow the last batch. */
+    /** Skips ahead to `zxid`, treating the records since the last batch as consecutive. */
     skipTo(zxid: bigint) {
       previous = { zxid, file: previous!.file }
     },

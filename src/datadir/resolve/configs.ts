@@ -45,7 +45,7 @@ export function configuredPaths(file: string): ConfiguredPaths {
 
 /**
  * Finds a configuration whose `key` is this directory. In a relocated volume, the directory's path inside the volume
- * must be the end of the configured path.
+ * must be a suffix of the configured path.
  */
 export function findConfig(directory: string, key: 'dataDir' | 'dataLogDir'): ConfiguredPaths | undefined {
   let relocated: ConfiguredPaths | undefined
@@ -96,7 +96,7 @@ export function dataDirNear({ file, dataDir }: ConfiguredPaths): string | undefi
     .find((path) => storeAt(path).isVersioned)
 }
 
-/** Moves `path` in the same way as the directory `from` was moved to `to`. */
+/** Translates `path` by applying the same relocation that moved the directory `from` to `to`. */
 export function relocate(path: string, from: string, to: string): string {
   return join(to, relative(from, path))
 }

@@ -23,7 +23,7 @@ export function unknownRefusal([first]: readonly Unknown[] = []): Refusal | unde
   }
 }
 
-/** Warns if nothing but its name suggests that a directory with only logs is the dataDir. */
+/** Warns if a directory that contains only logs was assumed to be the dataDir based on its name alone. */
 export function logOnlyFindings(layout: Layout | undefined): readonly Finding[] {
   if (layout === undefined || layout.dataLogDir.status === 'given' || layout.config.value !== null) return []
   if (!isSeparateLogDir(storeAt(layout.snapshots))) return []

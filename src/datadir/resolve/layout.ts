@@ -1,5 +1,5 @@
 /*
- * Resolves what an offline command was given into the directories of one server.
+ * Resolves the arguments of an offline command to the directories of one server.
  *
  * Flags take precedence over the configuration, and the configuration over neighbouring directories. Anything that
  * remains undetermined is reported as unknown. No snapshot or log is opened.
@@ -38,7 +38,7 @@ export interface Layout {
   readonly dataDir: Fact<string>
   readonly dataLogDir: Fact<string>
   readonly config: Fact<string | null>
-  /** The dataDir as the configuration names it, if the data is now somewhere else. */
+  /** The configured dataDir, if the data has been moved elsewhere. */
   readonly relocatedFrom: string | undefined
   /** The directories from which a server reads snapshots and logs. They need not exist. */
   readonly snapshots: string
@@ -51,7 +51,7 @@ export interface Layout {
   readonly unusedLogs: string | undefined
 }
 
-/** Throws `usage` if nothing was named, and `input.*` for a path that is missing or is not ZooKeeper's. */
+/** Throws `usage` if no path was specified, and `input.*` for a path that is missing or is not ZooKeeper data. */
 export function resolveLayout(options: LayoutOptions): Layout {
   const { directory, named } = classify(options)
   const located = directory === undefined ? locateConfigured(named!) : locateDataDir(directory, named, options.logDir)

@@ -1,5 +1,5 @@
 /*
- * Pairs a dataDir with its dataLogDir when no configuration does.
+ * Pairs a dataDir with its dataLogDir when no configuration is available to link them.
  *
  * 1. By name: the paths differ only in words such as "data" and "log" (data + datalog, zk1/data + zk1/txlog).
  * 2. By content: exactly one directory has snapshots and one has logs, with no other candidate nearby.
@@ -61,7 +61,7 @@ export function pairOf(own: Store): Pair {
   return isSupported && !looksRestored(pair.data) ? pair : single(own, rest)
 }
 
-/** Whether a directory contains logs and nothing that only a dataDir has. */
+/** Whether a directory contains logs but no snapshots, epoch files or myid. */
 export function isSeparateLogDir(store: Store): boolean {
   return store.logs.length > 0 && !hasDataDirFiles(store)
 }

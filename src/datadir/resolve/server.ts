@@ -1,4 +1,4 @@
-/* Resolves how the server of a layout runs: its configuration, id, role, release and JVM flags. */
+/* Determines the configuration, id, role, release and JVM flags of the server that uses a layout. */
 
 import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
@@ -51,7 +51,7 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
   }
 }
 
-/** Loads the configuration, with myid and the dynamic file read from where the volume is now. */
+/** Loads the configuration, reading myid and the dynamic file from the volume's current location. */
 export function loadConfig({ config, dataDir, relocatedFrom }: Layout): Loaded | null {
   if (config.value === null) return null
   const { settings } = loadMember(config.value).member

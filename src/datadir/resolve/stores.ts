@@ -8,7 +8,7 @@ import { zxidFromName } from '../names.ts'
 
 /** A directory, summarised by the ZooKeeper files in it. */
 export interface Store {
-  /** The path that dataDir or dataLogDir would name. */
+  /** The path that would be configured as dataDir or dataLogDir. */
   readonly root: string
   /** The version-2 directory, or the root if there is none. */
   readonly path: string
@@ -35,7 +35,7 @@ const MAX_DIRECTORIES = 20_000
 export const SKIPPED_DIRECTORY = /^(zkops-undo|lost\+found|node_modules|__MACOSX|\..*)$/
 const VIRTUAL_FILE_SYSTEMS: ReadonlySet<string> = new Set(['/proc', '/sys', '/dev'])
 
-/** Accepts a directory or its version-2. A missing or unreadable directory has no names. */
+/** Accepts a directory or its version-2. `names` is empty for a missing or unreadable directory. */
 export function storeAt(directory: string): Store {
   const inside = join(directory, VERSION_DIR)
   const isParent = existsSync(inside)

@@ -5,7 +5,7 @@ import { zxidFromName } from '../names.ts'
 import { type Store, statOf } from './stores.ts'
 
 export const MARKER_NAME = 'zkops-restore.json'
-/** How much later than the marker a restore, or a copy of it, may write the snapshot. */
+/** The maximum delay between writing the marker and writing the snapshot, in a restore or a copy of one. */
 const WRITE_MS = 1000
 
 /** `log` is a possible dataLogDir, which may show that a server has run. */

@@ -83,7 +83,7 @@ export function unwritable({ snapshots, logs }: Start['listings']): readonly str
   return [...new Set(found.map(({ path }) => path))]
 }
 
-/** The directories that hold files of the other kind. */
+/** Returns the directories with misplaced files: snapshots in the log directory, or logs in the snapshot directory. */
 export function mixedDirectories({ snapshots, logs }: Start['listings']): readonly { path: string; kind: string }[] {
   if (snapshots.path === logs.path) return []
   return [

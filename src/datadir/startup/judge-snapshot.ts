@@ -17,7 +17,7 @@ import { readSnapshot, type SnapshotDone } from '../read/read-snapshot.ts'
 import type { SnapshotFile } from '../snapshot-files.ts'
 import type { LoaderSettings } from './settings.ts'
 
-/** What earlier attempts left in memory. */
+/** The state that earlier failed snapshot loads left in memory. */
 export interface Leak {
   /** Timeouts in ms by session. */
   readonly sessions: Map<bigint, number>
@@ -30,7 +30,7 @@ export interface Leak {
 export interface JudgedSnapshot extends ServerVerdict {
   /** The state that this snapshot leaks if it fails to load. */
   readonly leak: Leak
-  /** Nodes read before it failed. */
+  /** The number of nodes read before loading failed. */
   readonly nodes: number
   /** The length of the longest string or buffer, if only that length prevents loading. */
   readonly requiredLength?: number | undefined
@@ -50,7 +50,7 @@ export interface JudgeOptions {
   readonly fixes?: ReadonlyMap<string, readonly ByteFix[]>
 }
 
-/** Throws `input.*` when it cannot be opened or read. */
+/** Throws `input.*` if the snapshot cannot be opened or read. */
 export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOptions): Promise<JudgedSnapshot> {
   const { settings, signal, progress } = options
   const readOptions = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }

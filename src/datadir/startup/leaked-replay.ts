@@ -1,6 +1,6 @@
 /*
  * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
- * session, whichever znode is there now. Deleting an ephemeral removes its path from the leaked state.
+ * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
  */
 import { textSetOrder } from '../../config/java/hash-order.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'

@@ -2,9 +2,9 @@
  * Finds the transactions that the first start drops, as far as the files show them:
  *
  * 1. Intact records after the point where the server stops reading an opened log.
- * 2. Gaps in the replayed zxids or after the snapshot, unless the records of 1 account for them.
+ * 2. Gaps in the replayed zxids or after the snapshot, unless the records from item 1 account for them.
  * 3. Logs that this release does not open or recognize, with records above the zxid reached in their epoch.
- * 4. Transactions that a snapshot's name implies but its content lacks, and snapshots named above the zxid reached.
+ * 4. Transactions that a snapshot's name implies but its content lacks, and snapshots whose zxid is never reached.
  * 5. Transactions that are replayed without taking effect.
  */
 
@@ -143,7 +143,7 @@ function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' |
   return { records: sameEpoch ? Number(last - first) + 1 : null, firstZxid: first, lastZxid: last }
 }
 
-/** Reports the transactions between the zxid in the snapshot's trailer and a higher one in its name. */
+/** Reports the transactions that are skipped because the zxid in the snapshot's name is higher than in its trailer. */
 function claimed({ picked }: Start): readonly Loss[] {
   const snapshot = picked?.snapshot
   if (!snapshot) return []

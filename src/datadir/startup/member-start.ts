@@ -61,7 +61,7 @@ export async function memberFaults(
 
 const isEpochRefusal = ({ epochs }: Start): boolean => epochs?.outcome === 'refuses'
 
-/** Why the last zxid of the start, and so its epoch, cannot be trusted. Undefined if the epoch is verified. */
+/** Returns why the last zxid at startup, and therefore its epoch, cannot be trusted. Undefined if it is verified. */
 export function epochObjection(start: Start): Pick<Finding, 'code' | 'message' | 'file'> | undefined {
   const { refusal, empty, picked, replayed } = start
   if (refusal !== null && !isEpochRefusal(start))

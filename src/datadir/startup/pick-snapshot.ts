@@ -29,7 +29,7 @@ export interface UnloadedSnapshot {
   readonly nameZxid: bigint
   readonly how: 'skips' | 'fails' | 'refuses' | 'unreadable'
   readonly why: string
-  /** Nodes read before it failed. */
+  /** The number of nodes read before loading failed. */
   readonly nodes: number
   /** The message that the server logs about it. */
   readonly message: string | null

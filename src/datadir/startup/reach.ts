@@ -39,7 +39,7 @@ export interface ReachOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly depth: 'quick' | 'whole'
 }
 
-/** Logs of this total size are read in about the time that a command takes to start. */
+/** Reading logs of this total size takes about as long as the command's startup. */
 const QUICK_BYTES = 16 << 20
 
 /** Throws `input.*` when a directory or a log cannot be opened. */

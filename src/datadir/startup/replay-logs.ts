@@ -1,7 +1,7 @@
 /*
  * Simulates the replay of a starting server (FileTxnSnapLog.fastForwardFromEdits) by the rules of its release.
  *
- * 1. The logs named at or above the next zxid, and the last one named below it, are read in the order of their names.
+ * 1. The server reads, in name order, the logs that start at or after the next zxid and the last one before it.
  * 2. A log ends at the end of the file, an incomplete record, a length of 0 or a wrong end mark, and the server
  *    silently continues with the next. An invalid checksum, length, type or magic number makes the start fail.
  * 3. Records are skipped until one reaches the next zxid. After that, every record is applied, even with a lower zxid.
@@ -54,7 +54,7 @@ export interface Replayed {
   readonly applied: number
   /** The number of records whose zxid is not higher than all earlier ones. */
   readonly repeated: number
-  /** Transactions did not find their znode, and no digest shows that a fuzzy snapshot made this harmless. */
+  /** Some transactions targeted a missing znode, and no digest confirms that this was only due to a fuzzy snapshot. */
   readonly hasUnexplainedFailures: boolean
   readonly digests: {
     readonly compared: number

@@ -12,7 +12,7 @@ export interface ServerPaths {
   /** The path as the user passed it. */
   readonly dir: string
   readonly dataDir: string
-  /** The version-2 directory of the snapshots and epoch files. `logs` is that of the logs. */
+  /** The version-2 directory with the snapshots and epoch files. `logs` is the one with the transaction logs. */
   readonly snapshots: string
   readonly logs: string
   readonly config: Loaded | null

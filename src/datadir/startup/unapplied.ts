@@ -1,4 +1,4 @@
-/* Finds transactions that a start reads but that are missing from its tree: they fail, or an older one undoes them. */
+/* Finds transactions that are replayed at startup but have no effect, because they fail or an older one undoes them. */
 import type { JudgeOptions } from './judge-snapshot.ts'
 import type { Loss } from './loss.ts'
 import type { Start } from './predict.ts'

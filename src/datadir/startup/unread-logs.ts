@@ -1,4 +1,4 @@
-/* Finds records in logs that a start does not open, because their names are wrong or not recognized. */
+/* Finds records in logs that a starting server does not open, because their names are wrong or not recognized. */
 
 import { readSync } from 'node:fs'
 import { basename, join } from 'node:path'

@@ -1,4 +1,4 @@
-/* Checks the sequence of zxids in a replay for gaps, repetitions, and steps that a release refuses. */
+/* Checks the sequence of zxids in a replay for gaps, duplicates, and jumps that a release rejects. */
 
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP } from '../../formats/txnlog/ops.ts'

@@ -6,7 +6,7 @@ export interface MemberText {
   readonly text: string
 }
 
-/** Builds myid and the epoch files for a tree at `zxid` from those of its source. `given` overrides the myid. */
+/** Builds myid and the epoch files for a tree at `zxid`, based on the files at `path`. `given` overrides the myid. */
 export async function memberTexts(
   path: string,
   given: number | undefined,

@@ -40,7 +40,7 @@ export async function* nodePieces(
   // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
   const upperBoundBytes = all.valueBytes + 3 * all.pathUnits + all.nodes * (8 + AFTER_DATA_BYTES)
   const isLarge = (upperBoundBytes * rows.length) / all.nodes > 2 * batchBytes
-  // Each batch decompresses the files from their start, so those need the largest batches.
+  // Compressed files are decompressed from the start for each batch, so they need the largest batches.
   const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
   const thread = isParallel ? startValueThread() : undefined
   const sizeBytes = isParallel ? Math.ceil(batchBytes / 2) : Math.min(batchBytes, upperBoundBytes)

@@ -13,10 +13,10 @@ export interface OpenParquetOutput extends ParquetOutput {
   stop(): Promise<void>
 }
 
-/** The library copies a page several times. From this size on, that leaves no memory for a second thread. */
+/** The library copies each page several times, so pages above this size leave no memory for a second thread. */
 const LARGE_PAGE_BYTES = 2 << 20
 
-/** The methods throw the errors of the file system. */
+/** The returned methods throw file system errors unchanged. */
 export async function parquetOutput(handle: FileHandle, createdBy: string): Promise<OpenParquetOutput> {
   const write = (bytes: Uint8Array): void => writeAll(handle.fd, bytes)
   const encode = await groupEncoder(write)

@@ -1,6 +1,6 @@
 /*
- * Chooses the acceptedEpoch of new members, whose first leader uses the next epoch. If a lost member had been in that
- * epoch, both sides would have transactions with the same zxids, and that member would keep its own if it rejoined.
+ * Chooses the acceptedEpoch of new members, whose first leader uses the next epoch. If a lost member had already used
+ * that epoch, both sides would have transactions with the same zxids, and that member would keep its own on rejoining.
  */
 import type { Refusal } from '../../support/change.ts'
 

@@ -13,7 +13,7 @@ export interface ValueJob {
   readonly lengths: Int32Array
   /** The offset of each value in `memory`. */
   readonly starts: Uint32Array
-  /** The values of other sources are skipped. */
+  /** File paths by source number. Values from sources that are not listed are skipped. */
   readonly files: ReadonlyMap<number, string>
 }
 
@@ -23,7 +23,7 @@ export interface ValueResult extends ValueJob {
 }
 
 export const WINDOW_BYTES = 64 << 10
-/** How many values fit one job. An index has to fit the low 20 bits of a sort key. */
+/** The maximum number of values per job. An index must fit in the low 20 bits of a sort key. */
 export const MAX_VALUES = 1 << 18
 
 /** This also runs in a worker thread, so it refers to nothing else in this file. */

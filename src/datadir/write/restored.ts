@@ -31,7 +31,7 @@ interface WriteOptions extends ReadSnapshotOptions {
   readonly compression?: Compression
 }
 
-/** The output's permissions are at most those of the source files. Throws `input.*`, `refused.*` and `stopped.*`. */
+/** The output is no more accessible than the source files. Throws `input.*`, `refused.*` and `stopped.*`. */
 export async function writeRestored(
   { content, name }: { readonly content: SnapshotContent; readonly name: string },
   directories: readonly DataDirectory[],

@@ -55,7 +55,7 @@ export function requiredProperties({ ttls, largest }: TreeNeeds): readonly Requi
 
 export const flagOf = ({ name, value }: RequiredProperty): string => `-D${name}=${value}`
 
-/** The notes of a plan whose output includes the properties. */
+/** Builds the notes for a plan whose generated files set these properties. */
 export function requirementNotes(required: readonly RequiredProperty[]): string[] {
   return required.map((one) => `start every server with ${flagOf(one)}, as the generated files do: ${one.why}`)
 }

@@ -15,7 +15,7 @@ export interface SnapshotContent {
   readonly sessions: ReadonlyMap<bigint, number>
   readonly zxid: bigint
   readonly blocks: { readonly digest: boolean; readonly lastZxid: boolean }
-  /** References to lost ACLs, which are written with the closed ACL. */
+  /** References to ACLs that were lost. They are written as `CLOSED_ACL`. */
   readonly closedLists?: Iterable<bigint>
   /** Overrides the ACL reference that the tree has for a row. */
   readonly aclOf?: (row: number) => bigint

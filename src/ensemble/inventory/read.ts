@@ -18,7 +18,7 @@ export const INVENTORY_NAME = 'zkops.yaml'
 
 export interface Inventory {
   readonly file: string
-  /** In the order of the file. */
+  /** The ensemble names, in file order. */
   readonly names: readonly string[]
   /** The ensemble to use if none is specified: the default, or the only one. */
   readonly standard: string | null

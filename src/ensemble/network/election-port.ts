@@ -47,8 +47,8 @@ export async function probeElectionPort(endpoint: HostPort, options: ElectionPor
 const RELAY = 'exec 3<>"/dev/tcp/$0/$1" && printf "$2" >&3 && dd bs=16384 count=1 <&3 && timeout 1 cat <&3'
 
 /**
- * Probes a port that a firewall hides from this machine. A server presents its certificate in its reply to the first
- * message of a handshake, so one command on `host` can relay all that is needed.
+ * Probes a port that a firewall blocks from this machine. A server sends its certificate in reply to the first
+ * handshake message, so a single command on `host` can relay the whole exchange.
  */
 export function relayedChain(
   endpoint: HostPort,

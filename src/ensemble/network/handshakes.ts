@@ -1,6 +1,6 @@
 /*
- * Decides whether each member could open a new connection to each other one under quorum TLS. Established connections
- * are no evidence: they outlast their certificates, and each uses a certificate in only one of its two roles.
+ * Decides whether every member could open a new quorum TLS connection to every other member. Established connections
+ * prove nothing: they outlive their certificates, and each uses a certificate in only one of its two roles.
  */
 import type { X509Certificate } from 'node:crypto'
 import { groupBy } from '../../support/group.ts'
@@ -36,7 +36,7 @@ interface Endpoint {
   readonly dials: Protocol | null
   readonly accepts: readonly Protocol[] | null
   readonly chain: Certificates | null
-  /** Names the chain in a message. */
+  /** Describes the origin of the chain in messages. */
   readonly source: string
   readonly trusted: Certificates | null
   readonly unusable: string | undefined

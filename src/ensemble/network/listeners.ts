@@ -8,7 +8,7 @@ import { normalizeHost } from '../../config/ensemble.ts'
 import type { Sections } from './script.ts'
 
 /**
- * Precedes `probeScript`. Without a listener the script ends here: `exec` then runs outside the server's network
+ * Runs before `probeScript` and exits if there is no listener. In that case `exec` runs outside the server's network
  * namespace, for example on the host of its container, and probes from there would be meaningless.
  */
 export function listenerScript(port: number): string {

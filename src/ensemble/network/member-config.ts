@@ -5,7 +5,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { memberHost } from '../member-host.ts'
 
-/** Reads the file through `exec`. Returns null without `exec` and `config`, or if that fails. Throws `interrupted`. */
+/** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
 export async function remoteConfig(server: Executor, signal: AbortSignal): Promise<Member | null> {
   if (server.exec === null || server.config === null) return null
   try {

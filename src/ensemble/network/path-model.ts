@@ -1,4 +1,4 @@
-/* The members whose network paths a change needs, and the result of probing them. */
+/* The members whose network paths are checked before a change, and the probe results. */
 
 import type { Executor } from '../../net/remote/command.ts'
 import type { PeerAddress, PortKind, ProbedLink } from './model.ts'
@@ -27,7 +27,7 @@ export interface MemberProbe extends ProbeResult {
 
 export interface PathFault {
   readonly from: number
-  /** The same as `from` for a fault in the member's own name. */
+  /** Equal to `from` if the fault is in the resolution of the member's own host name. */
   readonly to: number
   /** The predicate of a sentence whose subject is `from`. */
   readonly problem: string

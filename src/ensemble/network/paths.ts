@@ -1,6 +1,6 @@
 /*
- * Probes the quorum and election ports that a change will need, between all pairs of members. Existing connections are
- * no evidence: followers have none to each other's quorum ports, and firewalls keep established ones open.
+ * Probes the quorum and election ports that a change will need, between all pairs of members. Existing connections
+ * prove nothing: followers do not connect to each other's quorum ports, and firewalls keep established ones open.
  */
 import { isIP } from 'node:net'
 import { loadMember } from '../../config/files/load.ts'

@@ -62,7 +62,7 @@ if [ ! -e "$f" ] && [ -d ${quoted(dirname(file))} ] && [ -x ${quoted(dirname(fil
 grep -q -e "-----BEGIN " "$f" || exit ${BINARY}
 tr -d "\\r" <"$f" | awk '/-----BEGIN /{ p = /^ *-----BEGIN CERTIFICATE----- *$/ } p { print } /-----END /{ p = 0 }'`
 
-/** The password goes to standard input, so that it is in no process list. */
+/** The password is passed on standard input, so that it does not appear in the process list. */
 const keytoolScript = (file: string, passwordFile: string | undefined): string => `
 k=$(command -v keytool) || k=$(dirname "$(readlink -f "$(command -v java || echo "$JAVA_HOME/bin/java")")")/keytool
 [ -x "$k" ] || exit ${NO_KEYTOOL}

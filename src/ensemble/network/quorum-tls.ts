@@ -71,7 +71,7 @@ async function portOf(member: TlsMember, host: MemberHost | null, options: TlsOp
   const { election, config } = member
   if (election === null) return null
   const unified = isEnabled(config, 'portUnification')
-  // Another member has sslQuorum=true, so one whose file is unknown is expected to accept TLS.
+  // Another member has sslQuorum=true, so a member whose zoo.cfg is unknown is expected to accept TLS.
   const expectsTls = config === null || unified || isEnabled(config, 'sslQuorum')
   const direct = await probeElectionPort(election, { ...options, expectsTls, silenceMs: SILENCE_MS })
   if (direct.protocol !== 'unseen' || host === null || !expectsTls) return direct

@@ -4,7 +4,7 @@
  *
  *   section port 3 1 bash: connect: Connection refused     index, exit status and message
  *   section name 0 0 10.0.0.1 10.0.0.2                     index, exit status and addresses
- *   section toolless                                       neither bash nor nc is there
+ *   section toolless                                       neither bash nor nc is available
  */
 import type { Reach, ReachOutcome } from '../../net/reach.ts'
 import type { Section } from '../../net/remote/frame.ts'
@@ -18,7 +18,7 @@ export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._
 
 const NOT_INSTALLED = 126
 
-/** All hosts and names must be plain. */
+/** All hosts and names must satisfy `isPlainHost`. */
 export function probeScript(
   ports: readonly Pick<Link, 'host' | 'number'>[],
   names: readonly string[],

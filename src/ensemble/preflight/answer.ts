@@ -66,7 +66,7 @@ export interface Need {
 /** `subject` counts as examined only if `isSeen`. */
 export const need = (subject: string, isSeen: boolean, gap: string): Need => (isSeen ? { subject } : { subject, gap })
 
-/** The outcome of a check that found no fault. No other function returns `yes`. */
+/** The outcome of a check that found no fault. This is the only function that returns `yes`. */
 export function noFaultIn(needs: readonly Need[], warning?: string): Outcome {
   const why = needs.length === 0 ? 'nothing was examined' : needs.find(({ gap }) => gap !== undefined)?.gap
   if (why !== undefined) return { answer: 'unknown', why, warning }

@@ -66,7 +66,7 @@ function directoryInUse({ answer, survey }: DataEvidence, key: (typeof KEYS)[num
   return key === 'dataLogDir' ? survey.process?.logDirectory : undefined
 }
 
-/** A voter that returns without the transactions that it acknowledged can elect a leader that lacks committed ones. */
+/** If a voter restarts without transactions that it acknowledged, a leader that lacks committed ones can be elected. */
 export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   const { id, answer, survey } = evidence
   const compared = KEYS.map((key) => {
@@ -116,7 +116,7 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   return noFaultIn([...needs, need(versionDirs.logs.path, isCurrent, 'the server does not report its directories')])
 }
 
-/** The start rules that need only the names and modes of the files, and the epochs. */
+/** Applies the startup checks that need only file names, file modes and the epochs. */
 export function judgeDataFiles(evidence: DataEvidence): Outcome {
   const { id, answer, release, survey, next } = evidence
   const versionDirs = versionDirectoriesOf(evidence)
@@ -145,7 +145,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
     survey[key]!.dataFiles!.map((one) => [posix.join(survey[key]!.path, 'version-2', one.name), one.readable] as const),
   )
   const readable = new Map(listed)
-  // A server skips a snapshot that it cannot open, and replays from the last log that begins before the next one.
+  // A server skips snapshots it cannot open, and replays from the last log that starts at or before the loaded one.
   const snapshot = snapshots.find(({ file }) => readable.get(file)!.answer !== 'no') ?? snapshots[0]
   const first = logs.findLastIndex(({ nameZxid }) => nameZxid <= (snapshot?.nameZxid ?? 0n))
   const needs = [...configuredDirectories(evidence)]

@@ -13,14 +13,14 @@ import { judgeAccess, judgeLauncher } from './start-files.ts'
 export interface MemberEvidence {
   readonly id: number
   readonly votes: boolean
-  /** What the running server reports, or null if it does not answer. */
+  /** The response of the running server, or null if it does not respond. */
   readonly answer: MemberResponse | null
-  /** The release that it will start with. */
+  /** The release that the member will start with. */
   readonly release: Release
   readonly survey: Survey | undefined
   /** A zoo.cfg that the change will install in place of the one on disk. */
   readonly newConfig?: Uint8Array | undefined
-  /** The server list that it must start with, or null if that is unknown. */
+  /** The server list that the member must start with, or null if that is unknown. */
   readonly expected: Membership | null
   /** The change makes the server write a dynamic file. */
   readonly storesMembership: boolean

@@ -1,4 +1,4 @@
-/* Whether a member would start with the membership that the ensemble expects. Its addresses are left to the probes. Pure. */
+/* Whether a member would start with the expected membership. The network probes check its addresses. Pure. */
 import { isQuorum, votersOf } from '../../config/ensemble.ts'
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'

@@ -93,7 +93,10 @@ const DEPENDS_ON_JVM = /class was not found|Multiple address feature is disabled
 /** Every name resolves to this placeholder, so errors that mention it are ignored. It is never contacted. */
 export const SOME_ADDRESS = '192.0.2.1'
 
-/** Whether the release's parser accepts the files. `myid` is that file's first line: null if it is missing, undefined if unseen. */
+/**
+ * Checks whether the release's parser accepts the files. `myid` is the first line of that file: null if the file is
+ * missing, undefined if it could not be read.
+ */
 export function judgeConfig(next: NextStart, id: number, release: Release, myid: string | null | undefined): Outcome {
   const { config, dynamic, survey } = next
   if (dynamic === undefined) return unknown(`cannot read ${config.dynamic!.file}`)

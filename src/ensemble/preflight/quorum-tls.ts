@@ -39,7 +39,7 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
     const answers = evidence.map(({ id }) =>
       answerFor(id, noFaultIn(gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })))),
     )
-    // Starting a member that is not serving cannot cost the quorum.
+    // Starting a member that is not serving cannot cause a loss of quorum.
     const [risk] = steps.flatMap((step) => step.faults)
     if (risk !== undefined)
       answers.push(answerFor(risk.member, { ...no('quorum-tls', risk.message, ''), tolerated: true }))

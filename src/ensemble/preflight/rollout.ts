@@ -1,6 +1,6 @@
 /*
- * A static server list that configuration management has deployed, and that the members do not use yet. The quorum model
- * decides whether restarting them one at a time is safe, and in which order. Pure.
+ * Checks a static server list that configuration management has deployed, but that the members do not use yet. The
+ * quorum model decides whether restarting them one at a time is safe, and in which order. Pure.
  */
 import { votersOf } from '../../config/ensemble.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
@@ -23,7 +23,7 @@ export interface Rollout {
 
 export interface RolloutMember {
   readonly id: number
-  /** The list that it reports. */
+  /** The server list that the member reports. */
   readonly running: Membership | null
   /** The static list in its zoo.cfg, or undefined if that is unknown or the membership is dynamic. */
   readonly deployed: Membership | undefined
@@ -38,7 +38,7 @@ export interface RolloutVerdict {
   readonly unsafe?: Outcome
 }
 
-/** `from` is the list of the `leader`, as it reports it or as `assumedList` returns it. */
+/** `from` is the server list of the `leader`, either reported by it or taken from `assumedList`. */
 export function judgeRollout(members: readonly RolloutMember[], from: Membership, leader: number): RolloutVerdict {
   const files = new Map(
     members.flatMap(({ id, deployed }) => (deployed === undefined ? [] : [[id, deployed] as const])),

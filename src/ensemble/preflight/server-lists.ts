@@ -9,7 +9,7 @@ import { unbracketed } from '../../support/host-port.ts'
 
 const ascending = (a: number, b: number): number => a - b
 
-/** The ids, roles, groups and weights of a list, in a form that is equal for equal quorums. */
+/** Normalizes the ids, roles, groups and weights of a list, so that equivalent quorum configurations compare equal. */
 export function quorumList({ servers, groups, weights }: Ensemble): QuorumList {
   const byId = <T>(entries: [number, T][]): Map<number, T> => new Map(entries.sort(([a], [b]) => a - b))
   return {
@@ -40,7 +40,7 @@ export interface AddressChange {
   readonly deployed: string
 }
 
-/** The entries of both lists whose addresses differ. */
+/** Returns the entries that are in both lists but have different addresses. */
 export function addressChanges(deployed: Membership, running: Membership, hosts: Hosts): readonly AddressChange[] {
   // The reported addresses come from the server's own file only if the list is static.
   if (running.version || running.from === 'file') return []

@@ -1,4 +1,4 @@
-/* The files that a start depends on besides the data: whether the server can open them, and which have changed. Pure. */
+/* Checks whether the server can open the non-data files that it needs at startup, and which have changed. Pure. */
 import { isOn, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Survey } from '../survey/model.ts'
@@ -14,7 +14,7 @@ const jaasFiles = ({ config }: NextStart): readonly string[] => {
   return file === undefined ? [] : [file]
 }
 
-/** The first of `paths` that the server is not allowed to read, as a sentence. */
+/** Returns a message about the first path in `wanted` that the server is not allowed to read. */
 export function unreadable(id: number, { paths }: Survey, wanted: readonly string[]): string | undefined {
   return wanted.flatMap((path) => {
     const permission = paths.get(path)?.readable
@@ -37,7 +37,7 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | string
   return noFaultIn(paths.map((path) => need(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)))
 }
 
-/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if the server started with it. */
+/** Most JVM flags and passwords cannot be validated in advance, so a file passes only if unchanged since startup. */
 export function judgeLauncher(id: number, next: NextStart): Outcome {
   const { survey, config } = next
   const isChanged = (path: string): boolean => isAfterStart(survey, survey.paths.get(path)?.changedMs)

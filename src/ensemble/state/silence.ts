@@ -59,7 +59,7 @@ export type WindowScope =
 
 const MAX_WINDOW_MS = 7 * 86_400_000
 
-/** Without `forMs` and `end`, only reports the current window. Throws `usage` and `stopped.output`. */
+/** If neither `forMs` nor `end` is set, only reports the current window. Throws `usage` and `stopped.output`. */
 export async function silenceHealth(options: SilenceOptions): Promise<SilenceResult> {
   const { forMs, why, end, shared = false } = options
   const { target } = await findTarget(options)

@@ -89,7 +89,7 @@ export async function readHealthState(file: string, target: string): Promise<Rea
   return { state: withoutFutureEntries(state, new Date()), problem: null }
 }
 
-/** The clock may have been set back, so future entries are dropped and ongoing breaches start now at the latest. */
+/** The clock may have been set back, so future entries are dropped and future breach start times are clamped to now. */
 function withoutFutureEntries(state: HealthState, now: Date): HealthState {
   const isPast = (timestamp: string) => Date.parse(timestamp) <= now.getTime()
   const { leaderChanges, members, trend = [], breaches } = state

@@ -38,7 +38,7 @@ export function sharedFileOf(addresses: readonly string[]): string {
   return join(sharedDirectory(), `${name}.silence`)
 }
 
-/** Returns the sorted client addresses that identify an ensemble. A loopback address that members share does not. */
+/** Returns the sorted client addresses that identify an ensemble, excluding a loopback address that members share. */
 export function windowAddresses(target: Target, discovered: readonly MemberAddress[] = []): readonly string[] {
   const memberAddresses = memberAddressesOf(target)
   const ports = [...memberAddresses, ...discovered].flatMap(({ host, peerHost = host, clientPort, securePort }) =>

@@ -58,7 +58,7 @@ function dataFilesOf(
   permissions: Permissions,
 ): DataFile[] | undefined {
   if (section === undefined || section.error !== undefined) return undefined
-  // Files get their ACLs from the directory, or together with it.
+  // ACLs on files are inherited from the directory, or set at the same time as the directory's.
   const hasAcl = permissions.inodes.get(directory)?.hasAcl ?? true
   const files = new Map<string, DataFile>()
   const lines = utf8(section.body).matchAll(/^(\d+) (\d+) (\d*):(\d*):([0-7]*):([^:\n]*):(.+)$/gm)
@@ -68,6 +68,6 @@ function dataFilesOf(
     const readable = mode ? permissions.read(`${directory}/${name}`, inode) : UNKNOWN
     files.set(name, { name, bytes: Number(bytes), modifiedMs: 1000 * Number(seconds), readable })
   }
-  // Output that is not understood does not show that the directory is empty.
+  // Unparsable output does not mean that the directory is empty.
   return files.size === 0 && section.body.trim() !== '' ? undefined : [...files.values()]
 }

@@ -1,8 +1,8 @@
-/* What a survey finds on a member's host. A fact that could not be read is undefined or has a status that says so. */
+/* The results of surveying a member's host. A value that could not be read is undefined or has an error status. */
 
 export type ProcessState = 'running' | 'suspended' | 'absent' | 'unknown'
 
-/** Bounds on how far a clock is ahead of this machine's. The error of the lower bound is only the transfer time. */
+/** Bounds on how far a clock is ahead of this machine's. The lower bound is off by only the transfer time. */
 export interface ClockReading {
   readonly minMs: number
   readonly maxMs: number
@@ -24,14 +24,14 @@ export const SURVEYED_FILES = ['config', 'dynamic', 'next', 'myid', 'currentEpoc
 export interface ServerProcess {
   readonly pid: number
   readonly uid: number | undefined
-  /** By the host's clock. */
+  /** Measured by the host's clock. */
   readonly startedAtMs: number | undefined
   readonly swappedBytes: number | undefined
   readonly openFiles: number | undefined
   readonly maxOpenFiles: number | undefined
   readonly cwd: string | undefined
   readonly javaVersion: string | undefined
-  /** The dataLogDir in which it has a transaction log open. */
+  /** The dataLogDir in which the process has a transaction log open. */
   readonly logDirectory: string | undefined
 }
 
@@ -42,7 +42,7 @@ export interface Owner {
   readonly mode: number
 }
 
-/** What the running server may do. `why` is a clause such as "/data is mounted read-only for the server". */
+/** Whether the running server has access. `why` is a clause such as "/data is mounted read-only for the server". */
 export type Permission = { readonly answer: 'yes' | 'unknown' } | { readonly answer: 'no'; readonly why: string }
 
 export interface OpenedPath {
@@ -51,13 +51,13 @@ export interface OpenedPath {
   readonly changedMs: number
 }
 
-/** Less free space than this is not enough for the epoch files and the first transactions. */
+/** The minimum free space for the epoch files and the first transactions. */
 export const FULL_DISK_BYTES = 1 << 20
 
 export interface DiskSpace {
   readonly totalBytes: number
   readonly usedBytes: number
-  /** Without the space that is reserved for root. */
+  /** Excludes the space that is reserved for root. */
   readonly freeBytes: number
   /** Undefined if the file system has no limit. */
   readonly freeInodes: number | undefined
@@ -76,10 +76,10 @@ export interface Directory {
   readonly owner: Owner | undefined
   /** Whether the running server can create files in it. */
   readonly writable: Permission
-  /** Where a server keeps its data files: version-2, or the directory itself until that is created. */
+  /** The directory for the data files: version-2, or this directory if version-2 does not exist yet. */
   readonly store: { readonly path: string; readonly writable: Permission }
   readonly disk: DiskSpace | undefined
-  /** The directory that is mounted at or above its data files for the running server, such as a container's volume. */
+  /** The source directory of the server's mount that contains the data files, such as a container's volume. */
   readonly mountRoot?: string | undefined
   /** The number in its myid file. */
   readonly myid: number | undefined
@@ -87,7 +87,7 @@ export interface Directory {
   readonly dataFiles: readonly DataFile[] | undefined
 }
 
-/** What is needed to find and date the logs. It is empty unless the survey is for a diagnosis. */
+/** The information needed to locate the logs and interpret their timestamps. Collected only for a diagnosis. */
 export interface LoggingFacts {
   readonly utcOffset: string
   readonly zoneNames: readonly string[]
@@ -109,7 +109,7 @@ export interface Survey {
   readonly process: ServerProcess | undefined
   /** The JVM arguments of the process, or else `launcherFlags`. */
   readonly flags: readonly string[]
-  /** Whether `flags` is complete, so that a flag that it lacks is unset. */
+  /** Whether `flags` is complete, so that any flag missing from it is known to be unset. */
   readonly flagsComplete: boolean
   /** The flags that the launcher's files mention. */
   readonly launcherFlags: readonly string[]
@@ -124,7 +124,7 @@ export interface Survey {
   readonly configSource: 'inventory' | 'matched' | 'guessed' | undefined
   readonly files: Readonly<Partial<Record<(typeof SURVEYED_FILES)[number], RemoteFile>>>
   readonly configDir: Directory | undefined
-  /** The directory in the configuration on disk, or else the one that the caller gave. */
+  /** The directory in the configuration on disk, or else the one that the caller passed. */
   readonly dataDir: Directory | undefined
   readonly dataLogDir: Directory | undefined
   /** `configDir`, `dataDir`, `dataLogDir`, and the directories that the caller passed. */

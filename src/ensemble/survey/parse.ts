@@ -4,7 +4,7 @@
  *   clock NANOSECONDS, host NAME, zone OFFSET    the host's identity and the zone's possible names follow
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
- *   cwd PATH, stat FIELDS, descriptors COUNT     of the process, as are status, java, environment, mounts, cgroup and open
+ *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, cgroup, open
  *   logs DIRECTORY                               where the process has a transaction log open
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
  *   paths                                        the directories of the configuration, the snapshots and the logs

@@ -1,28 +1,28 @@
 /*
- * The running server's permissions on the paths that it opens. The user of exec is often root, so its own access is
- * not representative. These sections describe each path and its ancestors:
+ * The running server's permissions on the paths that it opens. exec often runs as root, so its own access is not
+ * representative. These sections describe each path and its ancestors:
  *
  *   owners        "UID GID MODE CHANGED USER:PATH"
  *   acls          the lines of ls -l for the paths that have an ACL
- *   grants UID    "r PATH" and "w PATH" for what the user of exec may do in the server's namespace
+ *   grants UID    "r PATH" and "w PATH" for the exec user's access in the server's namespace
  */
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { Owner, Permission } from './model.ts'
 
-/** What decides whether a process may open a file. */
+/** The process attributes that determine file access. */
 export interface Credentials {
   readonly uid: number
   readonly groups: readonly number[]
-  /** The rights that its capabilities give it on every file. */
+  /** The permission bits that the process's capabilities grant on every file. */
   readonly overrides: number
-  /** The mounts in its namespace, in the order in which they were made. */
+  /** The mounts in the process's namespace, in mount order. */
   readonly mounts: readonly Mount[]
 }
 
 interface Mount {
   readonly point: string
   readonly readOnly: boolean
-  /** The directory of its file system that is mounted. */
+  /** The source directory within the mounted file system. */
   readonly root: string | undefined
 }
 

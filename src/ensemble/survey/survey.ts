@@ -6,7 +6,7 @@ import type { Survey } from './model.ts'
 import { parseSurvey } from './parse.ts'
 
 export interface SurveyOptions extends Pick<ScriptOptions, 'signal' | 'timeoutMs' | 'name'> {
-  /** Also collects what is needed to find and date the logs, and guesses the configuration if none matches. */
+  /** Also collects `LoggingFacts`, and guesses the configuration if none matches. */
   readonly diagnosis?: boolean
   /** The client port, which identifies the configuration together with the id. */
   readonly port?: number | null

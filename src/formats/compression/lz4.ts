@@ -1,5 +1,5 @@
 /*
- * One LZ4 block. It is decoded here because the libraries for Node are native modules or read only LZ4's frame format.
+ * Decodes one LZ4 block. The libraries for Node are not used, because they are native modules or read only LZ4 frames.
  *
  *   block    => sequence* token length* literals
  *   sequence => token length* literals offset:uint16le length*     the token has both lengths; 15 means that more follows

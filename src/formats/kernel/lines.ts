@@ -23,7 +23,7 @@ export interface LineWriter {
   stop(): LineStop
   /** Returns the text written since the last call. It is valid until the next `write`. */
   take(): Uint8Array
-  /** The text of a second, given in seconds since 1970; ASCII or UTF-8, at most 128 bytes. */
+  /** Sets the formatted time for `second` (seconds since 1970). `text` is ASCII or UTF-8, at most 128 bytes. */
   setSecond(second: number, text: string): void
   /** Sets the prefix of JSON or CSV lines (`{"file":"…","offset":` or `…,`). Returns false if it is too long. */
   setPrefix(text: string): boolean

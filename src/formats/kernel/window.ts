@@ -1,7 +1,7 @@
 import { ZkopsError } from '../../support/errors.ts'
 import { FIRST_FREE, type Kernel } from './kernel.ts'
 
-/** The read size. A larger chunk would leave the CPU cache before the table's consumers read it. */
+/** The read size. A larger chunk would be evicted from the CPU cache before the table's consumers read it. */
 export const CHUNK_BYTES = 512 << 10
 
 /** Fills the start of `into` and returns the byte count, or 0 at the end of the input. */

@@ -1,4 +1,4 @@
-/* Base64 (RFC 4648) by SIMD. */
+/* Base64 (RFC 4648) encoding with SIMD. */
 import { moveTo, position } from './output'
 
 /** Encodes 12 bytes as 16 characters per step. */

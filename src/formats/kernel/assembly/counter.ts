@@ -6,7 +6,7 @@
  *   entry    {count:u64 bytes:u64 missed:u64 stamp:u64 hash:u32 length:u32 key:byte[length]}, padded to 8 bytes
  *
  * An unbounded counter grows. A bounded one has a single arena, and when the arena or the key limit is exhausted, it
- * evicts the half of the keys with the lowest counts (lossy counting by the median). A returning key has lost its
+ * evicts the half of the keys with the lowest counts (lossy counting by the median). A reinserted key has lost its
  * earlier count, so it starts with `missed`, the highest count that an evicted key can have had: count <= true count <=
  * count + missed. Unless the arena fills before the key limit is reached, missed <= 2 * total count / keys.
  *

@@ -4,7 +4,7 @@
 const NEEDLE_BYTES: u32 = 1024
 const needle: usize = memory.data(1024)
 
-/** The address of the needle buffer, which has NEEDLE_BYTES. */
+/** The address of the needle buffer, which is NEEDLE_BYTES long. */
 export function needleAt(): usize {
   return needle
 }

@@ -44,7 +44,7 @@ export function secondTextAt(): usize {
   return secondText
 }
 
-/** Assigns the text at secondTextAt() to `value`, in seconds since 1970. */
+/** Records that the text at secondTextAt() is the formatted time of `value`, in seconds since 1970. */
 export function setSecond(value: f64, length: u32): void {
   second = <i64>value
   secondLength = min(length, SECOND_BYTES)

@@ -1,5 +1,5 @@
 /*
- * Adler-32 by SIMD, and the search for records whose framing is lost.
+ * Computes Adler-32 with SIMD, and searches for records after the framing is lost.
  *
  * Each step takes 32 bytes. Adjacent bytes are summed into 16-bit pairs. Once per block, the pairs are weighted by 32,
  * 30 … 2, and the second byte of each pair is subtracted once. The sum before a step counts 32 times for that step.

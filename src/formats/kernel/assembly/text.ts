@@ -11,7 +11,7 @@ import { typeName } from './toolkit'
 
 const TYPE_WIDTH: u32 = 15
 
-/** The number of characters shown of a value. 0 shows only sizes. */
+/** The maximum number of characters to show per value. 0 shows only sizes. */
 let width: u32 = 0
 
 /** Returns false, leaving partial text, if the JavaScript writer must handle the record. */
@@ -93,7 +93,7 @@ function body(type: i32): bool {
   }
 }
 
-/** Declines a line that may end in whitespace, which the JavaScript writer trims. */
+/** Returns false for a line that may end in whitespace, which the JavaScript writer trims. */
 function endLine(): bool {
   const last = load<u8>(position() - 1)
   if (last == 0x20) return false
