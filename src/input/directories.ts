@@ -41,7 +41,7 @@ export async function resolveAllServerDirectories(
   return resolvedServers
 }
 
-/** Unlike `resolveServerDirectories`, accepts missing and undecided directories, which the doctor reports itself. */
+/** Unlike `resolveServerDirectories`, accepts missing and unresolved directories, which the doctor reports itself. */
 export function serverLayout(options: LayoutOptions): Layout {
   if (options.directory !== undefined) refuseRepository(options.directory)
   const layout = resolveLayout(options)
@@ -70,7 +70,7 @@ function repositoryAround(path: string): string | undefined {
   return ancestors(canonical(path), 255).find(isRepository)
 }
 
-/** `own` is a named directory that contains logs. */
+/** `own` is a directory that the user specified and that contains logs. */
 export async function logDirectories(options: LayoutOptions, own: string | undefined): Promise<readonly string[]> {
   const { location: dataPath, logDir, layout } = treeDirectories(options)
   const logs = own ?? logDir ?? dataPath
@@ -79,7 +79,7 @@ export async function logDirectories(options: LayoutOptions, own: string | undef
   return snapshots.length > 0 ? [logs, dataPath] : [logs]
 }
 
-/** The named path keeps its spelling if it is the dataDir or its version-2. */
+/** The user's path is returned as typed if it is the dataDir or its version-2 subdirectory. */
 export function treeDirectories(
   options: LayoutOptions,
 ): Pick<DataInput, 'location' | 'logDir'> & { readonly layout: Layout } {

@@ -1,6 +1,6 @@
 /*
  * Resolves command-line arguments to snapshots and logs. A path is a file, a directory or zoo.cfg, or a backup
- * repository. The code for directories and repositories is loaded on demand, so that a named file is read without it.
+ * repository. The code for directories and repositories is loaded on demand, so reading a single file does not load it.
  */
 import { resolve } from 'node:path'
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'

@@ -4,7 +4,7 @@ import { fileError } from '../support/errors.ts'
 
 /** Random access to a plain file through a small block cache, for readers that move mostly forward. */
 export interface CachedFile {
-  /** The bytes at `offset`, fewer where the file ends; valid until the next call. */
+  /** Returns the bytes at `offset`, or fewer at the end of the file. The result is valid until the next call. */
   bytes(offset: number, length: number): Buffer
   /**
    * The index of the byte at `offset` in the cache's memory, valid until the next call. At least `length` bytes, up to

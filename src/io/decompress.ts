@@ -105,9 +105,9 @@ async function* zlibGunzipped(read: Read): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Returns a function that frees the buffer of a piece, if the piece is the last one in it. Compression allocates little
- * besides its output, so the garbage collector would let 32 MiB of buffers accumulate. A transfer to a closed port
- * frees a buffer at once.
+ * Returns a function that frees a chunk's buffer if the chunk is the last one in it. Compression allocates little
+ * besides its output, so the garbage collector would let 32 MiB of buffers accumulate. Transferring a buffer to a
+ * closed port frees it immediately.
  */
 export function releasing(): (piece: Uint8Array) => void {
   const { port1: closedPort } = new MessageChannel()
@@ -119,7 +119,7 @@ export function releasing(): (piece: Uint8Array) => void {
     try {
       closedPort.postMessage(null, [buffer])
     } catch (error) {
-      // Small pieces share Node's buffer pool, whose transfer Node 20 ignores and later releases refuse.
+      // Small chunks share Node's buffer pool. Node 20 ignores an attempt to transfer it, and later releases throw.
       if ((error as Error).name !== 'DataCloneError') throw error
     }
   }

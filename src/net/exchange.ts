@@ -28,7 +28,7 @@ export interface TlsMaterial {
   readonly key?: string | Buffer | undefined
   /** The name that the certificate must match, if it is not the host. */
   readonly servername?: string | undefined
-  /** False skips the check of the name. The certificate must still be trusted. */
+  /** False skips hostname verification. The certificate must still be trusted. */
   readonly verifyHostname?: boolean | undefined
   /** Makes every certificate in `ca` a trust anchor, even if it is not a root. */
   readonly allowPartialTrustChain?: boolean | undefined
@@ -45,7 +45,7 @@ export interface Endpoint {
 }
 
 export interface ExchangeOptions extends TransportOptions {
-  /** For the whole exchange. */
+  /** The timeout for the whole exchange. */
   readonly timeoutMs: number
   /** The connection is closed if the peer sends more. The default is far above any valid response. */
   readonly maxBytes?: number | undefined
@@ -55,7 +55,7 @@ export interface ExchangeOptions extends TransportOptions {
   readonly onServerTime?: ((ms: number) => void) | undefined
 }
 
-/** The timeout that is left until a deadline by `performance.now()`. */
+/** The time remaining until `deadline`, which is a `performance.now()` timestamp. */
 export const restMs = ({ deadline }: { readonly deadline: number }): number =>
   Math.max(1, Math.round(deadline - performance.now()))
 
@@ -63,7 +63,7 @@ export const restMs = ({ deadline }: { readonly deadline: number }): number =>
 export class StalledError extends ZkopsError {}
 
 /**
- * Sends `question` and reads until the peer closes. `what` names the question in errors.
+ * Sends `question` and reads until the peer closes. `what` describes the request in error messages.
  * Throws `server.refused`, `server.tls`, `server.timeout` or `server.answer`, naming host and port.
  */
 export async function exchange(

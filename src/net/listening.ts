@@ -1,8 +1,8 @@
-/* Whether something listens on a port: a connection is opened and closed, nothing is sent. */
+/* Checks whether a port is listening by opening and closing a connection, without sending data. */
 import { systemErrorCode } from '../support/errors.ts'
 import { RelayError, type Routes, tryTransport } from './transport.ts'
 
-/** Null if that is unknown, because the host does not respond. */
+/** Returns null if the host does not respond. */
 export async function isListening(
   host: string,
   port: number,

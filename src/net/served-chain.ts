@@ -36,9 +36,9 @@ const CLOSED = /^(ECONNREFUSED|EHOSTUNREACH|ENETUNREACH|ETIMEDOUT|ENOTFOUND|EAI_
 const POST_HANDSHAKE_MS = 150
 
 export interface ChainOptions extends ExchangeOptions {
-  /** Closes the connection once the chain has arrived, so that the server logs a disconnect and no rejected peer. */
+  /** Closes the connection once the chain has arrived, so that the server logs a disconnect rather than a rejection. */
   readonly closeAfterChain?: boolean
-  /** Carries the handshake instead of a new connection. */
+  /** An existing stream to run the handshake on, instead of a new connection. */
   readonly wire?: Duplex
 }
 

@@ -5,7 +5,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { lookupOnce } from './lookup.ts'
 
-/** The part of a socket that a relayed connection also has. It emits `connect`, and fails with system error codes. */
+/** The interface shared by sockets and relayed connections. It emits `connect`, and fails with system error codes. */
 export interface Transport extends Duplex {
   readonly connecting: boolean
   readonly localPort?: number | undefined
@@ -18,11 +18,11 @@ export type TransportUse = 'stream' | 'request' | 'probe'
 
 /** The connection path to one member through its `exec`. */
 export interface Route {
-  /** True if the inventory does not specify it, but the member's name does not resolve. */
+  /** True if the route is used because the member's name does not resolve, not because the inventory specifies it. */
   readonly isFallback: boolean
-  /** The delay that the route adds to each round trip. It is 0 until the route has been ready. */
+  /** The delay that the route adds to each round trip. It is 0 until the route first becomes ready. */
   readonly delayMs: number
-  /** Waits until a connection could be opened at once. Throws `RelayError` and `interrupted`. */
+  /** Waits until a connection can be opened immediately. Throws `RelayError` and `interrupted`. */
   ready(signal?: AbortSignal): Promise<void>
   /** Throws as `ready` does. */
   connect(port: number, use: TransportUse, signal?: AbortSignal): Promise<Transport>
@@ -42,7 +42,7 @@ export interface TransportOptions {
 /** Identifies a `RelayError` where only its message is kept. */
 export const RELAY_FAILURE = 'through exec:'
 
-/** A failure of `exec`, which shows nothing about the server. */
+/** A failure of `exec`, which says nothing about the state of the server. */
 export class RelayError extends ZkopsError {
   constructor(where: string, why: string) {
     super('server.refused', `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, {
@@ -51,7 +51,7 @@ export class RelayError extends ZkopsError {
   }
 }
 
-/** Starts to connect. A relay is started first, so that counts against no timeout. Throws as `Route.ready` does. */
+/** Starts connecting. A relay starts first, so its startup counts against no timeout. Throws as `Route.ready` does. */
 export async function openTransport(
   address: HostPort,
   use: TransportUse,

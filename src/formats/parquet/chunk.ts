@@ -58,13 +58,13 @@ export function writeChunk(writer: Writer, chunk: RowGroup['chunks'][number], co
 
 let zeros: number[] = []
 
-/** Returns the uncompressed size of the page. `strings` replace its values. */
+/** Returns the uncompressed size of the page. If `strings` is given, it is written instead of the page's values. */
 function writePage(options: Omit<PageOptions, 'pageData'>, page: Page, strings: string[] | undefined): number {
   const { column } = options
   const { values, definitionLevels } = page
   if (zeros.length !== definitionLevels.length) zeros = new Array<number>(definitionLevels.length).fill(0)
-  // Given repetition levels, the library counts rows by them and needs no nulls among the values. It writes them only
-  // for lists.
+  // Given repetition levels, the library uses them to count rows, so the values need not include nulls. It writes the
+  // levels only for lists.
   const repetitionLevels = page.repetitionLevels ?? zeros
   const write = (cells: unknown[], element: SchemaElement = column.element): number =>
     writeDataPageV2({

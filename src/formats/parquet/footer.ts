@@ -16,7 +16,7 @@ export interface Footer {
 const LENGTH_BYTES = 4
 /** The header of a list of structs whose size follows as a varint. */
 const STRUCT_LIST = 0xfc
-/** At both ends of a file. */
+/** The magic number at the start and the end of a file. */
 export const MAGIC = Buffer.from('PAR1')
 
 export function parquetFooter(schema: SchemaElement[], createdBy: string): Footer {

@@ -128,13 +128,13 @@ export function topicOfLedger({ customMetadata = [] }: LedgerMetadata): string |
   return value === undefined ? null : topicName(Buffer.from(value).toString())
 }
 
-/** From `TENANT/NAMESPACE/persistent/ENCODED_NAME`. Before Pulsar 2.0, a cluster's name follows the tenant. */
+/** Parses `TENANT/NAMESPACE/persistent/ENCODED_NAME`. Before Pulsar 2.0, a cluster name follows the tenant. */
 export function topicName(managedLedger: string): string {
   const [, namespace, name] = /^((?:[^/]+\/){2,3})persistent\/([^/]+)$/.exec(managedLedger) ?? []
   return name === undefined ? managedLedger : `persistent://${namespace}${urlDecoded(name)}`
 }
 
-/** As Java's URLDecoder. Returns a malformed name unchanged. */
+/** Decodes like Java's URLDecoder. Returns a malformed name unchanged. */
 export function urlDecoded(name: string): string {
   try {
     return decodeURIComponent(name.replaceAll('+', ' '))

@@ -1,5 +1,5 @@
 /*
- * What Pulsar stores for a topic and for a cursor.    Pulsar: MetaStoreImpl, MLDataFormats.proto
+ * Pulsar's topic and cursor metadata.    Pulsar: MetaStoreImpl, MLDataFormats.proto
  *
  *   value => message | 47 78 length:int Compression compressed(message)
  */
@@ -57,7 +57,7 @@ const HEADER_BYTES = 6
 
 type Decompress = (bytes: Uint8Array, size: number) => Uint8Array | null
 
-/** Node has zstd since 22.15. */
+/** Node supports zstd from 22.15. */
 const { zstdDecompressSync } = zlib as { zstdDecompressSync?: typeof zlib.inflateSync }
 
 const CODECS: Readonly<Record<string, Decompress>> = {

@@ -5,7 +5,7 @@ import { exactInteger } from './integer.ts'
 import { printableText } from './text.ts'
 import type { MessageFields } from './types.ts'
 
-/** Decodes the message of that name. Returns null if the bytes are malformed or lack a required field. */
+/** Decodes the named message. Returns null if the bytes are malformed or lack a required field. */
 export type MessageDecoder<Messages> = <Name extends keyof Messages & string>(
   name: Name,
   bytes: Uint8Array,
@@ -40,7 +40,7 @@ const MAX_DEPTH = 8
 const MAX_FIELDS = 1000
 
 /**
- * The fields of a message whose schema is unknown, by field number. A repeated number has a list. The wire format does
+ * Decodes a message without a schema, keyed by field number. A repeated field becomes an array. The wire format does
  * not distinguish strings, bytes and nested messages, so they are told apart by their content. Returns null for
  * malformed bytes.
  */

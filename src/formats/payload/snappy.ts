@@ -1,8 +1,8 @@
 /*
- * stream => SnappyOutputStream's, with a magic; see formats/compression/snappy.ts
+ * stream => SnappyOutputStream format, with a magic number; see formats/compression/snappy.ts
  * framed => ff 06 00 00 'sNaPpY' chunk*                     the framing format of snappy itself
  *   chunk => type:byte length:3 bytes, little-endian, …     00 checksum:int raw block, 01 checksum:int plain bytes,
- *                                                           80 to ff nothing to read, others unknown; checksums are ignored
+ *                                                           80 to ff skipped, others unknown; checksums are ignored
  * block  => one raw block, as Curator's SnappyCompressionProvider stores it. It has no magic, so it must be fully
  *           valid and decompress to a recognised format.
  */

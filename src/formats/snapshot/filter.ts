@@ -19,7 +19,7 @@ export interface NodeFilter {
   readonly acl?: (list: AclList | undefined) => boolean
 }
 
-/** A test for node `row` of a batch. */
+/** Returns a predicate for node `row` of a batch. */
 export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: NodeBatch, row: number) => boolean {
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
   const wantedAcl = acl === undefined ? undefined : byReference(acl)

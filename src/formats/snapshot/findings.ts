@@ -3,7 +3,7 @@ import type { FindingCatalogue } from '../../support/finding.ts'
 const FALLBACK_REMEDY =
   "If the ensemble is healthy, move the snapshot out of version-2, or resync the member with zkops data repair, whose --connect checks that the others have its writes. Otherwise move it out and start from an older snapshot, provided that the logs reach back to that one without a gap. Do not rely on the server's own fallback: ephemeral state from a partly loaded snapshot can leak into the next one."
 
-/** The findings of reading snapshots. */
+/** The findings reported while reading snapshots. */
 export const SNAPSHOT_FINDINGS = {
   'snapshot.truncated': {
     summary: 'The snapshot is truncated.',

@@ -13,7 +13,7 @@ const AFTER_BYTES = 64 << 10
 /** Lookahead up to this distance is buffered. Beyond it, only the requested bytes are read. */
 const NEAR_BYTES = 2 << 20
 
-/** Bytes of the input at `offset`, fewer at its end. */
+/** Reads `count` bytes at `offset`, or fewer at the end of the input. */
 export type ReadAt = (offset: number, count: number) => Promise<Uint8Array>
 
 /** A view in which the requested bytes start at `at`. It is valid until the next read. */
@@ -208,7 +208,7 @@ export class SnapshotInput {
   }
 
   private sum(): void {
-    // The position may have moved back into bytes that are already summed.
+    // The position may have moved back into bytes that the checksum already covers.
     if (this.at <= this.summed) return
     this.adler = this.window.kernel.adler32(this.summed, this.at - this.summed, this.adler)
     this.summed = this.at

@@ -89,7 +89,7 @@ export class NodeIndex {
     return (chunk[word + 2]! & ~SEEN) * 2 ** 32 + chunk[word + 3]!
   }
 
-  /** Marks an entry; false when it was marked before. */
+  /** Marks an entry as seen. Returns false if it was already marked. */
   markSeen(entry: number): boolean {
     const chunk = this.chunkOf(entry)
     const word = this.word(entry) + 2
@@ -98,7 +98,7 @@ export class NodeIndex {
     return true
   }
 
-  /** The entries that are not marked, in the order of the file. */
+  /** Yields the unmarked entries in file order. */
   *unseen(): Generator<number> {
     for (let entry = 0; entry < this.count; entry++) {
       if ((this.chunkOf(entry)[this.word(entry) + 2]! & SEEN) === 0) yield entry

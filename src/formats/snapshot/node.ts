@@ -57,12 +57,12 @@ export function nodeIndex({ table }: NodeRows, row: number): number {
   return table[row * ROW_WORDS + ROW.at]!
 }
 
-/** The path of node `row`; a view. */
+/** Returns the path of node `row` without copying it. */
 export function pathAt({ bytes, table }: NodeRows, row: number): Uint8Array {
   return bytes.subarray(table[row * ROW_WORDS + ROW.at]! + 4, table[row * ROW_WORDS + ROW.dataAt]!)
 }
 
-/** Node `row` of a batch; path and data are views. */
+/** Decodes node `row` of a batch. The path and data are views, not copies. */
 export function nodeAt(rows: NodeRows, row: number): SnapshotNode {
   const { bytes, view, table } = rows
   const dataAt = table[row * ROW_WORDS + ROW.dataAt]!

@@ -14,7 +14,7 @@ export interface NodeBounds {
   readonly maxLength: number
   /** The highest epoch that a zxid may have. */
   readonly maxEpoch: number
-  /** The highest reference of the table. */
+  /** The highest reference in the ACL table. */
   readonly lastAcl: number
 }
 

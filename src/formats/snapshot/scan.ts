@@ -31,7 +31,7 @@ export interface NodeBatch extends NodeRows {
   /** Add this to an index in `bytes` to get the file offset. */
   readonly base: number
   readonly acls: AclTable
-  /** Writes rows of this table as text; undefined without SIMD. */
+  /** Formats the rows of this table as text. Undefined if SIMD is unavailable. */
   readonly lines: NodeLines | undefined
   /** Counts rows of this table. */
   readonly usage: UsageCounter

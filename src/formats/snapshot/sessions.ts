@@ -15,7 +15,7 @@ export interface SessionTable {
   has(high: number, low: number): boolean
 }
 
-/** `bytes`: SESSION_BYTES for each session. */
+/** `bytes` holds SESSION_BYTES per session. */
 export function sessionTable(bytes: Uint8Array): SessionTable {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const count = bytes.length / SESSION_BYTES

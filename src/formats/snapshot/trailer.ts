@@ -34,7 +34,7 @@ export interface SnapshotChecksum {
 
 export interface Trailer {
   readonly checksums: readonly SnapshotChecksum[]
-  /** Null when there is no such block, or it is cut off. */
+  /** Null if the block is absent or truncated. */
   readonly digest: DigestBlock | null
   readonly lastZxid: bigint | null
   /** The size of the trailer. */

@@ -27,7 +27,7 @@ export interface SnapshotStart {
   readonly aclCount: number
 }
 
-/** Null leaves a block out. */
+/** A null block is omitted. */
 export interface SnapshotBlocks {
   readonly digest: DigestBlock | null
   readonly lastZxid: bigint | null

@@ -34,7 +34,7 @@ export function encodeTxn({ header, body, digest, trailing }: Txn): Uint8Array {
   return output.result()
 }
 
-/** A payload with checksum, length and end mark: `payload.length + 13` bytes. */
+/** Frames a payload with its checksum, length and end marker. The result has `payload.length + 13` bytes. */
 export function encodeRecord(payload: Uint8Array): Uint8Array {
   const output = juteWriter()
   output.long(BigInt(adler32(payload)))
@@ -43,7 +43,7 @@ export function encodeRecord(payload: Uint8Array): Uint8Array {
   return output.result()
 }
 
-/** The body alone, as a multi stores it for its operations. */
+/** Encodes only the body, which is how a multi stores its operations. */
 export function encodeBody(body: TxnBody): Uint8Array {
   const output = juteWriter()
   writeBody(output, body)

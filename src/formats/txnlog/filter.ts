@@ -25,7 +25,7 @@ export interface TxnFilter {
   readonly minBytes?: number
 }
 
-/** A test for record `i` of a batch. */
+/** Returns a predicate for record `i` of a batch. */
 export function recordFilter(filter: TxnFilter): (batch: RecordBatch, i: number) => boolean {
   const { fromZxid, toZxid, sinceMs, untilMs, path, types, errors, minBytes } = filter
   const session = filter.session === undefined ? undefined : BigInt.asIntN(64, filter.session)

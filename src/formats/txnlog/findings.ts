@@ -1,6 +1,6 @@
 import type { FindingCatalogue } from '../../support/finding.ts'
 
-/** The findings of reading transaction logs. */
+/** The findings reported while reading transaction logs. */
 export const LOG_FINDINGS = {
   'log.torn-tail': {
     summary: 'The last record of the log is incomplete.',

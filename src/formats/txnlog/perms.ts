@@ -6,7 +6,7 @@ const PERMS = [
   [16, 'a'],
 ] as const
 
-/** Letters in the order c d r w a; the number itself when any other bit is set. */
+/** Formats permissions as letters in the order c d r w a. Returns the number unchanged if any other bit is set. */
 export function permsText(perms: number): string | number {
   if (perms < 0 || perms > 31) return perms
   return PERMS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')

@@ -25,8 +25,8 @@ const READ_AHEAD = 32 << 20
 const MAX_ENDS = 64
 
 /**
- * Checks for a record with exactly one framing fault at the window's head. Its zxid must be above `after`. `more` reads
- * further input.
+ * Checks for a record with exactly one framing fault at the window's head. Its zxid must be above `after`. `readMore`
+ * reads further input.
  *
  * Data with two faults is probably not a record, and a checksum mismatch verifies nothing. A corrected length is
  * accepted only where a record can end (`trueLength`). The checksum matches a wrong position once in 2^32, and for a

@@ -30,7 +30,7 @@ export interface Rest {
    * the file ends before it.
    */
   readonly head: { readonly checksum: bigint; readonly length: number; readonly type: number | null } | null
-  /** The byte where that length places the end marker, or null if the file ends before it. */
+  /** The byte at the end marker position that this length implies, or null if the file ends before it. */
   readonly endMark: number | null
   /** Set if the checksum verifies the record that a server rejects. */
   readonly proof: Proof | null

@@ -7,7 +7,7 @@ import type { Window } from '../kernel/window.ts'
 
 /**
  * Advances the window's head to the next valid record, and frames it and its successors into the kernel's table.
- * Returns their count, or 0 at the end of the input. `more` reads further input.
+ * Returns their count, or 0 at the end of the input. `readMore` reads further input.
  */
 export async function findRecords(
   window: Window,

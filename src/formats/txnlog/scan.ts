@@ -37,7 +37,7 @@ export interface RecordBatch {
   readonly base: number
   /** Searches `bytes`; see Kernel.find. */
   readonly find: Kernel['find']
-  /** Writes rows of this table as text; undefined without SIMD. */
+  /** Formats the rows of this table as text. Undefined if SIMD is unavailable. */
   readonly lines: LineWriter | undefined
 }
 

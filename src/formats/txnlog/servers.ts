@@ -55,13 +55,13 @@ export const SERVERS = Object.fromEntries(
   Object.entries(UP_TO_3_9).map(([name, servers]) => [name, withLaterReleases(servers)]),
 ) as Readonly<Record<ServerCase, Servers>>
 
-/** 3.10 behaves as 3.9 does. It gets a range of its own, because the ranges are keys in the JSON output. */
+/** 3.10 behaves like 3.9. It gets a separate range, because the ranges are keys in the JSON output. */
 export function withLaterReleases(servers: Servers): Servers {
   const [range, behaviour] = Object.entries(servers).at(-1)!
   return range.endsWith('-3.9') ? { ...servers, '3.10+': behaviour } : servers
 }
 
-/** The longest payload of 3.4 to 3.5.6 for a `jute.maxbuffer`: those releases add 1024 to it. */
+/** The maximum payload size in 3.4 to 3.5.6, which add 1024 to `jute.maxbuffer`. */
 export function oldPayloadLimit(juteMaxbuffer: number): number {
   return juteMaxbuffer + 1024
 }

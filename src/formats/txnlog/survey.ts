@@ -38,14 +38,14 @@ export interface Damage {
   readonly kind: 'damage'
   readonly offset: number
   readonly end: number
-  /** All of them are zero. */
+  /** Whether all bytes in the range are zero. */
   readonly zero: boolean
   /** The payload length, if the range is one intact record that exceeds the limit. */
   readonly oversized?: number
 }
 
 export interface SurveyEnd {
-  /** Null when the file does not begin with a log's header. */
+  /** Null if the file does not begin with a log header. */
   readonly header: LogHeader | null
   /** Size of the whole input. */
   readonly bytes: number

@@ -11,7 +11,7 @@ export interface TxnHeader {
   readonly session: bigint
   readonly cxid: number
   readonly zxid: bigint
-  /** Milliseconds since 1970, the leader's clock. */
+  /** Milliseconds since 1970, from the leader's clock. */
   readonly timeMs: bigint
   /** Op code; see OP. */
   readonly type: number
@@ -33,7 +33,7 @@ export interface CreateTxn {
   readonly data: Uint8Array | null
   readonly acl: AclList
   readonly ephemeral: boolean
-  /** The parent's cversion after this create; null in the form that 3.3 wrote (CreateTxnV0). */
+  /** The parent's cversion after this create. Null in the 3.3 format (CreateTxnV0). */
   readonly parentCversion: number | null
 }
 
@@ -83,10 +83,10 @@ export interface CheckTxn {
   readonly version: number
 }
 
-/** One operation of a multi; `type` -1 is a failed one. */
+/** One operation of a multi. `type` is -1 for a failed operation. */
 export interface SubTxn {
   readonly type: number
-  /** The stored buffer; null is possible. */
+  /** The stored buffer, which may be null. */
   readonly data: Uint8Array | null
   /** `data` decoded by type, or `unknown` if that fails, as for a failed operation with its original body. */
   readonly body: TxnBody
@@ -135,7 +135,7 @@ export type TxnBody =
   | CloseSessionTxn
   | UnknownTxn
 
-/** The digest of the whole tree after the transaction (3.6 on); version 2 in every release. */
+/** The digest of the whole tree after the transaction (3.6 and later). Its version is 2 in every release. */
 export interface TxnDigest {
   readonly version: number
   readonly value: bigint

@@ -10,7 +10,7 @@ import { juteWriter } from '../jute/writer.ts'
 
 export interface Handshake {
   readonly timeoutMs: number
-  /** Signed; 0 asks for a new session. */
+  /** Signed. 0 requests a new session. */
   readonly sessionId: bigint
   readonly password: Uint8Array
   /** In a request, whether a read-only server is acceptable. In a reply, whether the server is read-only. */

@@ -17,7 +17,7 @@ export interface LazyStat {
   full(): ZnodeStat
 }
 
-/** It keeps the whole reply alive, so it must not be stored for long. */
+/** Retains the whole reply buffer, so instances must be short-lived. */
 class StatInReply implements LazyStat {
   declare readonly dataLength: number
   declare readonly numChildren: number

@@ -4,8 +4,8 @@
  *   request, reply => (header body)* end
  *   header         => type:int done:boolean error:int        end: -1 true -1
  *
- * In a reply, type -1 is a failure with the body error:int. If a multi fails, every result is one: 0 before the
- * operation that failed, and -2 after it. getChildren (8) has no stat. Containers and TTL znodes come back as type 15.
+ * In a reply, type -1 is a failure with the body error:int. If a multi fails, every result is a failure: 0 before the
+ * failed operation, and -2 after it. getChildren (8) has no stat. Containers and TTL znodes are returned as type 15.
  * ClickHouse Keeper reports a failed read with the operation's own type, the error in the header, and no body.
  */
 import { FormatError } from '../errors.ts'

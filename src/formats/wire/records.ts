@@ -46,7 +46,7 @@ export const EVENT_TYPES: Readonly<Record<number, WatchEvent['type']>> = {
   [-2]: 'not-watching',
 }
 
-/** The reader must be over a Buffer, so that its views are Buffers too. */
+/** The reader must wrap a Buffer, so that its views are Buffers too. */
 export const readData = (input: JuteReader): Buffer | null => input.buffer() as Buffer | null
 
 export const readText = (input: JuteReader): string => readData(input)?.toString() ?? ''
@@ -57,7 +57,7 @@ export function readList<T>(input: JuteReader, read: (input: JuteReader) => T): 
   return list
 }
 
-/** A vector of strings. A child list can have a million, so ASCII names are cut from one decoded string. */
+/** Reads a vector of strings. There can be a million children, so ASCII names are sliced from one decoded string. */
 export function readNames(input: JuteReader): string[] {
   const count = input.count() ?? 0
   if (count === 0) return []

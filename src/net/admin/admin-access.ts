@@ -10,7 +10,7 @@ export interface AdminAccess {
 }
 
 export interface AdminSettings {
-  /** The settings of the client port. They are tried if the AdminServer has none and does not respond to HTTP. */
+  /** The client port's TLS settings. They are tried if the AdminServer has none and does not respond to HTTP. */
   readonly tls: TlsMaterial | null
   readonly admin?: AdminAccess | null | undefined
 }

@@ -91,7 +91,7 @@ export function notAllowed(endpoint: Endpoint, command: string, status: 401 | 40
   )
 }
 
-/** The Date header was set between request and response. It has whole seconds, and caching can add a second of age. */
+/** The Date header is set between request and response. Its resolution is one second, and caching can add another. */
 function clockOf(date: string | undefined, sentMs: number, answeredMs: number): ClockBounds | null {
   const serverTimeMs = Date.parse(date ?? '')
   return Number.isNaN(serverTimeMs)

@@ -9,7 +9,7 @@ import { authorization, type Credentials, notAllowed } from './admin-server.ts'
 
 export interface AdminSnapshotOptions {
   readonly auth: Credentials | null
-  /** For taking and transferring the snapshot, by `performance.now()`. */
+  /** The deadline for taking and transferring the snapshot, as a `performance.now()` timestamp. */
   readonly deadline: number
   readonly signal: AbortSignal
   readonly routes: Routes | null
@@ -27,7 +27,7 @@ const REFUSALS: Readonly<Record<number, readonly [why: string, hint: string]>> =
   503: ['the command is disabled', 'Set admin.snapshot.enabled=true, or back up the data directory.'],
 }
 
-/** Passes the snapshot to `write`, and returns the zxid of its name. Throws `server.*`, and what `write` throws. */
+/** Streams the snapshot to `write` and returns the zxid in its name. Throws `server.*` and errors from `write`. */
 export async function adminSnapshot(
   endpoint: Endpoint,
   write: (bytes: Uint8Array) => void,

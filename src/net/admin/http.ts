@@ -11,7 +11,7 @@ export interface HttpResponse {
 
 /**
  * Sends a GET request, and returns null if the peer does not respond with HTTP. The socket, plaintext or TLS, comes from
- * `converse`, so name lookup, limits and errors are those of every other query.
+ * `converse`, so name lookup, limits and errors are the same as for every other query.
  */
 export async function httpGet(
   endpoint: Endpoint,

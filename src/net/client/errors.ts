@@ -124,7 +124,7 @@ export function outcomeUnknown(cause: ZkopsError): ZkopsError {
   })
 }
 
-/** The lost connection or timeout behind `server.outcome-unknown`. Any other error is returned as it is. */
+/** Returns the connection loss or timeout that caused `server.outcome-unknown`. Other errors are returned unchanged. */
 export function underlyingError<T>(error: T): T | ZkopsError {
   return isCode(error, 'server.outcome-unknown') && error.cause instanceof ZkopsError ? error.cause : error
 }

@@ -1,4 +1,4 @@
-/* Emulates the requests that 3.6 added with older ones. */
+/* Emulates the requests added in 3.6 using older requests. */
 import { type LazyStat, lazyStat } from '../../formats/wire/multi-stat.ts'
 import { type ErrorCode, isCode } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'

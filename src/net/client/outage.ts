@@ -1,9 +1,9 @@
 import { ZkopsError } from '../../support/errors.ts'
 import type { ConnectionEvent } from './types.ts'
 
-/** Times the disconnections of a session that waits for events, and so has no request that could time out. */
+/** Limits how long a session may stay disconnected while it waits for events and has no request that could time out. */
 export class Outage {
-  /** Rejects when the session has had no connection for the limit. */
+  /** Rejects when a disconnection exceeds the time limit. */
   readonly tooLong: Promise<never>
   /** When the current disconnection began. */
   since: number | undefined

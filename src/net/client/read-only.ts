@@ -1,4 +1,4 @@
-/* A read-only server closes the connection of a client that may write, and gives no reason. */
+/* A read-only server disconnects a read-write client without giving a reason. */
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'

@@ -10,7 +10,7 @@ export interface ServerEndpoint {
 }
 
 export interface Address extends ServerEndpoint {
-  /** The host as the user gave it. */
+  /** The host as the user specified it. */
   readonly name: string
   /** Whether that name has other addresses too, which may be other servers. */
   readonly shared?: boolean

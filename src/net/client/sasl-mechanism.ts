@@ -1,10 +1,10 @@
 import type { Address } from './resolve.ts'
 
-/** A way to log in. The client starts a new exchange on every connection, before any other request. */
+/** An authentication mechanism. The client starts a new exchange on every connection, before any other request. */
 export interface SaslMechanism {
   /** For messages, such as `DIGEST-MD5`. */
   readonly name: string
-  /** `host` is the server's name as the user gave it, and `reached` its address. An error ends the session. */
+  /** `host` is the server name that the user specified, and `reached` is its address. An error ends the session. */
   start(host: string, reached?: Address): Promise<SaslExchange>
 }
 

@@ -30,7 +30,7 @@ export async function probeSession(
 
 /**
  * Measures how long the server takes to grant a session, or until the timeout if it does not. The time to connect is
- * subtracted, as an estimate of the network's share. Undefined if the server cannot be reached or refuses the session.
+ * subtracted as an estimate of network latency. Undefined if the server cannot be reached or refuses the session.
  */
 export async function timeSession(
   endpoint: Endpoint,

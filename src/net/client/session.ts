@@ -13,8 +13,8 @@ export { MultiError } from './errors.ts'
 export type * from './types.ts'
 
 /**
- * Opens a session, hands it to `work`, and closes it whatever happens (a session left open keeps its ephemerals until
- * it times out). Throws `server.*`, `input.tls`, `usage`, and as chooseClient does.
+ * Opens a session, passes it to `work`, and always closes it, because an open session keeps its ephemeral znodes until
+ * it times out. Throws `server.*`, `input.tls`, `usage`, and the errors of chooseClient.
  */
 export async function withSession<T>(options: SessionOptions, work: (session: Session) => Promise<T>): Promise<T> {
   allowLookupTime(options.timeoutMs)
@@ -33,7 +33,7 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   }
 }
 
-/** The start of a relay does not count against the timeout of the session. */
+/** Waits for the first relay to be ready, so that its startup time does not count against the session's timeout. */
 async function firstReady(routes: readonly Route[], signal: AbortSignal | undefined): Promise<void> {
   const over = new AbortController()
   const combined = signal === undefined ? over.signal : AbortSignal.any([over.signal, signal])

@@ -13,20 +13,20 @@ export type { Acl, CreateMode, CreateOptions, LazyStat, MultiOp, MultiResult, Re
 export type ClientName = 'builtin' | 'native'
 
 export interface SessionOptions {
-  /** `host:port,…[/chroot]`; ports that use TLS when `tls` is given. */
+  /** `host:port,…[/chroot]`. If `tls` is set, these must be TLS ports. */
   readonly connect: string
-  /** For connecting and for each operation. */
+  /** The timeout for connecting and for each operation. */
   readonly timeoutMs: number
   readonly sessionTimeoutMs?: number
   readonly tls?: TlsMaterial | null
   readonly routes: Routes | null
-  /** Sent on every connection. A wrong password shows only when something is not allowed. */
+  /** Sent on every connection. A wrong password is detected only when an operation is denied. */
   readonly auth?: { readonly scheme: string; readonly credentials: string } | null
   /** Logs in on every connection. A failed login ends the session. */
   readonly sasl?: SaslMechanism | null
   /**
-   * For a session that only reads. The built-in client then accepts a server in read-only mode if no other answers,
-   * and replaces the session if it expires, as it does while the output waits for a pager.
+   * Marks a session that only reads. The built-in client then accepts a server in read-only mode if no other responds,
+   * and replaces the session if it expires, which happens while output is blocked on a pager.
    */
   readonly readOnly?: boolean
   /** Default: the result of chooseClient, which prefers the built-in client. */
@@ -34,7 +34,7 @@ export interface SessionOptions {
   /** The largest reply that the built-in client accepts, in bytes (default: ZKOPS_REPLY_LIMIT). */
   readonly replyLimit?: number
   readonly signal?: AbortSignal
-  /** Called when the connection is lost, and when the session has one again. */
+  /** Called when the connection is lost and when it is restored. */
   readonly onConnection?: (event: ConnectionEvent) => void
 }
 
@@ -77,7 +77,7 @@ export interface PersistentWatch {
 export type ReadResult = ReadValue | { readonly type: 'error'; readonly code: ErrorCode }
 
 export interface ConfigRead {
-  /** Lines of servers, groups and weights, and `version=`. */
+  /** The server, group and weight lines, and the `version=` line. */
   readonly text: string
   readonly version: bigint
 }
@@ -106,15 +106,15 @@ export interface Session {
   readonly timeoutMs: number
   /** Whether the current server is in read-only mode. */
   readonly readOnly: boolean
-  /** Settles when the session ends by itself. */
+  /** Settles if the session ends without being closed by the caller. */
   readonly lost: Promise<ZkopsError>
-  /** The highest zxid that a reply has carried. The native client does not report it. */
+  /** The highest zxid seen in a reply. The native client does not report it. */
   lastZxid?(): bigint
   /** Returns the created path. Containers and TTLs throw `server.unimplemented` on 3.4. */
   create(path: string, data: Uint8Array | null, mode?: CreateMode, options?: CreateOptions): Promise<string>
   get(path: string): Promise<Buffer | null>
   read(path: string, onEvent?: OnEvent): Promise<{ readonly data: Buffer | null; readonly stat: ZnodeStat }>
-  /** Null when it does not exist. */
+  /** Returns null if the znode does not exist. */
   exists(path: string, onEvent?: OnEvent): Promise<ZnodeStat | null>
   children(path: string, onEvent?: OnEvent): Promise<{ readonly names: readonly string[]; readonly stat: ZnodeStat }>
   acl(path: string): Promise<AclRead>
@@ -125,16 +125,16 @@ export interface Session {
   delete(path: string, version?: number): Promise<void>
   /**
    * Applies all operations or none. Throws a MultiError (errors.ts) that names the operation that failed. A server
-   * drops the connection if the request exceeds its jute.maxbuffer, which shows as `server.outcome-unknown`.
+   * drops the connection if the request exceeds its jute.maxbuffer, which is reported as `server.outcome-unknown`.
    */
   multi(ops: readonly MultiOp[]): Promise<readonly MultiResult[]>
   /** One result per operation. A refused or throttled batch is split. Before 3.6 single requests are sent. */
   multiRead(ops: readonly ReadOp[]): Promise<readonly ReadResult[]>
-  /** As multiRead with getData, for a caller that needs only the stats. The values are transferred all the same. */
+  /** Like multiRead with getData, for a caller that needs only the stats. The values are still transferred. */
   multiStat(paths: readonly string[]): Promise<readonly (LazyStat | ErrorCode)[]>
   /** The number of znodes below `path`. Before 3.6 the subtree is walked. */
   countDescendants(path: string): Promise<number>
-  /** Reports changes until it is removed. Before 3.6 it renews one-time watches, so close changes may be merged. */
+  /** Reports changes until removed. Before 3.6, one-time watches are renewed, so rapid changes may be merged. */
   watch(path: string, onEvent: OnEvent, options?: WatchOptions): Promise<PersistentWatch>
   /** False while the client is looking for another server. */
   isConnected(): boolean

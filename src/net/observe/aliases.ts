@@ -51,7 +51,7 @@ async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember
   return isLocal && own.some((ip) => hostKind(ip) === 'other' && ownNames().has(ip))
 }
 
-/** Returns every member that is not among `known`: from its own address, or else from the alias that reached it. */
+/** Queries every member that is not in `known` at its own address, falling back to the alias that reached it. */
 export async function queryAtOwnAddresses(
   aliases: readonly ObservedMember[],
   { known, membership, unassignedIds }: Identified & { readonly membership: Membership },
@@ -76,7 +76,7 @@ export async function queryAtOwnAddresses(
   })
 }
 
-/** A member may list itself as 0.0.0.0. Only the lists of the others then show whether `seed` is its own address. */
+/** A member may list itself as 0.0.0.0. The other members' server lists then determine whether `seed` is an alias. */
 export async function withoutWildcardAlias(
   members: readonly ObservedMember[],
   seed: MemberAddress,
@@ -111,7 +111,7 @@ function listeningAddress({ address, answer }: ObservedMember): MemberAddress {
     : address
 }
 
-/** Whether every member has a host of its own, and that host refused a guessed port. */
+/** Whether every member is on a separate host, and each host refused a guessed port. */
 function mayUseDefaultPort(members: readonly ObservedMember[], { servers }: Membership): boolean {
   const hosts = new Set([...servers.values()].map((line) => entryClientAddress(line).host))
   const isWrongGuess = ({ address, answer, failures }: ObservedMember): boolean =>

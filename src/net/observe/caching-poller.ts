@@ -13,9 +13,9 @@ import {
 
 export interface CachingPoller {
   readonly query: (address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>
-  /** When a response arrived, by `performance.now()`. */
+  /** When a response arrived, as a `performance.now()` timestamp. */
   answeredAt(answer: MemberResponse): number | undefined
-  /** Whether the latest `query` of its member received this response instead of repeating it. */
+  /** Whether the member's latest `query` received this response, rather than reusing a cached one. */
   isFresh(answer: MemberResponse): boolean
 }
 

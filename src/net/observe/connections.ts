@@ -18,7 +18,7 @@ export interface Connection {
   /** The address that the server sees. Behind a proxy or NAT, it is not the client's own. */
   readonly address: string
   readonly port: number | null
-  /** Over the TLS client port. */
+  /** Whether the client is connected to the TLS client port. */
   readonly secure: boolean
   /** Null if the connection has no session, or none yet. */
   readonly session: bigint | null
@@ -42,7 +42,7 @@ export interface ConnectionsReport {
   readonly unreported: readonly Unreported[]
 }
 
-/** A server can handle at most some tens of thousands of connections. */
+/** A server can handle at most tens of thousands of connections. */
 const MAX_CONNECTIONS = 200_000
 
 export async function readConnections(member: ObservedMember, options: QueryOptions): Promise<ConnectionsReport> {

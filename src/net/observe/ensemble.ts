@@ -84,7 +84,7 @@ export async function observeEnsemble(
   return { at, tookMs: performance.now() - started, members, membership: agreed.membership }
 }
 
-/** Completes the members that report no server list with their own /zookeeper/config, which mirrors that list. */
+/** Fills in a missing server list from the member's own /zookeeper/config, which mirrors that list. */
 export function withOwnLists(members: readonly ObservedMember[], options: ObserveOptions): Promise<ObservedMember[]> {
   return Promise.all(
     members.map(async (member) => {
@@ -113,7 +113,7 @@ async function byCommonList(
   return { all: [...kept, ...(await queryFound(missing, kept, common, options))], membership: common }
 }
 
-/** Queries the members that responded once more. Earlier session failures are kept. */
+/** Queries the responding members again. Earlier session failures are kept. */
 export function resample(members: readonly ObservedMember[], options: ObserveOptions): Promise<ObservedMember[]> {
   const { query = observeMember } = options
   return Promise.all(

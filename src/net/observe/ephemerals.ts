@@ -21,7 +21,7 @@ import type { ObservedMember } from './model.ts'
 import { type QueryOptions, queryMember, type Unreported } from './query.ts'
 
 export interface DumpedSession {
-  /** The expiry time without further contact. Only the leader's four-letter command reports it, and it must be UTC. */
+  /** When the session expires if idle. Only the leader's four-letter command reports it. Null if it is not in UTC. */
   readonly expiresAt: Date | null
   /** Reported only by followers and observers. */
   readonly timeoutMs: number | null

@@ -41,7 +41,7 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
 export async function silentKeeper(context: SourceContext): Promise<MemberResponse | undefined> {
   const started = performance.now()
   const at = sessionEndpoint(context, context.tls)
-  // One attempt comes first, because a session would retry a server that closes every connection.
+  // Probe once first, because a session would keep retrying a server that closes every connection.
   if (
     at === null ||
     typeof (await probeSession({ host: context.address.host, ...at }, exchangeOptions(context))) !== 'number'

@@ -75,7 +75,7 @@ function parseKeeperResponses(srvr: string, mntr: string, conf: string): Omit<Me
   }
 }
 
-/** The connection count is that of srvr, without the query's own connection. */
+/** The connection count comes from srvr, minus the query's own connection. */
 function mergeMetrics(srvr: Metrics, mntr: Metrics): Metrics {
   const metrics = new Map([...srvr, ...mntr])
   const connections = srvr.get('num_alive_connections')

@@ -102,7 +102,7 @@ export function keepsConfig({ answer }: ObservedMember): boolean {
   return isInQuorum({ answer }) && !refusesClients && version !== null && !version.startsWith('3.4.')
 }
 
-/** The client port has rejected a command, which shows that no firewall would block a session. */
+/** The client port has rejected a command, so it is reachable and no firewall would block a session. */
 const hasOpenClientPort = ({ answer }: ObservedMember): boolean => answer !== null && answer.missingData.length > 0
 
 /** Finds a member whose client port responds from this host. */
@@ -137,7 +137,7 @@ export async function readConfig(
     })
 }
 
-/** Assigns the members their ids and configured roles. */
+/** Assigns each member its id and configured role. */
 function named(
   members: readonly ObservedMember[],
   ids: readonly (number | null)[],

@@ -1,5 +1,5 @@
 /*
- * ClickHouse Keeper, which has ZooKeeper's client protocol and some of its four-letter commands, on top of Raft.
+ * Support for ClickHouse Keeper, which implements ZooKeeper's client protocol and some four-letter commands on Raft.
  *
  *   srvr, stat       ClickHouse Keeper version: v25.8.4.13-lts-HASH; old releases print a decimal Zxid and `Sent :`
  *   mntr             zk_version starts with `v`

@@ -60,7 +60,7 @@ function summaryName(name: string, base: string, kind: string): string {
 
 const SUMMARIES = /(time|latency|_time_ms|_size)$/
 
-/** Lines `zk_name<tab>value`. */
+/** Parses lines of the form `zk_name<tab>value`. */
 export function mntrEntries(text: string): ReadonlyMap<string, string> {
   return new Map(
     text.split('\n').flatMap((line) => {

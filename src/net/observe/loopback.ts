@@ -10,13 +10,13 @@ interface ClientAddress {
   readonly port: number | null
 }
 
-/** `all` has the client address of every member, including this one. */
+/** `all` lists the client address of every member, including this one. */
 export function isSharedLoopback({ host, port }: ClientAddress, all: readonly ClientAddress[]): boolean {
   if (port === null || hostKind(host) !== 'loopback') return false
   return all.filter((other) => other.host === host && other.port === port).length > 1
 }
 
-/** Moves a member to the host of its entry, where its AdminServer or TLS port may respond. */
+/** Switches a member's address to the host in its `server.N` entry, where its AdminServer or TLS port may respond. */
 export function atPeerHost(address: MemberAddress, host: string): MemberAddress {
   const admin = address.admin === null ? null : { host, port: address.admin.port }
   return { ...address, host, admin, peerHost: undefined, loopbackOnly: true }

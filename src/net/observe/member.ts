@@ -2,7 +2,7 @@
  * Queries one member through its sources in order of preference: AdminServer, four-letter commands, client session.
  *
  * The next source starts when the previous one has failed or a third of the timeout has passed. The first valid
- * response wins. The timeout holds whether a peer stays silent, sends endless data or stops halfway.
+ * response wins. The timeout applies even if a peer stays silent, sends endless data or stops halfway.
  */
 import { isCode, type ZkopsError } from '../../support/errors.ts'
 import type { Route } from '../transport.ts'

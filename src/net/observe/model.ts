@@ -21,7 +21,7 @@ export interface MemberAddress {
   readonly guessed?: boolean
   /** The configured addresses are not routed from this host. */
   readonly unroutable?: boolean
-  /** `host` is one of several addresses of the name that the user gave. */
+  /** `host` is one of several addresses that the user-specified name resolves to. */
   readonly expanded?: boolean
   /** The host of the `server.N` entry. It is set only while `host` is a loopback address that several members share. */
   readonly peerHost?: string | undefined
@@ -41,7 +41,7 @@ export const addressKey = ({ host, clientPort, securePort }: MemberAddress): str
   `${host}:${clientPort ?? securePort}`
 
 export interface ObserveOptions {
-  /** For one member, over all its sources together. */
+  /** The total timeout for one member, across all its sources. */
   readonly timeoutMs: number
   readonly tls: TlsMaterial | null
   readonly routes: Routes | null
@@ -52,7 +52,7 @@ export interface ObserveOptions {
   readonly keeper?: boolean | undefined
   /** If false, only the specified members are queried, and no others are discovered. */
   readonly discover?: boolean
-  /** The AdminServer's voting view leaves out observers: a session completes it. */
+  /** Opens a session to find the observers, which the AdminServer's voting view omits. */
   readonly observers?: boolean | undefined
   /** Reads groups and weights where the voting view omits them, and samples again after opening a session. */
   readonly thorough?: boolean | undefined
@@ -102,7 +102,7 @@ export interface MemberResponse {
   /** Absent for Apache ZooKeeper. */
   readonly product?: 'ClickHouse Keeper'
   readonly state: Exclude<MemberState, 'down'>
-  /** It leads with leaderServes=no, so its client port accepts no session. */
+  /** Whether the member leads with leaderServes=no, so that its client port accepts no sessions. */
   readonly refusesClients?: boolean
   /** The id that the server itself reports. */
   readonly id: number | null
@@ -119,7 +119,7 @@ export interface MemberResponse {
   readonly missingData: readonly MissingData[]
   /** The time from the first query to the last response. */
   readonly answerMs: number
-  /** Set if the member was queried through its `exec`. A fallback means that its name does not resolve. */
+  /** Set if the member was queried through its `exec`. `isFallback` means that its host name does not resolve. */
   readonly relay?: { readonly isFallback: boolean; readonly delayMs: number }
 }
 
@@ -129,7 +129,7 @@ export interface SourceFailure {
   readonly code: string
   readonly message: string
   readonly hint?: string
-  /** The port accepted the connection and then timed out, as that of a frozen process does. */
+  /** The port accepted the connection and then timed out, which is typical of a frozen process. */
   readonly stalled?: boolean
   /** The host did not respond at all, so a host failure cannot be distinguished from a network failure. */
   readonly unreached?: boolean

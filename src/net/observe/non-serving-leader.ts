@@ -51,7 +51,7 @@ export async function withNonServingLeader(
 const isCandidate = ({ address, answer }: ObservedMember): boolean =>
   answer?.state === 'looking' && answer.via === '4lw' && address.role !== 'observer'
 
-/** Requires every voter to be known, and all but one to follow or to be stopped. */
+/** Requires all voters to be known, and all but one to be following or stopped. */
 function byElimination(members: readonly ObservedMember[], membership: Membership | null): ObservedMember | undefined {
   const voters =
     membership === null

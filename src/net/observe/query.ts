@@ -60,7 +60,7 @@ export type QueryOptions = Pick<ObserveOptions, 'timeoutMs' | 'tls' | 'admin' | 
 
 interface Limited extends AdminSettings, Pick<QueryOptions, 'routes'> {
   readonly signal: AbortSignal | undefined
-  /** By `performance.now()`. */
+  /** A `performance.now()` timestamp. */
   readonly deadline: number
 }
 

@@ -34,7 +34,7 @@ export async function querySeeds(
   return standalone === undefined ? members : [{ ...standalone, address: name! }]
 }
 
-/** The addresses of one family, so that a host with IPv4 and IPv6 counts once. */
+/** Resolves a host to addresses of a single family, so that a dual-stack host counts once. */
 export async function addressesOf(host: string, timeoutMs: number): Promise<readonly string[]> {
   const all = isIP(host) === 0 ? await resolveName(host, timeoutMs / 3) : [host]
   return all === 'timeout' ? [] : [...new Set(all.filter((address) => isIP(address) === isIP(all[0]!)))]
@@ -100,7 +100,7 @@ function withoutRepeats(identified: Identified): Identified {
 
 const BACKEND_ATTEMPTS = 5
 
-/** A load balancer may have chosen a member that does not serve. Its next connections then reach one that does. */
+/** A load balancer may have chosen a non-serving member. Further connections can then reach a serving one. */
 async function servingBackend(
   { address: endpoint, answer, failures }: ObservedMember,
   { tls, timeoutMs, routes, signal }: ObserveOptions,

@@ -39,7 +39,7 @@ export interface ListGroup {
   readonly members: readonly ObservedMember[]
 }
 
-/** Groups the members that report a list. The largest group comes first, and among equals that of the leader. */
+/** Groups members by the server list they report. The largest group comes first; the leader's group wins a tie. */
 export function listGroups(members: readonly ObservedMember[]): readonly ListGroup[] {
   const listOf = ({ answer }: ObservedMember): Membership => answer!.membership!
   const isPartial = (member: ObservedMember): number => Number(listOf(member).from === 'voting-view')

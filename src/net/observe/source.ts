@@ -9,7 +9,7 @@ export interface SourceContext
     Pick<ExchangeOptions, 'onServerTime'> {
   readonly address: MemberAddress
   readonly tls: TlsMaterial | null
-  /** By `performance.now()`. Later responses are ignored. */
+  /** A `performance.now()` timestamp. Later responses are ignored. */
   readonly deadline: number
   readonly signal: AbortSignal
 }

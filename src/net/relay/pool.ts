@@ -11,7 +11,7 @@ export const MAX_RELAYS = 6
 /** A connection that lasts longer than this, plus a few round trips, is treated as a session or a stalled query. */
 const HELD_MS = 300
 const IDLE_MS = 30_000
-/** A roll polls a member five times a second, even while its container is down. */
+/** A rolling restart polls a member five times a second, even while its container is down. */
 const RETRY_MS = 1000
 
 interface Waiter {

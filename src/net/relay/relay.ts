@@ -7,7 +7,7 @@
  *   stderr   MARK " ready\n"  (MARK (" open" | " refused") "\n"  MARK " closed " SIZE "\n"  MARK " ready\n")*
  *
  * Standard error may overtake standard output, so a connection ends when SIZE bytes have arrived. Only the server can
- * close a connection: the relay of one that zkops abandons is stopped.
+ * close a connection, so if zkops abandons one, its relay is stopped.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -24,7 +24,7 @@ import { packagedScript } from '../remote/script.ts'
 import { RelayError, type Transport, type TransportUse } from '../transport.ts'
 import { RelayedSocket } from './relayed-socket.ts'
 
-/** Starts the script, which is $0, in bash if there is one. */
+/** Runs the script, passed as $0, in bash if available. */
 const LOADER = 'unset ENV BASH_ENV; command -v bash >/dev/null && exec bash --norc -c "$0" relay "$@" bash; eval "$0"'
 
 /**
@@ -36,7 +36,7 @@ exec "$@" 3<&-`
 
 /** A server usually closes its side right after the client, and the relay can then be reused. */
 const LINGER_MS = 250
-/** The output of a process can arrive after the notice of its exit. */
+/** A process's output can arrive after its exit event. */
 const DRAIN_MS = 100
 const KEPT_CHARACTERS = 4096
 const NOT_A_REFUSAL = /no route|unreachable|timed out|no such file|denied|not permitted/i
@@ -49,7 +49,7 @@ interface Connection {
   size?: number
 }
 
-/** Emits `idle` whenever it can take a connection, and `end` once, with the reason. */
+/** Emits `idle` whenever it can accept a connection, and `end` once, with the reason. */
 export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   /** The shortest round trip so far. */
   delayMs = Number.POSITIVE_INFINITY
@@ -85,7 +85,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     this.#keepProcessAlive(false)
   }
 
-  /** Call it only while the relay is idle. */
+  /** Must be called only while the relay is idle. */
   connect(port: number, use: TransportUse): Transport {
     const [stdin, stdout] = this.#pipes
     const socket = new RelayedSocket(stdin, stdout)

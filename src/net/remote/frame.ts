@@ -16,9 +16,9 @@ export interface Section {
   readonly detail: string
   /** One character per byte. */
   readonly body: string
-  /** When its first line arrived. */
+  /** When the section's first line arrived. */
   readonly arrivedMs: number
-  /** What a command under `try` reported while this section was the current one. */
+  /** The error output of a command run with `try` in this section. */
   readonly error?: string
 }
 
@@ -55,7 +55,7 @@ export function utf8(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString()
 }
 
-/** Collects the output of an executor. With `onOutput`, the script's output is passed on instead of being kept. */
+/** Collects the output of an executor. With `onOutput`, the script's output is streamed instead of buffered. */
 export class FrameReader {
   readonly #mark: string
   readonly #onOutput: ((bytes: Buffer) => void) | undefined
@@ -69,7 +69,7 @@ export class FrameReader {
     this.#onOutput = onOutput
   }
 
-  /** The number of bytes that are kept. */
+  /** The number of buffered bytes. */
   get size(): number {
     return this.#size
   }
@@ -91,7 +91,7 @@ export class FrameReader {
     }
   }
 
-  /** Before the frame opens, this is the end of what the executor printed. */
+  /** Until the frame opens, returns the tail of the executor's output. */
   text(): string {
     return Buffer.concat(this.#pieces).toString('latin1')
   }

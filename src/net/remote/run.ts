@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly input?: string | Uint8Array | undefined
   /** How long to wait for standard output to close after the process has exited. */
   readonly outputWaitMs?: number
-  /** Receives all of standard output as it arrives. If it throws, the command is ended with that error. */
+  /** Receives all of standard output as it arrives. If it throws, the command is aborted with that error. */
   readonly onOutput?: (piece: Buffer) => void
 }
 
@@ -109,7 +109,7 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   }
 }
 
-/** The end of an error output, as one short line. */
+/** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
 }

@@ -23,9 +23,9 @@ export interface ScriptOptions {
   /** The positional parameters of the script. */
   readonly args?: readonly string[]
   readonly input?: string | Uint8Array | undefined
-  /** The script is ended if its output exceeds this size. */
+  /** The script is terminated if its output exceeds this size. */
   readonly maxBytes?: number
-  /** Receives the script's output as it arrives, without a size limit. The result then holds only its end. */
+  /** Receives the script's output as it arrives, without a size limit. The result then holds only its tail. */
   readonly onOutput?: (bytes: Buffer) => void
   /** The name of the executor in messages. */
   readonly name?: string
@@ -33,8 +33,8 @@ export interface ScriptOptions {
 
 export interface ScriptResult extends Frame {
   /**
-   * Why the script did not run to its end: `server.timeout`, `input.too-long`, `stopped.command` if the host was not
-   * reached, or `refused.executor` if `exec` is unusable. The output up to then is kept.
+   * Why the script did not finish: `server.timeout`, `input.too-long`, `stopped.command` if the host was not reached,
+   * or `refused.executor` if `exec` is unusable. The partial output is kept.
    */
   readonly failure: ZkopsError | undefined
   readonly startedMs: number
@@ -49,7 +49,7 @@ const MAX_BYTES = 32 << 20
 const MAX_ENCODED_BYTES = 4096
 const NOT_FOUND = 127
 
-/** The transport of long scripts for each executor that forwards no standard input. */
+/** How to send long scripts to each executor that does not forward standard input. */
 const fallbacks = new Map<string, Transport>()
 
 /** Returns a script of templates/exec without its comments and indentation. */

@@ -19,7 +19,7 @@ import type { Source } from './source/source.ts'
 
 export interface ArchiveOptions extends LayoutOptions, ArchiverOptions {
   readonly repository: RepositoryOptions
-  /** Ends the archiver after a last pass. */
+  /** Stops the archiver after a final pass. */
   readonly signal: AbortSignal
   /** Waits for the repository and the data directory if they do not exist. */
   readonly noCreate: boolean

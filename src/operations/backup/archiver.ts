@@ -139,7 +139,7 @@ export class Archiver {
     await attached?.shipper.logs.close()
   }
 
-  /** Reports a problem when it appears. An error is repeated from time to time while it lasts. */
+  /** Reports a problem when it first appears. Errors are repeated periodically while they persist. */
   report(finding: Finding): void {
     // The names of objects differ between attempts.
     const name = finding.message.replace(/\S*\/(timelines|manifests|tmp)\/\S+/g, '')

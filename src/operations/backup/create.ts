@@ -198,7 +198,7 @@ function addedOf(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
   }
 }
 
-/** The objects that a manifest lists, but that are missing or have another size. */
+/** The objects that a manifest lists, but that are missing or have the wrong size. */
 async function lostObjects(catalog: Catalog): Promise<(LogEntry | SnapshotEntry)[]> {
   const sizes = new Map((await listAll(catalog.repository.store, 'timelines/')).map(({ key, size }) => [key, size]))
   const isLost = ({ key, size }: LogEntry | SnapshotEntry): boolean => sizes.get(key) !== size

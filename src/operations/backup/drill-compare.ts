@@ -48,7 +48,7 @@ function fieldsOf(
     ...stat,
     // Clients see an ephemeralOwner of 0 for container and TTL znodes.
     ephemeralOwner: type === 'ephemeral' ? stat.ephemeralOwner : 0n,
-    // A server adds /zookeeper/config to the data of 3.4.
+    // A server adds /zookeeper/config when it loads data written by 3.4.
     ...(path === '/zookeeper' ? { cversion: 0 } : { 'number of children': children }),
     ACL: acl?.join(),
   }

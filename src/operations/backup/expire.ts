@@ -43,7 +43,7 @@ export interface ExpireOptions extends FetchContext {
   readonly repository: RepositoryOptions
   /** If undefined, nothing is deleted. */
   readonly keepForMs: number | undefined
-  /** A timeline that the ensemble is not on. */
+  /** A timeline to retire because the ensemble is not using it. */
   readonly retireTimeline?: number | undefined
 }
 

@@ -17,7 +17,7 @@ import type { BuildProof } from '../snapshot/build/proof.ts'
 /** A rollback includes a restart, which takes longer than this. */
 const RESTART_MS = 100
 
-/** Returns the time of the first appended transaction up to `toZxid`, or undefined. `proof` is that of the replay. */
+/** Returns the time of the first appended transaction up to `toZxid`, or undefined. `proof` comes from the replay. */
 export async function findMixture(
   repository: Repository,
   { history, base, toZxid }: { readonly history: History; readonly base: Base; readonly toZxid: bigint },
@@ -75,7 +75,7 @@ interface Versions {
   readonly isPersistent: boolean
 }
 
-/** Follows the existence and the versions of znodes, and the sessions, on top of a tree. */
+/** Tracks znode existence, znode versions and sessions, starting from a tree. */
 class StrictReplay {
   readonly #tree: Tree
   readonly #changed = new Map<string, Versions | undefined>()

@@ -5,7 +5,7 @@ import { liveTimelines } from '../../backup/live-timelines.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
 import { type BackupStatus, writeStatus } from '../../backup/status.ts'
 
-/** Writes a manifest unless the repository has the mark. With `isFirstOnly`, any mark from its snapshot suffices. */
+/** Writes a manifest unless the mark is already stored. With `isFirstOnly`, any mark for the same snapshot counts. */
 export async function recordReplay(
   catalog: Catalog,
   kind: 'create' | 'archive',

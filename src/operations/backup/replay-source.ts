@@ -1,5 +1,5 @@
 /*
- * Verifies the state that a backup stores, on the member's own files. This needs no identity and no download.
+ * Verifies the backed-up state using the member's own files, so neither a decryption key nor a download is needed.
  *
  * Large files are replayed in another thread while the logs are being stored. That replay is repeated afterwards if it
  * fails, or if the stored history turns out to start or end elsewhere.
@@ -41,7 +41,7 @@ interface Links {
   remove(): Promise<void>
 }
 
-/** Returns undefined to leave the replay until the end. */
+/** Returns undefined to defer the replay until the end. */
 type StartEarly = (replayDirectories: ReplayDirectories, bytes: number) => Promise<EarlyReplay | undefined>
 
 const inThread: StartEarly = async (replayDirectories, bytes) =>

@@ -6,9 +6,9 @@ import { noProgress } from '../../support/progress.ts'
 import { type EarlyReplay, startEarlyReplay } from './early-replay.ts'
 import { type ReplayDirectories, type Replayed, type ReplayRequest, replay } from './replay.ts'
 
-/** Throws if the system allows no further thread. */
+/** Throws if the system cannot create another thread. */
 export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
-  // Without its own stdout and stderr, a worker would switch those of the process to non-blocking mode.
+  // Without its own stdout and stderr, a worker would switch the process's streams to non-blocking mode.
   const worker = new Worker(new URL(import.meta.url), {
     workerData: { replay: directories },
     stdout: true,

@@ -1,4 +1,4 @@
-/* backup restore: builds the tree of a point in time, and writes it for a standalone server or for each member. */
+/* backup restore: builds the tree at a point in time, and writes it for a standalone server or for each member. */
 
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'

@@ -1,4 +1,4 @@
-/* The tree of a point in time in a repository, ready to be written. */
+/* Builds the tree at a point in time from a repository, ready to be written. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
@@ -18,7 +18,10 @@ export interface RestoredTree {
   readonly draft: TreeDraft
 }
 
-/** If the digests differ, falls back to a snapshot of the point itself, or to the previous one. Throws as `fetchPointInTime` does. */
+/**
+ * If the digests differ, falls back to a snapshot taken at that exact point, or to the previous snapshot. Throws as
+ * `fetchPointInTime` does.
+ */
 export async function restoredTree(catalog: Catalog, options: RestoredTreeOptions): Promise<RestoredTree> {
   const first = await attempt(catalog, options)
   const { base, timeline, zxid, history } = first.fetched

@@ -1,4 +1,4 @@
-/* Starts a sandbox whose servers have the tree of a backup. */
+/* Starts a sandbox that is seeded from a backup. */
 
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'

@@ -64,7 +64,7 @@ interface Exports {
 
 const MIN_INT64 = -(1n << 63n)
 
-/** The SIMD kernel where the runtime has SIMD, else the plain one. */
+/** Returns the SIMD kernel if the runtime supports SIMD, and otherwise the JavaScript kernel. */
 export function createSnapshotKernel(): SnapshotKernel {
   return createWasmSnapshotKernel() ?? plainSnapshotKernel()
 }

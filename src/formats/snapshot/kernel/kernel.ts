@@ -38,9 +38,9 @@ export interface FrameOptions {
 }
 
 export interface NodeSummary {
-  /** The highest czxid, mzxid or pzxid; null without nodes. */
+  /** The highest czxid, mzxid or pzxid, or null if there are no nodes. */
   readonly maxZxid: bigint | null
-  /** The latest ctime or mtime, in ms since 1970; null without nodes. */
+  /** The latest ctime or mtime in ms since 1970, or null if there are no nodes. */
   readonly maxTimeMs: bigint | null
   /** Tree digest, version 2. */
   readonly digest: bigint
@@ -62,7 +62,7 @@ export const NODE_STOP = {
 
 export type NodeStop = (typeof NODE_STOP)[keyof typeof NODE_STOP]
 
-/** Words of a row. */
+/** The word indexes within a row. */
 export const ROW = {
   /** The position of the path length, which the path follows. */
   at: 0,
@@ -81,7 +81,7 @@ export const ROW_WORDS = 6
 export const NODE_FLAG = {
   /** The parent is neither the previous znode nor one of its ancestors. */
   parentNotOpen: 1,
-  /** Path or data are longer than `limit`. */
+  /** The path or the data is longer than `limit`. */
   overLimit: 2,
   /** A non-empty path without a slash, which a server treats as the root. */
   noSlash: 4,
@@ -93,7 +93,7 @@ export const NODE_FLAG = {
   firstUse: 32,
 } as const
 
-/** Rows that fit the table. */
+/** The capacity of the table, in rows. */
 export const ROWS = 1 << 14
 /** The memory layout: the module's static data, the table, the line writer's output, and the caller's bytes. */
 export const TABLE_AT = 6 << 16

@@ -2,7 +2,7 @@
  * The fast path of `snapshot diff`: one node record of each snapshot, compared and formatted in WebAssembly without any
  * allocation. It has a kernel instance of its own, whose memory never grows.
  *
- *   memory => static data, output, ACL texts, a piece of the right batch, the left side's cache
+ *   memory => static data, output, formatted ACLs, a chunk of the right batch, the left side's cache
  */
 import { instantiate, type WasmMemory } from '../../kernel/webassembly.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
@@ -30,7 +30,7 @@ interface Exports {
 /** The fields in which two nodes differ, as bits; assembly/diff.ts has the same list. */
 export const DIFFERS = { data: 1, acl: 2, owner: 4, version: 8, other: 16 } as const
 
-/** Larger records, and longer ACL texts, take the slow path. */
+/** Larger records and longer formatted ACLs take the slow path. */
 export const MAX_RECORD_BYTES = 32 << 10
 const MAX_TEXT_BYTES = 8 << 10
 /** Escaping expands a byte to at most six bytes. */
@@ -58,7 +58,7 @@ export class NodePair {
   readonly view: DataView
   /** The memory for the caller's cache of the left snapshot. */
   readonly cache: Buffer
-  /** The addresses of the two records; 0 for a side without the node. */
+  /** The addresses of the two records, or 0 if the node is missing on that side. */
   left = 0
   right = 0
   private readonly kernel: Exports
@@ -119,7 +119,7 @@ export class NodePair {
     return this.kernel.compareNodes(this.left, this.right)
   }
 
-  /** Stores an ACL text for `write` and returns its address, or 0 if it is too long. */
+  /** Stores a formatted ACL for `write` and returns its address, or 0 if it is too long. */
   addText(text: string): number {
     const utf8 = Buffer.from(text)
     if (utf8.length + 4 > MAX_TEXT_BYTES) return 0
@@ -130,7 +130,7 @@ export class NodePair {
     return at
   }
 
-  /** Reserves space for two more texts. Returns true if that discarded all texts. */
+  /** Reserves space for two more formatted ACLs. Returns true if all stored ones had to be discarded. */
   reserveTexts(): boolean {
     if (this.textsEnd + 2 * MAX_TEXT_BYTES <= TEXTS_AT + TEXTS_BYTES) return false
     this.textsEnd = TEXTS_AT

@@ -2,7 +2,7 @@
 
 /** The indexes of the totals, which come first. */
 export const USAGE = {
-  /** Znodes and bytes of values so far. */
+  /** The running totals of znodes and data bytes. */
   nodes: 0,
   dataBytes: 1,
   /** The level of the last znode, or -1 before the first. */
@@ -21,7 +21,7 @@ export const USAGE_LEVEL = {
   /** The totals of all znodes at this level. */
   nodes: 5,
   dataBytes: 6,
-  /** 1: the open znode is among those with the most children. */
+  /** 1 if the open znode is among those with the most children. */
   wide: 7,
 } as const
 

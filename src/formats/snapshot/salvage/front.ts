@@ -24,7 +24,7 @@ export type PartState = 'whole' | 'mended' | 'partial' | 'lost'
 export interface Front {
   readonly header: 'whole' | 'mended'
   readonly sessions: PartState
-  /** SESSION_BYTES for each. */
+  /** SESSION_BYTES per session. */
   readonly sessionBytes: Uint8Array
   readonly acls: PartState
   readonly lists: readonly (readonly [ref: bigint, list: AclList])[]
@@ -184,7 +184,7 @@ class FrontReader {
     return found
   }
 
-  /** The parts before the root at `end`. */
+  /** Recovers the sections that precede the root, which starts at `end`. */
   async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
     await this.has(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)

@@ -6,7 +6,7 @@
  */
 import type { RecordBatch } from '../scan.ts'
 
-/** The numbers of the counters in assembly/tally.ts. */
+/** The counters, in the order of their indexes in assembly/tally.ts. */
 export const COUNTERS = ['paths', 'prefixes', 'sessions', 'errors', 'failedOps'] as const
 
 /** The key limit and memory limit of each counter. */
@@ -59,7 +59,7 @@ export interface TallyResult {
   readonly failedOps: KeyCounts
 }
 
-/** Counts by key, in no order. */
+/** Counts by key, unordered. */
 export interface KeyCounts {
   /** The number of retained keys, which includes all keys if `missed` is 0. */
   readonly keys: number

@@ -1,13 +1,13 @@
 /*
  * Sends the operations of a multiRead in batches that the server accepts. Its limits (multiRead.maxOps and
- * multiRead.maxResponseBytes) cannot be queried, so the size halves after a refusal, down to ordinary requests.
+ * multiRead.maxResponseBytes) cannot be queried, so each rejection halves the batch size, down to single requests.
  */
 import { isCode } from '../../../support/errors.ts'
 import { BatchRefused } from '../errors.ts'
 
-/** After throttling, the size doubles when this many batches in a row were served. */
+/** After throttling, the batch size doubles once this many consecutive batches have succeeded. */
 const BATCHES_BEFORE_GROWTH = 2
-/** Parts are formed only when they are sent, so that a change of the size applies at once. */
+/** Parts are formed only when they are sent, so that a new batch size applies immediately. */
 const PARTS_IN_FLIGHT = 4
 /** At size 1, this many ordinary requests count as one part. */
 const SINGLES = 16
@@ -21,9 +21,9 @@ export interface BatchRead<Op, Result> {
 
 export class Batches {
   #size = Number.POSITIVE_INFINITY
-  /** The size after the last refusal for a reason other than overload. */
+  /** The batch size after the last rejection that was not caused by overload. */
   #limit = Number.POSITIVE_INFINITY
-  /** The server logs each such refusal, so larger batches are retried with increasing backoff. */
+  /** The server logs each such rejection, so larger batches are retried with increasing backoff. */
   #limitBackoff = 16
   #served = 0
 

@@ -5,7 +5,7 @@ export interface Submission<T> {
   /** For errors: "cannot WHAT PATH". */
   readonly what: string
   readonly path: string
-  /** A multiRead. It fails with BatchRefused if smaller ones may succeed. */
+  /** Whether this is a multiRead, which fails with BatchRefused if smaller batches may succeed. */
   readonly batch?: boolean | undefined
   /** Called with the reply's error code before any later frame is handled. */
   readonly onReply?: ((error: number) => void) | undefined
@@ -16,11 +16,11 @@ export interface Call extends Submission<unknown> {
   readonly submittedAt: number
   readonly resolve: (value: unknown) => void
   readonly reject: (error: unknown) => void
-  /** It has timed out. If it was sent, its reply is still expected. */
+  /** Whether the request has timed out. If it was sent, its reply is still expected. */
   expired: boolean
   losses: number
-  /** The size of the window when it was last sent. */
+  /** The window size when the request was last sent. */
   window: number
-  /** When it was first throttled although it was sent alone. */
+  /** When the server first throttled this request while it was the only one in flight. */
   throttledAt?: number
 }

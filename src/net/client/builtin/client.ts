@@ -28,7 +28,7 @@ const LOGIN_REQUIRED = -124
 const CLOSE_MS = { responsive: 2000, stalled: 100 } as const
 /** A connection that closes during the login may be a network fault or an election rather than a rejection. */
 const MAX_INTERRUPTED_LOGINS = 3
-/** A connection that ends sooner counts as a failed attempt, so that the pauses grow. */
+/** A shorter-lived connection counts as a failed attempt, so that the backoff increases. */
 const STABLE_MS = 1000
 
 /** The connections whose sessions must be closed if the process exits early, for example on a closed pipe. */
@@ -218,7 +218,7 @@ export class Client {
     return handshake !== undefined && (await this.#prepare(handshake.connection)) ? handshake : undefined
   }
 
-  /** Logs in and registers the watches. Returns false if the connection failed on the way. */
+  /** Logs in and registers the watches. Returns false if the connection failed in the meantime. */
   async #prepare(connection: Connection): Promise<boolean> {
     const { signal } = this.#over
     const close = (): void => {

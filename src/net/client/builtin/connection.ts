@@ -1,4 +1,4 @@
-/* One TCP or TLS connection to a server: frames in both directions, and why it ended. */
+/* One TCP or TLS connection to a server. It sends and receives frames, and records why it closed. */
 import { isIP, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { FormatError } from '../../../formats/errors.ts'
@@ -14,11 +14,11 @@ import { RelayError, type TransportOptions } from '../../transport.ts'
 import type { Address } from '../resolve.ts'
 import type { OnEvent } from '../types.ts'
 
-/** The reply to a connection request has 37 bytes. Much more means that this is another service. */
+/** The reply to a connection request is 37 bytes long. A much longer one indicates a different service. */
 const HANDSHAKE_LIMIT = 1024
 
 export interface ConnectionListener {
-  /** A FormatError that it throws ends the connection. */
+  /** If this throws a FormatError, the connection is closed. */
   reply(frame: Buffer): void
   received(bytes: number): void
   drained(): void
@@ -30,7 +30,7 @@ interface ConnectOptions extends TransportOptions {
   readonly replyLimit: number
 }
 
-/** Starts to connect. Throws `input.tls` and as `openTransport` does; network errors show as `Connection.error`. */
+/** Starts connecting. Throws `input.tls` and the errors of `openTransport`. Network errors set `Connection.error`. */
 export async function connectTo(address: Address, options: ConnectOptions): Promise<Connection> {
   const { tls, replyLimit } = options
   const { host, port, name } = address
@@ -56,16 +56,16 @@ export async function connectTo(address: Address, options: ConnectOptions): Prom
 
 export class Connection {
   readonly address: Address
-  /** The server as the user named it. */
+  /** The server's address as the user specified it. */
   readonly where: string
   /** Why the connection has ended. */
   error: ZkopsError | undefined
-  /** Receives the replies once the handshake and the login are over. */
+  /** Receives replies once the handshake and login are complete. */
   listener: ConnectionListener | undefined
   onEvent: OnEvent | undefined
   heardAt = performance.now()
   sentAt = performance.now()
-  /** When the first frame was sent since data was last received. */
+  /** The time of the first send since data was last received. */
   waitingSince: number | undefined
   readonly #socket: Duplex
   readonly #splitter = new FrameSplitter(HANDSHAKE_LIMIT)
@@ -139,7 +139,7 @@ export class Connection {
     })
   }
 
-  /** Closes the socket at once. Only the first reason counts. */
+  /** Closes the socket immediately. Only the first error is recorded. */
   end(error: ZkopsError): void {
     if (this.error !== undefined) return
     this.error = error

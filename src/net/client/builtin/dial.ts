@@ -34,7 +34,7 @@ export const CLOSE_FRAME = requestFrame(CLOSE_XID, CLOSE_SESSION)
 /** The pause after a round in which no server answered. */
 export const backoffMs = (round: number): number => Math.min(1000, 50 * 2 ** round)
 
-/** In random order, so that clients spread over the servers. Throws `usage`, `server.unresolvable`. */
+/** Shuffles the addresses to spread clients across servers. Throws `usage`, `server.unresolvable`. */
 export async function addressesFor({ connect, routes }: SessionOptions): Promise<readonly Address[]> {
   const addresses = await resolveEndpoints(parseEndpoints(connect), routes)
   const keyed = addresses.map((address) => ({ address, key: Math.random() }))

@@ -25,7 +25,7 @@ import { Client } from './client.ts'
 const BAD_ARGUMENTS = -8
 const NO_NODE = -101
 const ABSENT: readonly ErrorCode[] = ['server.no-node', 'server.no-auth']
-/** Not absolute, or with an empty or relative name. Servers check this for some requests only. */
+/** Matches relative paths and those with an empty or relative segment. Servers check this only for some requests. */
 const MALFORMED = /^(?!\/)|\/\/|.\/$|\/\.\.?(?:\/|$)|\0/s
 const VERBS = { create: 'create', setData: 'set', delete: 'delete', check: 'check' } as const
 

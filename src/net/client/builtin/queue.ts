@@ -42,7 +42,7 @@ export class RequestQueue {
   #connection: Connection | undefined
   #lastLoss: ZkopsError | undefined
   #ended: { readonly error: unknown } | undefined
-  /** Optional request types: supported by the current server, by any server so far, and unsupported by some server. */
+  /** Optional request types that the current server supports, that any server has supported, and that one rejected. */
   readonly #supported = new Set<number>()
   readonly #everSupported = new Set<number>()
   readonly #unsupported = new Set<number>()
@@ -122,7 +122,7 @@ export class RequestQueue {
     else if (error === BAD_ARGUMENTS && call.batch)
       call.reject(new BatchRefused(serverError(error, call.what, call.path)))
     else call.reject(serverError(error, call.what, call.path))
-    // A known request that a setting disables gets the same error, but with a zxid, and the connection stays open.
+    // A request that is disabled by configuration gets the same error, but with a zxid, and the connection stays open.
     if (error === UNIMPLEMENTED && zxid < 0n) {
       this.#unsupported.add(request.type)
       // Records that this request caused the disconnect.

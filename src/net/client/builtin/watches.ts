@@ -38,7 +38,7 @@ export class Watches {
     this.#persistent.set(path, (this.#persistent.get(path) ?? new Set()).add(subscription))
   }
 
-  /** Returns whether the path has no watch of any kind left. */
+  /** Returns true if no watches of any kind remain on the path. */
   unsubscribe(subscription: Subscription): boolean {
     const { path } = subscription
     const subscriptions = this.#persistent.get(path)

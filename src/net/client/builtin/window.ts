@@ -1,4 +1,4 @@
-/* How many requests may be in flight. The number halves when a server throttles, and then grows back slowly. */
+/* Limits the number of requests in flight. The limit halves when a server throttles, and then recovers slowly. */
 import type { Call } from './call.ts'
 
 /**
@@ -11,7 +11,7 @@ const MAX_PAUSE_MS = 500
 export class Window {
   readonly #onOpen: () => void
   #size = MAX_IN_FLIGHT
-  /** The reads that were throttled alone since the last served request, and the time of the first. */
+  /** How many reads were throttled at window size 1 since the last served request, and when the first one was. */
   #streak = 0
   #streakSince = 0
   #pause: NodeJS.Timeout | undefined
@@ -30,12 +30,12 @@ export class Window {
     this.#size = Math.min(MAX_IN_FLIGHT, this.#size + 1 / this.#size)
   }
 
-  /** Sets the size to half of what it was when the request was sent, so that one burst counts only once. */
+  /** Halves the window size that applied when the request was sent, so that one burst shrinks it only once. */
   shrink({ window }: Call): void {
     this.#size = Math.max(1, Math.min(this.#size, window / 2))
   }
 
-  /** Whether to retry a throttled read. If it was sent alone, retries back off for up to `timeoutMs`. */
+  /** Whether to retry a throttled read. If it was the only one in flight, retries back off for up to `timeoutMs`. */
   admits(call: Call, timeoutMs: number): boolean {
     if (call.window > 1) return true
     const now = performance.now()

@@ -11,7 +11,7 @@ export interface Companion {
   /** Runs a request of the native session. */
   native<T>(kind: 'read' | 'write', request: () => Promise<T>): Promise<T>
   builtin<T>(kind: 'read' | 'write', request: (session: Session) => Promise<T>): Promise<T>
-  /** The native session has synced, so the other must do the same before its next request. */
+  /** Records that the native session has synced, so the built-in session must sync before its next request. */
   synced(): void
   close(): Promise<void>
 }

@@ -23,8 +23,8 @@ export type NativeWatcher = (type: number, state: number, path: string) => void
 type WithStat<T> = readonly [stat: NativeStat, data: T]
 
 /**
- * The used part of the addon's promise class, whose own declarations are partly wrong (get, getconfig).
- * get_acl is left out on purpose: see companion.ts.
+ * The subset of the addon's promise class that zkops uses. The addon's own declarations are partly wrong (get,
+ * getconfig). get_acl is deliberately omitted: see companion.ts.
  */
 export interface NativeClient {
   /** 0 after init means that it failed. */

@@ -89,7 +89,7 @@ async function refusal(
   return refused(connect, why)
 }
 
-/** Resolves with the reason when the session ends by itself. */
+/** Resolves with the cause if the session ends without being closed by the caller. */
 function lossOf(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
   return new Promise((resolve) => {
     client.on('close', (_client, code) => {

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ZkopsError } from '../../../support/errors.ts'
 
-/** Tokens are in base64, as the package takes them. */
+/** Tokens are base64-encoded, as the package expects. */
 export type GssRequest =
   | { readonly call: 'start'; readonly service: string; readonly principal: string | null }
   | { readonly call: 'step' | 'finish'; readonly context: number; readonly token: string }

@@ -11,7 +11,7 @@ const NO_ZXID = 1n << 63n
 
 const keyOf = (path: Uint8Array): string => Buffer.from(path).toString('latin1')
 
-/** The ACL versions above zero in a snapshot. */
+/** The nonzero ACL versions in a snapshot. */
 export class AclVersions {
   readonly #versions = new Map<string, number>()
 

@@ -20,7 +20,7 @@ export interface Chain {
 
 export interface Records extends Span {
   readonly logZxid: bigint
-  /** Where the epoch continued from, if the first record starts one. */
+  /** The point from which the epoch continued, if the first record starts a new epoch. */
   readonly link: Claim | undefined
   readonly marks: readonly Mark[]
 }
@@ -53,7 +53,7 @@ export function isOnChain(chain: Chain, zxid: bigint): boolean {
   )
 }
 
-/** The chains of the records, and one for each snapshot from `fromZxid` on that is on none of them, in zxid order. */
+/** Adds a chain for each snapshot at or after `fromZxid` that belongs to no chain. The result is in zxid order. */
 export function withSnapshots(chains: readonly Chain[], { snapshots }: Listing, fromZxid: bigint): Chain[] {
   const single = snapshots.filter(({ zxid }) => zxid >= fromZxid && !chains.some((chain) => isOnChain(chain, zxid)))
   return [...chains, ...single.map(({ zxid }) => snapshotChain(zxid))].sort((a, b) => Number(a.toZxid - b.toZxid))

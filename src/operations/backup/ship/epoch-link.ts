@@ -11,7 +11,7 @@ const MIN_RETAINED = 3
 export type Claim = Omit<EpochLink, 'timeline'>
 
 export interface EpochStart {
-  /** The record before it in the logs; `none` if no log precedes it, `unknown` if that log is damaged or unread. */
+  /** The preceding record; `none` if there is no earlier log, `unknown` if that log is damaged or unread. */
   readonly previous: Mark | 'none' | 'unknown'
   /** The first transaction of the epoch. */
   readonly first: Mark

@@ -32,7 +32,7 @@ export interface IdentifyOptions extends ReadContext {
 export interface Identified {
   readonly timeline: TimelineDocument
   readonly isNew: boolean
-  /** Undefined for the first backup, which has nothing to be compared with. */
+  /** Undefined for the first backup, because there is nothing to compare it with. */
   readonly outline: Outline | undefined
   /** The timelines that the source has left, or that supersede its own. */
   readonly successions: readonly Succession[]
@@ -209,7 +209,7 @@ class TimelineMatcher {
     throw this.#refusal(`transaction ${hex64(specified.conflict)} differs from that of timeline ${id}`)
   }
 
-  /** The timeline that the source starts. Throws if it is unrelated to all others. */
+  /** Returns the new timeline that the source starts. Throws if the source is unrelated to all existing timelines. */
   #branch(candidates: readonly Candidate[], { chain }: Subject): TimelineDocument {
     const marker = this.#marker
     const isRestore = marker !== undefined && !candidates.some(({ timeline }) => timeline.restore === marker.id)

@@ -61,7 +61,7 @@ export class LogShipper {
   readonly #target: LogTarget
   readonly #context: ReadContext
   #current: LiveLog | undefined
-  /** The name of the last log that was opened or skipped. */
+  /** The zxid in the name of the last log that was opened or skipped. */
   #position = -1n
   #previous: EpochStart['previous'] = 'none'
   #lastZxid = 0n

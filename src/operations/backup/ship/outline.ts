@@ -35,7 +35,7 @@ export function firstUnstored(content: TimelineContent, { logs, snapshots }: Lis
     .reduce(minOf, minOf(historyOf(content, { undecided: true }).reachFrom(first - 1n), logs.at(-1)?.zxid ?? 0n))
 }
 
-/** Reads the logs from `fromZxid` on. Without it, reads all logs, and the snapshots too. */
+/** Reads the logs starting at `fromZxid`. If that is omitted, reads all logs and snapshots. */
 export async function readOutline(
   source: Source,
   listing: Listing,

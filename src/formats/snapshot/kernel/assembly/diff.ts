@@ -3,7 +3,7 @@
  * record is complete and that its line fits. ../../../../render/snapshot/diff.ts defines the lines, and tests compare
  * the two.
  *
- * An `acl` argument is the address of a text that follows its length (u32).
+ * An `acl` argument is the address of a length-prefixed (u32) string.
  */
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, moveTo, position, put } from '../../../kernel/assembly/output'
@@ -153,7 +153,7 @@ function ownerText(stat: u32): void {
   }
 }
 
-/** Like changeText. `data` 0 leaves values out. */
+/** Like changeText, but writes JSON. Values are omitted if `data` is 0. */
 export function changeJson(to: u32, left: u32, right: u32, fields: u32, data: u32, leftAcl: u32, rightAcl: u32): u32 {
   moveTo(to)
   const node = right != 0 ? right : left

@@ -5,7 +5,7 @@
  *   CRC-32 (path data czxid:long mzxid:long pzxid:long ctime:long mtime:long version:int cversion:int aversion:int
  *           ephemeralOwner:long)
  *
- * A server in a locale without UTF-8 puts `?` for each character of a path that is not ASCII; that sum is kept as well.
+ * A server in a non-UTF-8 locale replaces each non-ASCII character in a path with `?`. That sum is computed as well.
  */
 import { CRC_START, crc32, crc32Byte, makeCrcTables } from '../../../kernel/assembly/crc32'
 

@@ -32,7 +32,7 @@ const OVERHEAD: u64 = 2048
 
 export let lineStop: u32 = 0
 
-/** Texts of ACL references: a slot has the reference, the length of the text plus one (0: free), then the text. */
+/** The cache of formatted ACLs. A slot holds the reference, the text length plus one (0 if free), and the text. */
 const SLOTS: u32 = 256
 const SLOT_BYTES: u32 = 1024
 const slots: usize = memory.data(262144, 16)
@@ -44,7 +44,7 @@ function slotOf(ref: u64): u32 {
   return <u32>slots + (<u32>(ref >>> 56) ^ (<u32>(ref >>> 48) & 0xff)) * SLOT_BYTES
 }
 
-/** Where the text of the ACL reference of `row` goes, at most 1,000 bytes. */
+/** The address at which to store the formatted ACL of `row` (at most 1,000 bytes). */
 export function aclSlotAt(table: u32, row: u32): u32 {
   return slotOf(aclOf(table, row)) + 16
 }
