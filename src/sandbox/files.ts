@@ -3,7 +3,7 @@
  *
  *     DIR/superuser.password                 clear text, mode 0600
  *     DIR/server.N/zoo.cfg                   mode 0600: holds the superuser's digest
- *     DIR/server.N/zoo.cfg.dynamic           the members (3.5 on; in zoo.cfg for 3.4 and static servers)
+ *     DIR/server.N/zoo.cfg.dynamic           the members (since 3.5; in zoo.cfg for 3.4 and static servers)
  *     DIR/server.N/logback.xml, log4j.properties
  *     DIR/server.N/server.log, pid           output of the JVM; its pid and start time
  *     DIR/server.N/data, datalog             dataDir with myid, dataLogDir

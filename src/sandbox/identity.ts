@@ -27,7 +27,7 @@ function argumentsOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
   } catch {
-    // The process has exited in the meantime.
+    // The process has already exited.
     return []
   }
 }

@@ -40,7 +40,7 @@ export const EXTRA_ARTIFACTS: Readonly<Record<ReleaseLine, readonly Artifact[]>>
     snappy('1.1.10.5'),
     cli('1.5.0'),
     'ch.qos.logback:logback-classic:1.3.15',
-    // Early 3.9 releases declare older versions of these two, with which this logback logs nothing.
+    // Early 3.9 releases declare older versions of these two, which make this logback version log nothing.
     'ch.qos.logback:logback-core:1.3.15',
     'org.slf4j:slf4j-api:2.0.13',
   ],
@@ -60,7 +60,7 @@ export const EXTRA_ARTIFACTS: Readonly<Record<ReleaseLine, readonly Artifact[]>>
   ],
 }
 
-/** The newest tested release of each release line whose latest release has not been tested in a sandbox. */
+/** Overrides the default release for release lines whose latest release has not been tested in a sandbox. */
 const NEWEST_TESTED: Readonly<Partial<Record<ReleaseLine, string>>> = { '3.8': '3.8.6' }
 
 const newestTestedOf = (line: ReleaseLine): string => NEWEST_TESTED[line] ?? newestOf(line)

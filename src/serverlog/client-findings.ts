@@ -1,6 +1,6 @@
 import type { FindingCatalogue } from '../support/finding.ts'
 
-/** The causes that the logs of clients show. */
+/** Findings derived from client logs. */
 export const CLIENT_LOG_FINDINGS = {
   'client.broker-registered': {
     summary: 'A Kafka broker cannot register, because its id is still registered.',

@@ -1,12 +1,12 @@
 /*
- * Notes the last time that each peer closed its connections. Members dial a peer only during an election, so these
- * records are all that a serving quorum logs about a follower that stops.
+ * Records the last time that each peer closed its connections. Members dial a peer only during an election, so these
+ * records are the only sign in a serving quorum's logs that a follower has stopped.
  */
 import { type LogEvent, newEvent, type Run } from './events.ts'
 import { type Match, ownCopy } from './evidence.ts'
 import { MAX_MEMBERS } from './runs.ts'
 
-/** The election and quorum connections of a process that ends are closed within this time of each other. */
+/** When a process exits, its election and quorum connections close within this time of each other. */
 const SAME_EXIT_MS = 2000
 /** The `value` of a departure that the leader confirms. An election connection alone can also be closed by a proxy. */
 export const LEFT_LEADER = 1
@@ -47,7 +47,7 @@ export class Departures {
       if (this.outsiders.size < MAX_MEMBERS) this.outsiders.add(Number(outsider))
     } else if (learner !== undefined && this.followers.size < MAX_MEMBERS) {
       this.outsiders.delete(Number(subject))
-      // An observer also leaves the leader for an observer master.
+      // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
       if (observer === undefined) this.followers.set(Number(subject), ownCopy(learner))
     }
   }

@@ -1,4 +1,4 @@
-/* Collects events in bounded memory. Repeated symptoms are merged, and the oldest changes of state are dropped. */
+/* Collects events in bounded memory. Repeated symptoms are merged, and the oldest state changes are dropped. */
 
 import type { Advice } from './advice/advice.ts'
 import type { Departures } from './departures.ts'
@@ -8,7 +8,7 @@ import type { ClientFault } from './rules/client.ts'
 import { type EventKind, type Rule, STATE_KINDS } from './rules/rule.ts'
 import { Groups } from './unexplained.ts'
 
-/** What is known about one server process, from its start to the next. */
+/** The state of one server process, from its start until the next start. */
 export interface Run {
   readonly stream: Stream
   id: number | undefined
@@ -28,7 +28,7 @@ export interface Run {
   isStandalone: boolean
   /** Whether the member serves reads without a leader. */
   isReadOnly: boolean
-  /** The run represents the client library, whose records can be in any log. */
+  /** True if the run represents the client library, whose records can appear in any log. */
   readonly isClient: boolean
   version: string | undefined
   workingDirectory: string | undefined
@@ -47,9 +47,9 @@ export interface Stream {
   /** Whether any rule matched. */
   hasMatch: boolean
   isStamped: boolean
-  /** What the stream shows about each member, by id. */
+  /** The facts about each member, by id. */
   readonly facts: Map<number | undefined, Facts>
-  /** The peers whose last vote is on a later line than the last failure to reach them. */
+  /** The peers that have voted since the last failure to reach them, in line order. */
   readonly returnedPeers: Set<number>
   readonly routineCounts: RoutineCounts
   readonly departures: Departures
@@ -100,12 +100,12 @@ export interface LogEvent {
 /** The events of one stream that have the same member, kind, code and peer. */
 export interface Series {
   events: LogEvent[]
-  /** Occurrences that follow within this many milliseconds are merged. Negative while none are. */
+  /** Occurrences within this many milliseconds of the previous one are merged. A negative value disables merging. */
   gapMs: number
 }
 
 export const MAX_EVENTS = 30_000
-/** A symptom gets one event per occurrence until its series has this many. */
+/** Each occurrence of a symptom is a separate event until its series reaches this length. */
 const MAX_SYMPTOM_EVENTS = 500
 const FIRST_GAP_MS = 1000
 /** A restart never causes a member to log one routine message this many times in a minute. */
@@ -116,7 +116,7 @@ export function isState(kind: EventKind): boolean {
 }
 
 export class EventStore {
-  /** The number of changes of state that were dropped, and the time of the latest. */
+  /** The number of dropped state changes, and the time of the latest one. */
   dropped = 0
   droppedUntil = Number.NEGATIVE_INFINITY
   private readonly series: Series[] = []

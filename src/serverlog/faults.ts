@@ -20,9 +20,9 @@ export const EXPIRY_BURST_MS = 10_000
 const EXIT_LINES = 100
 
 export class Faults {
-  /** Set from the banner of the start script to the first log record. */
+  /** True between the start script's banner and the first log record. */
   isLaunching = false
-  /** The address from which the last connection to the election port came. */
+  /** The source address of the last connection to the election port. */
   caller: string | undefined
   private readonly store: EventStore
   private readonly runs: Runs
@@ -38,7 +38,7 @@ export class Faults {
     this.runs = runs
   }
 
-  /** Adds a change of state. */
+  /** Records a state change. */
   enter(run: Run, kind: EventKind, match: Match): LogEvent {
     const event = newEvent(run, kind, match)
     if (kind === 'start') run.startedAt = match.time
@@ -49,7 +49,7 @@ export class Faults {
     return event
   }
 
-  /** Occurrences with different `advice` are never merged. If it is undefined, the first advice applies to all. */
+  /** Occurrences with different `advice` are never merged. Without it, the first occurrence's advice is used. */
   symptom(run: Run, kind: EventKind, match: Match, advice: Advice | undefined): void {
     const { rule, groups, time } = match
     if (rule.launch !== undefined || this.endsStart(run, match)) return this.fail(run, match)
@@ -102,7 +102,7 @@ export class Faults {
     if (line === header && header.isStamped && !FATAL_KINDS.has(rule.kind)) return false
     if (this.isLaunching) return true
     if (state !== undefined && state !== 'start' && state !== 'start-failed') {
-      // A running member that reloads its data and fails stops in the same way as one that starts.
+      // A running member that fails to reload its data exits in the same way as one that fails at startup.
       return rule.kind === 'start-failed' && (rule.code === 'data.heap' || LOAD_FAILED.test(header.text))
     }
     if (rule.kind === 'start-failed' && (!header.isStamped || rule.code === 'data.heap' || ABORT.test(header.text)))
@@ -151,7 +151,7 @@ function isMoreSpecific({ code, advice }: Details, failure: LogEvent): boolean {
   return code !== failure.code || (isVague && advice !== undefined && advice.variant !== 'no-reason')
 }
 
-/** The duration or length in a message, or by how many transactions a client is ahead. */
+/** The duration or length in a message, or the number of transactions by which a client is ahead. */
 function valueIn(groups: Match['groups']): number {
   return groups?.seen === undefined ? Number(groups?.value ?? 0) : Number(groups.seen) - Number(groups.own)
 }

@@ -1,6 +1,6 @@
 import { type FindingCatalogue, findingFactory } from '../support/finding.ts'
 
-/** The causes that server logs show. Start failures have the codes of the doctor. */
+/** Findings derived from server logs. Startup failures use the codes of `data doctor`. */
 export const SERVER_LOG_FINDINGS = {
   'diagnose.admin-port-in-use': {
     summary: 'The AdminServer port is in use, and the member runs without its AdminServer.',

@@ -6,7 +6,7 @@ export interface ForeignBytes {
   readonly description: string
 }
 
-/** Real packets never exceed this, whereas four bytes of text or TLS do when they are read as a length. */
+/** Real packets never exceed this size, but four bytes of text or TLS do when misread as a length. */
 export const MAX_REAL_PACKET_BYTES = 128 * 2 ** 20
 const HTTP = /^(?:HTTP|GET |POST|HEAD|PUT |OPTI|DELE|CONN|PATC|PRI )/
 /** The length of a connect request, without and with the read-only flag. */

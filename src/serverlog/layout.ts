@@ -1,5 +1,5 @@
 /*
- * Takes a log line apart: the wrapper that a collector added, then the layout that the server wrote.
+ * Parses a log line: first the wrapper that a log collector added, then the server's own layout.
  *
  *   stock      2026-01-02 03:04:05,678 [myid:1] - WARN  [thread:Class@12] - message
  *   Kafka      [2026-01-02 03:04:05,678] WARN message (org.apache.zookeeper.Class)
@@ -14,13 +14,13 @@ import type { Prefixes } from './prefixes.ts'
 import { isFrame, levelOf } from './record.ts'
 
 export interface LogLine {
-  /** The origin that the wrapper names, such as a pod or a host and process. Empty if there is none. */
+  /** The origin given in the wrapper, such as a pod or a host and process. Empty if there is none. */
   readonly tag: string
   /** The line as the server wrote it. */
   readonly text: string
   /** The clock reading in milliseconds as if it were UTC, or NaN. */
   readonly clock: number
-  /** The offset of `clock` from UTC in milliseconds, or NaN if the line does not show it. */
+  /** The UTC offset of `clock` in milliseconds, or NaN if the line does not specify one. */
   readonly offset: number
   /** Whether the server's layout starts with a time, which marks the first line of a record. */
   readonly isStamped: boolean
@@ -57,10 +57,13 @@ const SPRING_PREFIX = /^(?:\S+ ){0,2} *[A-Z]{4,5} \d+ --- \[.{1,200}?\] [\w.$]+ 
 const LEADING_LEVEL = /^ *(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL) /
 const LOGGER_SUFFIX = / \(org\.apache\.zookeeper[\w.$]*\)(?: \[.*\])?$/
 
-/** Returns the year of a syslog time, which has none, from its month (0 to 11). */
+/** Infers the year of a syslog timestamp, which omits it, from the month (0 to 11). */
 export type YearOf = (month: number) => number
 
-/** Syslog times are assumed to start a month before the server's first date in `text`, or else to be in `fallback`. */
+/**
+ * Assumes that syslog timestamps begin at most a month before the first server timestamp in `text`. If there is no
+ * server timestamp, the year is `fallback`.
+ */
 export function syslogYears(text: string, fallback: number): YearOf {
   let first: RegExpExecArray | null | undefined
   return (month) => {
@@ -93,7 +96,7 @@ export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): Log
   return isOwnTime ? { ...line, text: line.text.trimStart(), isStamped: true } : line
 }
 
-/** Removes a prefix that remains inside the wrapper, or that stands in place of one. */
+/** Strips a custom prefix that follows the wrapper or replaces it. */
 function unwrapped(tag: string, text: string, clock: number, offset: number, prefixes: Prefixes | undefined): LogLine {
   const found = text.charCodeAt(0) === 9 ? undefined : prefixes?.split(text)
   if (found === undefined) return inner(tag, text, clock, offset)
@@ -117,7 +120,7 @@ export function startsRecord(line: LogLine, above: LogLine): boolean {
   return isBanner(above) || (/^[\w.$]+(?::|$)/.test(line.text) && isFrame(above.text))
 }
 
-/** Whether a line is one of those that zkServer.sh prints first. */
+/** Whether a line is part of the startup banner of zkServer.sh. */
 export function isBanner({ text }: LogLine): boolean {
   return BANNER.test(text)
 }
@@ -129,7 +132,7 @@ export function messageOf(text: string): string {
   return (message === line ? line.replace(OTHER_PREFIX, '') : message).replace(LOGGER_SUFFIX, '')
 }
 
-/** Prefers the server's clock, whose zone follows from the wrapper's time where that has one. */
+/** Prefers the server's timestamp, and infers its UTC offset from the wrapper's timestamp if that has one. */
 function inner(tag: string, text: string, outerClock: number, outerOffset: number): LogLine {
   let clock = log4jClock(text)
   let offset = Number.NaN

@@ -16,13 +16,13 @@ export interface Leaderless {
 
 interface Absence {
   readonly event: MemberEvent
-  /** The member was serving before, rather than starting. */
+  /** True if the member was serving before the election, and false if it had just started. */
   readonly hasDropped: boolean
 }
 
 /** Members notice the loss of a leader within this time of each other. */
 const SAME_LOSS_MS = 10_000
-/** A member that logs this long after another lost its leader was still running after that loss. */
+/** A member counts as still running if it logs anything this long after another member lost its leader. */
 const STILL_RUNNING_MS = 1000
 
 /** Events before `since` are ignored. */

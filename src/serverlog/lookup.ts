@@ -13,9 +13,9 @@ import { QUIET_SERVER, routineOf } from './rules/routine.ts'
 
 export interface MessageCode {
   readonly code: string
-  /** Other codes that give the same message. */
+  /** Other codes that can cause the same message. */
   readonly alternatives: readonly string[]
-  /** Parts of the code's explanation that the full message makes more specific. */
+  /** Overrides parts of the code's explanation with details from the message. */
   readonly details?: Partial<FindingExplanation>
 }
 

@@ -9,17 +9,17 @@ import { serversOf } from './twins.ts'
 export interface Member extends Omit<Facts, 'votes'> {
   /** Null if no log shows the id, as for a standalone server without myid. */
   readonly id: number | null
-  /** `server 1`, or the log by which a server without an id is known. */
+  /** A display name such as `server 1`. A server without an id is named after its log. */
   readonly name: string
-  /** The pod, host or file that its first log names. */
+  /** The pod, host or file of the member's first log. */
   readonly origin: string
-  /** The log is that of an application with a ZooKeeper client. */
+  /** True if the log belongs to an application that uses a ZooKeeper client. */
   readonly isClient: boolean
   readonly files: string[]
   /** The time of the last vote from each peer. */
   readonly votes: Map<number, number>
   readonly events: MemberEvent[]
-  /** The changes of state among `events`. */
+  /** The state changes in `events`. */
   readonly states: MemberEvent[]
 }
 
@@ -50,7 +50,7 @@ function idsOf({ facts }: Stream): number[] {
   return [...facts.keys()].filter((id) => id !== undefined)
 }
 
-/** Rotated files of one log, and its console output, have the same family. */
+/** Returns a key that the rotated files of one log and its console output share. */
 function familyOf({ file, tag }: Stream): string {
   const name = basename(file)
     .replace(/(\.(?:log|out))[.-][\d._T-]+(?:\.gz)?$/, '$1')
@@ -58,7 +58,7 @@ function familyOf({ file, tag }: Stream): string {
   return tag === '' ? `${dirname(file)}/${name}` : `${dirname(file)}/ ${withoutPid(tag)}`
 }
 
-/** The server id, or else the family, to which the lines of each stream belong unless they show an id. */
+/** Maps each stream to the default owner of its lines without an id: a server id, or else the log family. */
 function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean): Map<Stream, number | string> {
   const owners = new Map<Stream, number | string>()
   for (const [family, relatives] of groupBy(streams, familyOf)) {
@@ -76,7 +76,7 @@ function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean
   return owners
 }
 
-/** systemd reports the exit of a server under its own name. Returns the server's stream for each stream of systemd. */
+/** systemd logs a server's exit under its own name. Maps each systemd stream to the stream of that server. */
 function supervisedBy(streams: readonly Stream[], servers: readonly Stream[]): Map<Stream, Stream> {
   const supervised = new Map<Stream, Stream>()
   for (const stream of streams.filter(({ tag, hasMatch }) => hasMatch && SUPERVISOR.test(tag))) {
@@ -117,7 +117,7 @@ export function historyOf(
     if (servers.length > 1) twins.set(owner, servers)
   }
   const members = new Map<string, Member>()
-  /** Without an owner, the member is the client of the stream. */
+  /** If `owner` is undefined, returns the member that represents the stream's client. */
   const memberOf = (stream: Stream, owner: number | string | undefined, event?: LogEvent): Member => {
     const family = families.get(stream)!
     const servers = owner === undefined ? undefined : twins.get(owner)
@@ -158,7 +158,7 @@ export function historyOf(
     if (isCopy(event, member.events)) continue
     const before = member.states.at(-1)
     if (isSplit(event, before)) {
-      // systemd names the OOM killer in another line than the exit.
+      // systemd reports the OOM killer and the exit on separate lines.
       if (event.advice?.variant === 'oom-killer' && before!.kind === 'exited') before!.advice = event.advice
       continue
     }
@@ -201,7 +201,7 @@ function newMember({ tag, file }: Stream, owner: number | string | undefined, is
   return { id, name, origin, isClient, files: [], votes: new Map(), events: [], states: [], lastTime: Number.NaN }
 }
 
-/** The rules for servers do not apply to the other records of an application, whose errors are only counted. */
+/** Server rules do not apply to an application's own records, so its errors are counted as unknown errors. */
 function adoptByClient(event: LogEvent): boolean {
   if (event.run.isClient || event.kind === 'unknown-error') return true
   // zkCli.sh exits with 1 after a failed command.
@@ -226,7 +226,7 @@ function isCopy(event: LogEvent, earlier: readonly LogEvent[]): boolean {
   return false
 }
 
-/** A start, its failure and an exit each take several lines, which can be in different logs. */
+/** Whether an event continues the previous start, start failure or exit, whose lines can span several logs. */
 function isSplit({ kind, code, time, run }: LogEvent, before: LogEvent | undefined): boolean {
   // A start that systemd did not attempt is not part of the preceding exit.
   if (kind === 'exited' && code === 'diagnose.start-failed') return false

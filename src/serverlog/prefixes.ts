@@ -1,5 +1,5 @@
 /*
- * Finds the record inside a line whose prefix no known wrapper explains.
+ * Finds the record in a line whose prefix matches no known wrapper.
  *
  * The first line of a record and the frames of a stack trace are recognizable anywhere in a line, so what precedes them
  * is a prefix. Its pattern is stored, and used to strip the prefix from lines that are not recognizable on their own.
@@ -7,14 +7,14 @@
 
 export interface Prefixed {
   readonly prefix: string
-  /** The pod, host or file that the prefix names. Empty if there is none. */
+  /** The pod, host or file named in the prefix. Empty if there is none. */
   readonly tag: string
   readonly text: string
 }
 
 interface Shape {
   readonly pattern: RegExp
-  /** Before a record in an unfamiliar layout, the words may be a part of that layout, such as a thread name. */
+  /** False before a record in an unknown layout, where the prefix may be part of the layout, such as a thread name. */
   readonly namesOrigin: boolean
 }
 
@@ -28,7 +28,7 @@ const OTHER_RECORD = new RegExp(
 )
 const FRAME = /(?:\s|#011|\\t)at [\w$.<>/@]+\([\w$]+\.(?:java|scala):\d+\)|(?:ZooKeeper )?JMX enabled by default/
 const NOT_A_PREFIX = /Exception|Error|\bat |#011|\\t/
-/** Words that change from line to line without naming an origin. */
+/** Words that vary from line to line and do not identify an origin. */
 const VARYING =
   /^(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun|[ap]m|std(?:out|err)|out|err|[FP]|info|warn(?:ing)?|error)$/i
 

@@ -18,17 +18,17 @@ export interface ScannedLog {
   /** Whether a line near the start has the level INFO. */
   readonly hasInfo: boolean
   readonly streams: readonly Stream[]
-  /** The offsets from UTC that the lines showed. NaN stands for lines that showed none. */
+  /** The UTC offsets found in timestamps. NaN represents timestamps without an offset. */
   readonly offsets: readonly number[]
 }
 
 export interface ScanOptions {
   readonly store: EventStore
-  /** The zone of times without one. Undefined for UTC. */
+  /** The time zone for timestamps that do not specify one. Undefined means UTC. */
   readonly zone: TimeZone | undefined
-  /** The year of times without one, unless the server's own lines show it. */
+  /** The year for timestamps that omit it, unless it can be inferred from the server's own timestamps. */
   readonly year: number
-  /** How far the clock of the log's host is ahead. It is subtracted from all times. */
+  /** How far the host's clock is ahead. This is subtracted from all timestamps. */
   readonly clockOffsetMs?: number
 }
 
@@ -62,7 +62,7 @@ export async function scanLog(
   }
 }
 
-/** Replaces each CR that no LF follows. Those at the end are left to the next window, which has them as context. */
+/** Replaces each bare CR with LF. Trailing CRs are handled in the next window, which includes them as context. */
 function endLinesAtBareReturns(bytes: Buffer): void {
   for (let at = bytes.indexOf(13); at !== -1; ) {
     let end = at

@@ -1,4 +1,4 @@
-/* Properties of a record that need no rule: its level, its deepest cause, and the program that wrote it. */
+/* Rule-independent properties of a record: its level, its deepest cause, and the program that wrote it. */
 
 export type Level = 'debug' | 'info' | 'warning' | 'error'
 
@@ -49,17 +49,17 @@ export function signatureOf(message: string): string {
 
 /** Reading bytes from a buffer is several times faster than reading characters from a sliced string. */
 const scratch = Buffer.alloc(2048)
-/** The length of the date and time with which most records start. */
+/** The length of the timestamp at the start of most records. */
 const STAMP_LENGTH = 23
 
 /**
- * A hash that is equal for records that differ only in their numbers and ids. A number counts only as short, medium or
- * long, which is all that the tables of messages distinguish.
+ * A hash that is equal for records that differ only in their numbers and ids. Numbers are classified only as short,
+ * medium or long, because the message tables make no finer distinction.
  */
 export function shapeOf(texts: readonly string[], seed: number): number {
   let hash = seed
   for (const text of texts) {
-    // The lengths of all its frames identify a stack trace well enough.
+    // The line lengths of the frames are enough to identify a stack trace.
     if (text.startsWith('\tat ')) hash = mix(mix(hash, text.length), text.charCodeAt(text.length >> 1))
     else hash = mixWords(hash, text.charCodeAt(19) === 0x2c ? STAMP_LENGTH : 0, scratch.write(text, 'latin1'))
   }

@@ -1,10 +1,10 @@
-/* Counts the warnings and errors that were judged to be routine. */
+/* Counts the warnings and errors that are classified as routine. */
 import { evidenceText, type Match } from './evidence.ts'
 import type { Routine } from './rules/routine.ts'
 import type { Rule } from './rules/rule.ts'
 
 export interface RoutineCount {
-  /** The first of the records, and its line. */
+  /** The text and line number of the first occurrence. */
   readonly text: string
   readonly line: number
   count: number

@@ -66,7 +66,7 @@ export class Runs {
     this.rereadsConfig = false
     const isKnown = id !== undefined && this.runs.has(id)
     if (this.starting.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))) {
-      // The oldest run continues first if several members share the file. Otherwise earlier ones were killed.
+      // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
       const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < RESTART_OF_CLOCK_MS
       this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
     } else if (id === undefined) return this.anonymous ?? this.current

@@ -1,8 +1,8 @@
 /*
  * Applies the rules to one log, a window at a time.
  *
- * Lines without a rule's literal or the mark of a warning, error or exception are only counted. For the others, the
- * scanner finds the record that they belong to and passes its first matching rule to the tracker of its origin.
+ * Lines that contain neither a rule's literal nor a warning, error or exception keyword are only counted. For all
+ * others, the scanner finds the enclosing record and passes its first matching rule to the tracker of its origin.
  */
 import { instantsAt, type TimeZone } from '../support/time-zone.ts'
 import type { EventStore, Stream } from './events.ts'
@@ -23,7 +23,7 @@ interface Origin {
   time: number
   best: Match | undefined
   precedence: number
-  /** Whether the record has the mark of a warning, an error or an exception. */
+  /** Whether the record contains a warning, error or exception keyword. */
   isMarked: boolean
 }
 
@@ -31,12 +31,12 @@ const MAX_ORIGINS = 500
 const UNMATCHED = RULES.length - 1
 const SERVER_LAYOUT = /\[myid:\d+\] - |\(org\.apache\.zookeeper\.server\.|^zookeeper \d\d:\d\d:\d\d\.\d\d /m
 const STOCK_LAYOUT = /\[myid:\] - /
-/** Clients choose znode paths, so the text after these words, and a transaction line, is not the server's own. */
+/** Text after these words, and transaction lines, can contain client-supplied znode paths and must not match rules. */
 const CLIENT_TEXT = /(?:Error P|reqp)ath:|Invalid path /
 const HOUR_MS = 3_600_000
 
 export class Scanner {
-  /** The offsets from UTC that lines showed. NaN stands for lines that showed none. */
+  /** The UTC offsets found in timestamps. NaN represents timestamps without an offset. */
   readonly offsets = new Set<number>()
   lineNumber = 1
   private readonly file: string
@@ -65,7 +65,7 @@ export class Scanner {
     this.clockOffsetMs = clockOffsetMs
   }
 
-  /** Searches [from, to) of a window, whose other parts give the context. `words` is a view of `bytes`. */
+  /** Searches [from, to) of a window and uses the rest as context. `words` is a view of `bytes`. */
   scan(window: TextWindow, bytes: Uint8Array, words: Int32Array, from: number, to: number): void {
     if (this.search === undefined) {
       this.search = new LiteralSearch(LITERALS, words.subarray(0, to >> 2))
@@ -80,7 +80,7 @@ export class Scanner {
     this.search.scan(words, bytes, from, to, (literal, at) => this.found(literal, at))
     this.markUpTo(to)
     this.advance(to)
-    // A match refers to its window, so only those of a record that may continue are kept.
+    // A match keeps its window in memory, so matches are retained only for records that may continue.
     for (const origin of this.origins.values()) {
       if (origin.linePosition >= window.base + from) continue
       this.flush(origin)
@@ -170,7 +170,7 @@ export class Scanner {
         ? window.timedBefore(lineStart, line.tag, origin.linePosition - window.base)
         : header.line
       const time = timed === undefined ? origin.time : this.timeOf(timed)
-      // A wrapper's time may be in whole seconds, and then lags behind the record before.
+      // A wrapper's timestamp may be truncated to seconds, and then appears to precede the previous record.
       if (timed?.isStamped || !(time < origin.time && time > origin.time - 1000)) origin.time = time
     }
     origin.header = header

@@ -45,7 +45,7 @@ export class LiteralSearch {
     }
   }
 
-  /** Reports each occurrence whose indexed word is in [from, to), with a position inside it. Positions ascend. */
+  /** Reports, in ascending order, a position inside each occurrence whose indexed word is in [from, to). */
   scan(
     words: Int32Array,
     bytes: Uint8Array,

@@ -13,7 +13,7 @@ import { MAX_MEMBERS, Runs } from './runs.ts'
 import type { Groups } from './unexplained.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
 
-/** Clients log these faults too, or the rest of the record distinguishes several faults. */
+/** Kinds that need the whole record, because clients log them too or the same message has several causes. */
 const AMBIGUOUS_KINDS: ReadonlySet<string> = new Set([
   'bind-failed',
   'client-mismatch',
@@ -24,9 +24,9 @@ const AMBIGUOUS_KINDS: ReadonlySet<string> = new Set([
 ])
 /** Rules of these kinds do not explain an exception in their record. */
 const PARTIAL_KINDS: ReadonlySet<string> = new Set(['fact', 'leader-lost', 'serving', 'session', 'standalone', 'vote'])
-/** Threads of the previous role can log for this long after a change of state. */
+/** Threads of the previous role can keep logging for this long after a state change. */
 const SETTLED_MS = 2000
-/** A container or service with such a name is a server, even if it fails before the server runs. */
+/** A container or service with a matching name counts as a server, even if it fails before ZooKeeper starts. */
 const SERVER_NAME = /zookeeper|\bzk/i
 const MAX_CLIENT_PORTS = 4
 
@@ -149,12 +149,12 @@ export class Tracker {
         return
       case 'join-failed':
       case 'not-serving':
-        // These count only until their member serves, which is unknown for a line without an id in a merged log.
+        // These matter only until the member starts serving, which is unknown for a line without an id in a merged log.
         return this.runs.isAnonymous(run) ? undefined : faults.symptom(run, rule.kind, match, undefined)
       case 'exited':
         return faults.exit(run, match)
       case 'election-stalled':
-        // A log with gaps can lack the line with which the election began.
+        // A log with gaps may be missing the start of the election.
         if (run.state === 'serving' && time - run.stateSince > SETTLED_MS) faults.enter(run, 'looking', match)
         return faults.symptom(run, rule.kind, match, undefined)
       default:
@@ -186,7 +186,7 @@ export class Tracker {
     if (routine !== undefined && !routine.mayFlood) return
     const run =
       writer === 'client' ? this.client.run : routine === undefined ? this.runOf(match) : this.runs.peek(match)
-    // The failed start already quotes what the launcher printed.
+    // The start-failed event already includes the launcher's output.
     if (run.state === 'start-failed' && !match.header.isStamped && levelOf(match.header.text) === undefined) return
     const id = run.isClient ? null : (run.id ?? run.inheritedId)
     let groups = this.groups.get(id)
@@ -199,7 +199,7 @@ export class Tracker {
   }
 }
 
-/** An uncaught exception with frames, none of which is ZooKeeper's or a JVM agent's. */
+/** Whether an uncaught exception has a stack trace with no ZooKeeper or JVM agent frames. */
 function isFromOtherProgram(match: Match): boolean {
   if (match.rule.literal !== 'Exception in thread') return false
   const texts = textsOf(match)

@@ -2,12 +2,12 @@
 import { groupBy } from '../support/group.ts'
 import { isState, type LogEvent, type Run } from './events.ts'
 
-/** A copy of a log can be read in another time zone, and all zones are multiples of this. */
+/** A copy of a log may be in another time zone. All UTC offsets are multiples of this step. */
 const ZONE_STEP_MS = 900_000
 /** Logs are compared pairwise. If one id has more logs than this, they are all attributed to one server. */
 const MAX_LOGS = 64
 
-/** Distributes the logs of one id over servers. Logs are given and returned by their key. */
+/** Groups the logs that share a server id by the server that wrote them. Returns the log keys of each server. */
 export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): readonly (readonly Key[])[] {
   if (logs.size < 2 || logs.size > MAX_LOGS) return [[...logs.keys()]]
   const summaries = new Map([...logs].map(([key, events]) => [key, summaryOf(events)]))
@@ -26,17 +26,17 @@ export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): rea
 }
 
 interface Summary {
-  /** The events that every complete log of the server has. */
+  /** The events that appear in every complete log of the server. */
   readonly marks: readonly LogEvent[]
   readonly exact: ReadonlySet<string>
-  /** The marks with a precision of one second, for comparison with a log whose timestamps come from a collector. */
+  /** The keys of `marks` at one-second precision, for comparison with a log whose timestamps come from a collector. */
   readonly rough: ReadonlySet<string>
   readonly runs: readonly Run[]
   readonly isStamped: boolean
 }
 
 function summaryOf(events: readonly LogEvent[]): Summary {
-  // A second start on the same host fails on the ports of the first, and is not a separate server.
+  // A second process on the same host fails to bind the first one's ports, and is not a separate server.
   const blocked = new Set(events.filter(({ code }) => code === 'diagnose.port-in-use').map(({ run }) => run))
   const marks = events.filter(
     ({ kind, time, run }) => (isState(kind) || kind === 'duplicate-id') && !Number.isNaN(time) && !blocked.has(run),
@@ -59,7 +59,7 @@ function has(log: Summary, { kind, time, run }: LogEvent): boolean {
   return [-1000, 0, 1000].some((shift) => log.rough.has(roughKey(kind, time + shift)))
 }
 
-/** Whether one log has events that the other lacks, at times that the other covers. */
+/** Whether `log` has events that are missing from `other`, within the time span that `other` covers. */
 function differ(log: Summary, other: Summary): boolean {
   const covered = log.marks.filter(({ time }) => other.runs.some((run) => run.firstTime < time && time < run.lastTime))
   const missing = covered.filter((mark) => !has(other, mark))

@@ -10,10 +10,10 @@ interface Group {
 
 /** The `value` of a group's event is its largest number of occurrences within this time. */
 const BURST_MS = 60_000
-/** The signature of the event that counts the groups for which there was no space. */
+/** The signature of the overflow event, which counts the evicted groups. */
 export const REMAINDER = ''
 const GROUPS_PER_MEMBER = 96
-/** Above this many groups in all logs, each member of each log keeps only a few. */
+/** Once all logs together exceed this many groups, only a few are kept per member and log. */
 const MAX_GROUPS = 4000
 const FEW_GROUPS = 8
 

@@ -15,7 +15,7 @@ export interface Header {
 }
 
 export class TextWindow {
-  /** The bytes, one character each. */
+  /** The content, with one character per byte. */
   readonly text: string
   /** The offset of the first byte in the file. */
   readonly base: number
@@ -113,7 +113,7 @@ export class TextWindow {
     return (this.rest = lines)
   }
 
-  /** The lines of an origin among the next `limit` after `end`, each with its end and its distance in lines. */
+  /** Yields the lines with origin `tag` among the `limit` lines after `end`, each with its end and line distance. */
   *linesAfter(tag: string, end: number, limit: number): Generator<{ line: LogLine; end: number; distance: number }> {
     for (let start = end + 1, distance = 1; start < this.text.length && distance <= limit; distance++) {
       const stop = this.endOf(start)
@@ -123,7 +123,7 @@ export class TextWindow {
     }
   }
 
-  /** The nearest line with a time that ends before `start`. With a tag, only lines of that origin count. */
+  /** Returns the nearest timestamped line before `start`. If `tag` is given, other origins are skipped. */
   timedBefore(start: number, tag?: string, floor = 0): LogLine | undefined {
     for (let end = start - 1, count = 0; end > 0 && end >= floor && count < MAX_RECORD_LINES; count++) {
       const from = this.text.lastIndexOf('\n', end - 1) + 1

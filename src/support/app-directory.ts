@@ -1,4 +1,4 @@
-/* The directories that zkops keeps below the home directory, which a container's user often lacks or cannot write. */
+/* The zkops directories under the home directory. In containers, the home directory is often missing or read-only. */
 import { access, constants, mkdir } from 'node:fs/promises'
 import { fileError, ZkopsError } from './errors.ts'
 

@@ -1,4 +1,4 @@
-/* Math.min and Math.max take no BigInt. */
+/* Math.min and Math.max do not accept BigInt. */
 
 export function maxOf(a: bigint, b: bigint): bigint {
   return a > b ? a : b

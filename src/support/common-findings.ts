@@ -1,7 +1,7 @@
 import type { Finding } from './finding.ts'
 import { groupBy } from './group.ts'
 
-/** Groups the findings that all members have, one from each file. Every other finding is a group of one. */
+/** Groups the findings that occur once in every member's file. Every other finding forms its own group. */
 export function groupCommonFindings(findings: readonly Finding[], members: number): readonly (readonly Finding[])[] {
   const groups = groupBy(findings, ({ code, level, key, message, remedy }) =>
     JSON.stringify([code, level, key, message, remedy]),

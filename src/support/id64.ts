@@ -1,4 +1,4 @@
-/* Zxids and session ids as users type them. File names hold them in hexadecimal without 0x; Kafka prints decimal. */
+/* Parses zxids and session ids from user input. File names use hexadecimal without 0x, and Kafka prints decimal. */
 import { ZkopsError } from './errors.ts'
 import { hex64 } from './hex.ts'
 import { warn } from './warn.ts'

@@ -1,4 +1,4 @@
-/* Size limits of inputs that are read into memory. A test keeps docs/limits.md in step with this table. */
+/* Size limits of inputs that are read into memory. A test keeps docs/limits.md in sync with this table. */
 import { type ErrorCode, ZkopsError } from './errors.ts'
 import { exactSizeText } from './size.ts'
 

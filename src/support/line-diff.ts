@@ -8,7 +8,7 @@ export interface DiffLine {
 /** The search takes quadratic time in the number of changed lines, so it stops at this number. */
 const MAX_EDITS = 2048
 
-/** The lines that differ between two texts, in order. Beyond MAX_EDITS, the whole changed range is shown as replaced. */
+/** Returns the differing lines in order. Beyond MAX_EDITS, the whole changed range is shown as replaced. */
 export function lineDiff(before: readonly string[], after: readonly string[]): DiffLine[] {
   let start = 0
   while (start < before.length && start < after.length && before[start] === after[start]) start++

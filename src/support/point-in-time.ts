@@ -1,6 +1,6 @@
 import { isWithin } from './znode-path.ts'
 
-/** A point in the history of a tree, given by one of these fields. Without any, it is the latest state. */
+/** A point in the history of a tree, given by one of these fields. If none is set, it is the latest state. */
 export interface PointInTime {
   /** Immediately after this transaction. */
   readonly zxid?: bigint
@@ -12,11 +12,11 @@ export interface PointInTime {
   readonly beforeDelete?: string
   /** The chroot that `beforeDelete` is relative to. */
   readonly chroot?: string | null | undefined
-  /** The input read as a hexadecimal zxid, if it had no 0x and was read as decimal or as an age. */
+  /** The hexadecimal interpretation of an input without 0x that was parsed as a decimal zxid or an age. */
   readonly hexReading?: bigint | undefined
-  /** The input read as a Unix time, if it was read as a decimal zxid. */
+  /** The Unix time interpretation of an input that was parsed as a decimal zxid. */
   readonly unixMs?: number | undefined
-  /** The input read in this machine's zone, if UTC was assumed and the two differ. */
+  /** The input interpreted in the local time zone, if UTC was assumed and the two differ. */
   readonly localMs?: number | undefined
 }
 
@@ -25,8 +25,8 @@ export function isLatest({ zxid, timeMs, beforeZxid, beforeDelete }: PointInTime
 }
 
 /**
- * The paths on the servers that `beforeDelete` can mean, in order of preference. A path that already starts with the
- * chroot is also tried as it is, because logs and findings show paths in that form.
+ * The server paths that `beforeDelete` can refer to, in order of preference. A path that already starts with the
+ * chroot is also tried unchanged, because logs and findings show paths in that form.
  */
 export function deletionPaths({ beforeDelete: path, chroot = null }: PointInTime): string[] {
   if (path === undefined) return []

@@ -1,6 +1,6 @@
 import { clock } from './clock.ts'
 
-/** Paces work that loads a server. */
+/** Limits the rate of requests to a server. */
 export interface RateLimiter {
   /** The largest batch that keeps the load even: a tenth of a second's worth. Infinite without a limit. */
   readonly batchSize: number
@@ -8,7 +8,7 @@ export interface RateLimiter {
   take(count?: number): Promise<void>
 }
 
-/** The maximum timer delay that is compensated for, so that a longer pause does not cause a burst. */
+/** The limiter catches up on at most this much timer delay, so that a longer pause does not cause a burst. */
 const CATCH_UP_MS = 20
 
 /** Allows `perSecond` units per second, or any number if it is undefined. `take` throws once the signal fires. */

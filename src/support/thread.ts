@@ -7,7 +7,7 @@ import type { Worker } from 'node:worker_threads'
  */
 export type ThreadSetup<Data, Job, Result> = (data: Data) => (job: Job) => Result
 
-/** The buffers of a typed array, or of those in the fields of an object. This also runs in the thread. */
+/** Returns the buffers to transfer for a typed array or an object with typed array fields. Also runs in the worker. */
 function buffersOf(message: object): ArrayBuffer[] {
   const views = (ArrayBuffer.isView(message) ? [message] : Object.values(message)).filter(ArrayBuffer.isView)
   return [...new Set(views.map(({ buffer }) => buffer as ArrayBuffer))]
@@ -22,7 +22,7 @@ export function coreCount(): number {
 }
 
 export class Thread<Job extends object, Result extends object> {
-  /** False if the system allows no further thread. */
+  /** Resolves to false if the system cannot create another thread. */
   readonly started: Promise<boolean>
   readonly #waiting: { resolve(result: Result): void; reject(error: unknown): void }[] = []
   #worker: Worker | undefined

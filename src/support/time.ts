@@ -1,4 +1,4 @@
-/* Times as users type them or paste them from server logs, zkCli and other tools. */
+/* Parses times that users type, or paste from server logs, zkCli and other tools. */
 import { DAY_MS, durationMs } from './duration.ts'
 import { ZkopsError } from './errors.ts'
 import { instantsAt, localZone, type TimeZone, timeZoneOf } from './time-zone.ts'
@@ -105,7 +105,7 @@ function zoneIn(input: string, fields: Fields, defaultZone: TimeZone | undefined
   throw invalid(input, `the time zone ${name} is ambiguous or unknown; pass --time-zone with a name or an offset`)
 }
 
-/** The date and clock fields, read as UTC. */
+/** Converts the date and time fields to milliseconds, as if they were UTC. */
 function clockReading(input: string, fields: Fields): number {
   const number = (name: string): number => Number(fields[name] ?? 0)
   const month = /^\d/.test(fields.month!) ? number('month') - 1 : MONTHS.indexOf(fields.month!.toLowerCase())

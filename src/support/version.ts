@@ -1,4 +1,4 @@
-/** A version number as users type it and as servers report it. */
+/** A version number from user input or from a server. */
 export interface Version {
   /** The numbers alone, such as `3.8.4` or `3.8`. */
   readonly name: string

@@ -8,7 +8,7 @@ export function warn(text: string): void {
   warnings.publish(text)
 }
 
-/** A warning about an event, such as a lost connection. It is shown each time that it happens. */
+/** Reports an event, such as a lost connection. Unlike `warn`, repeated messages are not suppressed. */
 export function announce(text: string): void {
   announcements.publish(text)
 }

@@ -1,4 +1,4 @@
-/* How large a tree can be. The sizes are those of kernel/assembly/layout.ts, and docs/limits.md states the result. */
+/* The size limits of a tree. The sizes follow kernel/assembly/layout.ts, and docs/limits.md documents the result. */
 import { ZkopsError } from '../support/errors.ts'
 
 /** The address space of WebAssembly. */
@@ -7,12 +7,12 @@ export const MAX_TREE_BYTES = 2 ** 32
 const ROW_BYTES = 108
 const SLOT_BYTES = 8
 
-/** The memory of a znode whose name, the last component of its path, has this many bytes. */
+/** The memory used by a znode whose name (the last path component) is `nameBytes` long. */
 export function rowBytes(nameBytes: number): number {
   return Math.ceil((ROW_BYTES + nameBytes) / 8) * 8
 }
 
-/** The memory of the hash table for this many znodes. It doubles when it is three quarters full. */
+/** The size of the hash table for `znodes` entries. The table doubles when it is three quarters full. */
 export function tableBytes(znodes: number): number {
   return SLOT_BYTES * 2 ** Math.ceil(Math.log2(Math.max(1, znodes / 0.75)))
 }

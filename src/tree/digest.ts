@@ -1,6 +1,6 @@
 /*
- * The known reasons why the digest of a correct tree can differ from the one in a transaction. Each is tested, and none
- * is assumed.
+ * The known reasons why the digest of a correct tree can differ from the one in a transaction. Each cause is verified
+ * before it is accepted.
  *
  * 1. charset: `path.getBytes()` uses the JVM's default charset. Under a C or Latin-1 locale (Java up to 17), characters
  *    that it lacks are hashed as "?". The digest matches with that charset.

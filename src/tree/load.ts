@@ -36,8 +36,8 @@ export interface LoadedSnapshot {
   readonly digest: SnapshotDigest | null
   readonly lastZxid: bigint | null
   /**
-   * The highest zxid in any stat except that of /zookeeper/config. In a fuzzy snapshot it is above the zxid of the
-   * name, and is a lower bound on how far the snapshot reaches.
+   * The highest zxid in any stat except that of /zookeeper/config. In a fuzzy snapshot it exceeds the zxid in the file
+   * name, and is a lower bound for the last transaction that the snapshot includes.
    */
   readonly highestZxid: bigint
   /** The highest time in any stat, in ms since 1970. */
@@ -51,7 +51,7 @@ const SNAPSHOT_MAGIC = 0x5a4b534e
 const CHECKSUM_BYTES = 13
 const DIGEST_BYTES = 20
 
-/** The trailer is known to be accepted by a server, even if damaged. `digest`: the server reads the digest block. */
+/** A trailer that a server accepts even if it is damaged. `digest` is true if the server reads the digest block. */
 export interface AcceptedTrailer {
   readonly digest: boolean
 }

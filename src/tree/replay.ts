@@ -18,7 +18,7 @@ import type { Tree } from './tree.ts'
 /** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
 const MAX_FAILURES = 32
 
-/** Where the digests stopped matching. */
+/** The transaction at which the digests stopped matching. */
 export interface Mismatch {
   readonly zxid: bigint
   /** The first path in the transaction. */
@@ -53,8 +53,8 @@ export interface ReplayProof {
   readonly firstMismatch: Mismatch | null
   readonly explained: readonly ExplainedMismatch[]
   /**
-   * The result for the snapshot's digest. `stale`: it is wrong, but those of the later transactions are right (dead
-   * sessions were cleaned up in between). `empty`: the block has no digest. `older`: it belongs to an earlier zxid.
+   * The result for the snapshot's digest. `stale`: it does not match, but later transaction digests do (dead sessions
+   * were cleaned up in between). `empty`: the block has no digest. `older`: it belongs to an earlier zxid.
    */
   readonly snapshotDigest: 'right' | 'wrong' | 'stale' | 'waiting' | 'older' | 'empty' | 'none'
   readonly ignored: Ignored

@@ -42,13 +42,13 @@ export interface Tree {
   lookup(path: string): TreeNode | undefined
   /** Names, sorted by code unit; undefined when there is no such znode. */
   children(path: string): readonly string[] | undefined
-  /** Yields every znode that is reachable from the root: parents before children, siblings in no order. */
+  /** Yields every znode that is reachable from the root: parents before children, siblings in any order. */
   walk(): Generator<TreeNode>
   /** The rows in the order of `walk`, for writers that avoid an object per znode. */
   walkRows(): Uint32Array
 }
 
-/** Leaves three quarters of the memory to the tree. */
+/** Leaves three quarters of the memory for the tree. */
 const MAX_BUFFER_BYTES = 1 << 30
 
 /** Creates a tree without znodes; `loadFresh` adds those of a new server. Throws `input.too-large`. */

@@ -28,7 +28,7 @@ export interface FindCriteria {
   /** Compared with the mtime. */
   readonly olderThan?: Date | undefined
   readonly newerThan?: Date | undefined
-  /** A regular expression that some part of the value, as UTF-8, matches. */
+  /** A regular expression that must match part of the value, decoded as UTF-8. */
   readonly data?: string | undefined
   readonly limit?: number | undefined
 }
@@ -60,7 +60,7 @@ export async function* findInBatches(source: TreeSource, criteria: FindCriteria)
   }
 }
 
-/** The znodes that pass the cheap tests. Each batch precedes the next in the order of paths. */
+/** Yields the znodes that pass the cheap tests, in batches that follow each other in path order. */
 async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteria) {
   const { below, owner, ownerHexReading: hexReading } = criteria
   const test = cheapTest(source, scan, criteria)
@@ -149,10 +149,10 @@ async function withValue(scan: Scan, nodes: readonly unknown[], matches: Matcher
   return found
 }
 
-/** Tests each text. `path` returns the znode that a text belongs to. */
+/** Tests each string. `path` returns the path of the znode for an index. */
 type Matcher = (texts: readonly string[], path: (index: number) => string) => readonly boolean[]
 
-/** Backtracking can take indefinitely, so matching has a time limit. It is set per batch, because it is expensive. */
+/** Compiles a regular expression with a time limit against backtracking. Timeouts are costly, so one covers a batch. */
 export function expression(source: string): Matcher {
   let pattern: RegExp
   try {

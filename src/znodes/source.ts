@@ -29,11 +29,11 @@ export interface TreeSource {
   acl(path: string): Promise<AclList | Absent>
   /** Visits a subtree lazily, level by level, with siblings sorted by name. */
   walk(path: string, options?: WalkOptions): AsyncIterable<Visit>
-  /** The bulk path of du and tree. An unreadable znode counts as an empty leaf. */
+  /** The bulk read for `du` and `tree`. An unreadable znode counts as an empty leaf. */
   sizes(path: string): SubtreeSizes | 'missing' | Promise<SubtreeSizes | 'missing'>
   /** The names and stats of a subtree. `skip` saves requests on a live tree; offline, the skipped znodes are kept. */
   shape(path: string, skip: Skip): Promise<TreeShape | 'missing'>
-  /** The bulk path of find, and the fast way to read many values. */
+  /** The bulk read for `find`, and the fast way to read many values. */
   scan(path: string, options?: AclOption): Scan
   /** The path on the servers, which includes the chroot of the connect string. Secrets are recognized by this path. */
   serverPath(path: string): string
@@ -44,7 +44,7 @@ export interface TreeSource {
 /** True omits a znode and its subtree. `stat` keeps only its name, as an empty leaf, which costs no request. */
 export type Skipped = boolean | 'stat'
 
-/** `siblings` has all children of the znode's parent. */
+/** `siblings` lists all children of the znode's parent. */
 export type Skip = (path: string, siblings: readonly string[]) => Skipped
 
 export interface PathValue {
@@ -65,7 +65,7 @@ export interface TreeShape extends Omit<SubtreeSizes, 'totals'> {
 }
 
 export interface AclOption {
-  /** Live, `aclRef` resolves to null unless this is set, because ACLs need their own request. */
+  /** On a live tree, `aclRef` resolves to null unless this is set, because ACLs need a separate request. */
   readonly acl?: boolean
 }
 
@@ -93,7 +93,7 @@ export interface Scan<Handle = unknown> {
    * none if the start is missing. It is implemented only by sources for which stopping early saves work.
    */
   sorted?(test: (node: Handle) => boolean): AsyncIterable<readonly Handle[]>
-  /** Whether the session owns a znode. Live, only the znodes that `select` has seen are known. */
+  /** Whether the session owns a znode. On a live tree, only the znodes that `select` has visited are considered. */
   hasOwner(id: bigint): boolean
   path(node: Handle): string
   owner(node: Handle): bigint

@@ -28,7 +28,7 @@ export interface TxnJsonOptions extends Redaction {
   readonly data: boolean
 }
 
-/** Includes the decoder that was delivered with the batch. */
+/** Adds the payload decoder of the current batch. */
 interface BodyOptions extends TxnJsonOptions {
   readonly decode?: PayloadDecoder | undefined
 }

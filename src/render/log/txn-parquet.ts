@@ -130,7 +130,7 @@ export function txnParquet(options: ValueOptions, output: ParquetOutput): Parque
     const type = view.getInt32(at + FIELD.type)
     const body = at + FIELD.body
     const digestAt = type === OP.multi ? multiEnd(view, body, end) : bodyEnd(view, type, body, end)
-    // A check exists only inside a multi.
+    // A check operation is valid only inside a multi.
     if (digestAt === UNUSUAL || type === OP.check) return addDecoded(batch, at, end)
     if (type !== OP.multi) return copyBody(addRow(batch, at, digestAt, end), batch, type, body, digestAt)
     for (let op = body + 4, index = 0; op < digestAt; index++) {

@@ -34,7 +34,7 @@ export interface TxnTextOptions extends Redaction {
   readonly dataWidth: number
 }
 
-/** Includes the decoder that was delivered with the batch. */
+/** Adds the payload decoder of the current batch. */
 interface LineOptions extends TxnTextOptions {
   readonly decode?: PayloadDecoder | undefined
 }

@@ -10,7 +10,7 @@ type Lines = readonly string[]
 const INDENT = '  '
 const GAP = '  '
 
-/** Wider lines are hard to read, and narrower ones cannot hold the content. */
+/** Wider lines are hard to read, and the content does not fit in narrower ones. */
 const MAX_WIDTH = 100
 const MIN_WIDTH = 40
 const PIPED_WIDTH = 80

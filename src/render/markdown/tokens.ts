@@ -1,6 +1,6 @@
 import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 
-/** Narrows the tokens of marked, whose type also allows for extensions, and drops blank lines. */
+/** Narrows marked's token type, which also covers extension tokens, and drops blank lines. */
 export function known(tokens: readonly Token[] = []): readonly MarkedToken[] {
   return (tokens as readonly MarkedToken[]).filter(({ type }) => type !== 'space')
 }

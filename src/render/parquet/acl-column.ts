@@ -1,4 +1,4 @@
-/* The column of ACLs. Most rows have one of a few ACLs, so each is converted to strings once. */
+/* The ACL column. Most rows share a few ACLs, so each one is converted to strings only once. */
 import { juteReader } from '../../formats/jute/reader.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
@@ -8,7 +8,7 @@ import type { Source } from './bytes-column.ts'
 import type { GroupSize } from './columns.ts'
 import { type FlatList, ListColumn } from './string-columns.ts'
 
-/** A full cache is emptied. */
+/** The cache is cleared when it reaches this size. */
 const MAX_CACHED_ACLS = 1024
 const MAX_CACHED_ACL_BYTES = 2048
 

@@ -1,6 +1,7 @@
 /*
- * The columns of one Parquet row group, and those of fixed width. Every column is nullable, and a cell that is not set is null.
- * The cells of a column must be set in row order, each at most once. Columns are classes so that V8 can inline their methods.
+ * The column interface of a Parquet row group, and the fixed-width columns. Every column is nullable, and unset cells
+ * are null. The cells of a column must be set in row order, each at most once. Columns are classes so that V8 can
+ * inline their methods.
  */
 import type { SchemaElement } from 'hyparquet-writer'
 import type { Chunk, Statistics } from '../../formats/parquet/types.ts'
@@ -127,7 +128,7 @@ export class Int64Column extends FixedColumn {
     this.cells.setBigInt64(8 * this.count++, value, true)
   }
 
-  /** For a safe integer that is not negative. */
+  /** `value` must be a non-negative safe integer. */
   setNumber(row: number, value: number): void {
     this.setWords(row, (value / WORD) | 0, value | 0)
   }

@@ -14,7 +14,7 @@ class Dictionary {
   private last: string | undefined
   private lastIndex = 0
 
-  /** Appends a value and returns the memory that it takes. */
+  /** Appends a value and returns its approximate memory cost in bytes. */
   add(value: string): number {
     let bytes = INDEX_BYTES
     if (value !== this.last) {
@@ -88,7 +88,7 @@ const EMPTY_LIST = 1
 export class ListColumn implements Column {
   private readonly leaves: readonly { readonly values: Dictionary; definitionLevels: Uint8Array }[]
   private repetitionLevels: Uint8Array = new Uint8Array(2 * GROUP_ROWS)
-  /** A row has one entry in the levels, and one more for each item after its first. */
+  /** The level entries beyond one per row: each list item after the first adds one. */
   private extraLevels = 0
   private readonly size: GroupSize
   private readonly fields: readonly string[] | undefined

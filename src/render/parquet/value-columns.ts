@@ -7,7 +7,7 @@ import { BytesColumn, type Source } from './bytes-column.ts'
 import { BooleanColumn, type Column, type GroupSize, Int32Column } from './columns.ts'
 
 export interface ValueOptions extends Redaction {
-  /** False leaves `data` null. */
+  /** If false, the `data` column is null. */
   readonly data: boolean
   /** Adds the column `decoded`. */
   readonly decoded: boolean

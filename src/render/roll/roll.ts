@@ -49,7 +49,7 @@ export function rollStatusText({ ensemble, changes, findings }: Changes, style: 
   return `${found}${blocks.join('\n')}`
 }
 
-/** The settings that change, each once for all members that share the change. With --verbose, the lines of each file. */
+/** Prints each changed setting once for all members that share the change. --verbose prints a diff per file. */
 export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], style: Style): string {
   if (style.verbose) return files.map((one) => linesText(one, style)).join('')
   const changes = files.flatMap((one) => changesOf(one).map((text) => ({ id: one.id, phase: phaseOf(one), text })))
@@ -76,12 +76,12 @@ function changesOf({ settings, lines }: ConfigDiff): readonly string[] {
   })
 }
 
-/** The changed lines that no setting accounts for, such as comments and lines that move. */
+/** Counts the changed lines that belong to no changed setting, such as comments and moved lines. */
 function otherLines({ settings, lines }: ConfigDiff): number {
   return Math.max(0, lines.length - settings.flatMap(({ before, after }) => [before ?? [], after ?? []].flat()).length)
 }
 
-/** As in a unified diff without context. */
+/** Formats the changed lines as a unified diff without context. */
 function linesText(diff: ConfigDiff | PhaseDiff, style: Style): string {
   const head = style.color.bold(`${phaseOf(diff)}server ${diff.id}: ${printable(diff.file)}`)
   const rows = diff.lines.map(

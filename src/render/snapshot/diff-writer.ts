@@ -1,4 +1,4 @@
-/* Writes the lines of `snapshot diff`: ordinary nodes in the kernel, and the others, in order, through diff.ts. */
+/* Writes the lines of `snapshot diff` in order. The kernel formats ordinary znodes, and diff.ts formats the rest. */
 import { isSecretPath } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
@@ -57,7 +57,7 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
   }
 }
 
-/** The ACL texts of one side in the kernel's memory, by reference. */
+/** Caches the kernel memory address of each formatted ACL, by ACL reference, for one side of the diff. */
 class AclTexts {
   private readonly addresses = new Map<number, number>()
   private readonly text: (acls: AclTable, ref: bigint) => string

@@ -64,7 +64,7 @@ export function nodeFields(
   }
 }
 
-/** `acl`, and `aclRef` for a list that the snapshot does not define. */
+/** Returns the `acl` field, plus `aclRef` if the snapshot does not define the ACL. */
 export function nodeAclJson(acls: AclTable, aclRef: bigint): NodeAclJson {
   const list = acls.list(aclRef)
   return list === undefined ? { acl: null, aclRef: Number(aclRef) } : { acl: aclJson(list) }

@@ -17,7 +17,7 @@ const SIGNS = { create: ['+', 'green'], delete: ['-', 'red'], set: ['~', 'yellow
 
 const more = (count: number, noun: string): string => (count > 0 ? `  and ${countText(count)} more ${noun}\n` : '')
 
-/** Precedes the plan: the first writes of each kind, or the diff of a single value. */
+/** Formats the preview above the plan: the first writes of each kind, or the diff of a single value. */
 export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style: Style): string {
   if (changes.length === 0) return ''
   if (diff !== undefined) return valueDiffText(diff, style)
@@ -43,7 +43,7 @@ function valueDiffText({ beforeBytes, afterBytes, hidden, lines }: ValueDiff, { 
   return `value: ${size(beforeBytes)} -> ${size(afterBytes)}${hidden === null ? '' : why[hidden]}\n${body.join('')}`
 }
 
-/** The conflicts from position `from` on. */
+/** Formats the conflicts, starting at index `from`. */
 export function conflictsText(
   { conflicts, conflictCount }: ZnodeChangeDetails,
   from: number,

@@ -6,7 +6,7 @@ export interface Advice {
   /** The stable name of this kind of fault. */
   readonly variant: string
   readonly when: RegExp
-  /** Completes a sentence that starts with the server. `{}` stands for the subject, and `[…]` is omitted without one. */
+  /** A predicate whose sentence subject is the server. `{}` is replaced by `subject`; `[…]` is dropped without it. */
   readonly phrase?: string
   /** The first capture group that participates in the match is the subject. */
   readonly subject?: RegExp
@@ -21,7 +21,7 @@ export function refine(codes: readonly string[], entries: readonly Entry[]): rea
   return entries.map((entry) => ({ codes, ...entry }))
 }
 
-/** Fills the subject into `phrase`. */
+/** Substitutes the subject into a `phrase` template. */
 export function phraseOf(template: string, subject: string | undefined): string {
   return template.replace(/\[([^\]]*)\{\}([^\]]*)\]/, (_, before, after) => (subject ? before + subject + after : ''))
 }

@@ -63,7 +63,7 @@ export const BIND_ADVICE: readonly Advice[] = [
         phrase: 'was not permitted to listen on a port[ ({})]',
         remedy: 'Use a port above 1023, or grant CAP_NET_BIND_SERVICE. For other ports, check the SELinux policy.',
       },
-      // The system's reason can be in any language, but the port is known.
+      // The system error message may be localized, but the port can still be identified.
       ...PORTS.filter(([name]) => name !== 'quorum' && name !== 'election').map(([name, when, setting]) => ({
         variant: `${name.toLowerCase()}-port`,
         when,

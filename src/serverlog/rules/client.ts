@@ -11,8 +11,8 @@ export interface ClientFault {
   /** Replaces the remedy of the code. */
   readonly remedy?: string
   /**
-   * `transient`: every client logs it while a server restarts. `result`: it follows from another fault of the connection.
-   * `ordinary`: an answer to a request, which applications usually expect.
+   * `transient`: every client logs it while a server restarts. `result`: it is caused by another connection fault.
+   * `ordinary`: an error response that applications usually expect.
    */
   readonly category?: 'transient' | 'result' | 'ordinary'
 }
@@ -211,7 +211,7 @@ const CONFIGURED =
   /(?:connectString=|quorum=|connection string \(|Could not connect to ZooKeeper |Connecting to )([\w.:,[\]-]+:\d+)/
 const UNKNOWN_HOST = /UnknownHostException: ([\w.-]+)(?::|\s*$)/m
 
-/** The address, connection string or host name in a record of a client. */
+/** Extracts the address, connection string or host name from a client record. */
 export function dialedIn(text: string): string | undefined {
   const found = DIALED.exec(text) ?? ADDRESS_IN_THREAD.exec(text) ?? CONFIGURED.exec(text) ?? UNKNOWN_HOST.exec(text)
   return found?.[1] ?? found?.[2] ?? found?.[3]

@@ -1,4 +1,4 @@
-/* Messages that show a dead thread or process, whatever the reason. More specific rules come first. */
+/* Messages that indicate a dead thread or process, regardless of the cause. More specific rules come first. */
 import { type Rule, rules } from './rule.ts'
 
 /** The first line of an exception that ends the main thread. */
@@ -57,7 +57,7 @@ export const FATAL_RULES: readonly Rule[] = [
     { ...LAUNCH, launch: 'fatal' },
   ),
   ...rules(['FAILED TO START', 'FAILED TO WRITE PID'], { ...LAUNCH, launch: 'fatal', isGeneric: false }),
-  // The launcher translates "Error: Could not find or load main class".
+  // The Java launcher localizes "Error: Could not find or load main class".
   ...rules(['quorum.QuorumPeerMain', 'server.ZooKeeperServerMain'], {
     ...LAUNCH,
     launch: 'fatal',

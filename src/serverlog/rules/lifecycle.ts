@@ -4,7 +4,7 @@ import { type Rule, rules } from './rule.ts'
 
 const STATES = ['looking', 'leading', 'following', 'observing'] as const
 
-/** The state is the whole message; votes and other messages only mention it. */
+/** Matches only if the state is the entire message, because votes and other messages mention it too. */
 function stateRule(kind: (typeof STATES)[number]): Rule {
   const literal = kind.toUpperCase()
   const before = String.raw`(?:^\s*|[-:\]] +|INFO +|QuorumPeer(?::\d+)? +)`
@@ -25,7 +25,7 @@ export const LIFECYCLE_RULES: readonly Rule[] = [
   { literal: 'Notification: ', kind: 'vote', pattern: /, (?<subject>\d+) \(n\.sid\)/ },
   ...STATES.map(stateRule),
   ...rules(['Have quorum of supporters', 'Learner received UPTODATE'], { kind: 'serving' }),
-  // A member logs these before the messages above. They are the last that a 3.4 follower logs while it joins.
+  // These precede the messages above, and are the last messages that a 3.4 follower logs while joining.
   ...rules(['Getting a diff from the leader', 'Getting a snapshot from leader', 'Truncating log to get in sync'], {
     kind: 'synced',
   }),

@@ -1,8 +1,8 @@
 /*
  * The warnings, errors and exceptions of healthy servers and clients. Everything else is reported.
  *
- * The list follows the logging calls of releases 3.4 to 3.10 and the recordings of healthy ensembles. A message is
- * routine only if its exception is the one that the harmless cause produces.
+ * The list is based on the logging calls in releases 3.4 to 3.10 and on logs recorded from healthy ensembles. A message
+ * is routine only if its exception is the one that the harmless cause produces.
  */
 
 export interface Routine {
@@ -14,7 +14,7 @@ export interface Routine {
   readonly reason: string
   /** Undefined if the message does not show which program wrote it. */
   readonly writer: 'server' | 'client' | undefined
-  /** The message belongs to a restart or an election, so it is evidence if it never stops. */
+  /** The message is normal during a restart or an election, but indicates a fault if it keeps repeating. */
   readonly mayFlood: boolean
   /** The message is too generic by itself, so it is routine only with the exception. */
   readonly needsException: boolean
@@ -23,7 +23,7 @@ export interface Routine {
 /** The JVM localizes the text of system errors, so the exception type and the stack frame are matched as well. */
 const DISCONNECT =
   /EOFException|EndOfStream|SocketException(?!: (?:Too many|No buffer|Permission))|Interrupted(?:IO)?Exception|Closed\w+Exception|AsynchronousClose|CancelledKey|Connection (?:reset|timed out)|Broken pipe|Socket (?:is )?closed|Connection or \w+ (?:has been )?closed|Channel eof|IOException.*\n.*sun\.nio\.ch\.(?:Socket|File)Dispatcher\w*\.(?:read|write)/
-/** Without a stack trace, only the text shows a disconnect. These are the texts of Windows and of other languages. */
+/** Without a stack trace, only the message identifies a disconnect. These are the Windows and localized messages. */
 const TRANSLATED_DISCONNECT =
   /^null$|forcibly closed|connection was aborted|[^\0-\x7f]|broken pipe|Verbindung|Connexion|Conexi|Conex|Connessione|not running/i
 const ANY = /^/
@@ -194,7 +194,7 @@ const ANY_MESSAGE = new RegExp(ROUTINES.map(({ message }) => message.source).joi
 const INLINE_REASON = /Exception causing close of session 0x\w+(?::| due to) (\S.*?)(?: \(org\.apache\S+)?\s*$/
 const CLOSED_BY_CLIENT = /^\s*\S*EndOfStreamException: Unable to read additional data from client/
 
-/** `cause` is the line of the deepest cause with the frames below it. */
+/** `exceptionText` is the line of the deepest cause and the frames below it. */
 export function routineOf(header: string, exceptionText: string | undefined): Routine | undefined {
   const cause = exceptionText ?? INLINE_REASON.exec(header)?.[1]
   if (cause !== undefined && CLOSED_BY_CLIENT.test(cause)) return ROUTINES[0]

@@ -64,20 +64,20 @@ export type MarkerKind =
   | 'unmatched'
   | 'vote'
 
-/** One row of the table of messages. Of the rules that match the lines of one record, the first applies. */
+/** One entry in the message table. If several rules match the lines of a record, the first one applies. */
 export interface Rule {
   /** Text that the line must contain. JSON encoders must leave it unchanged, so it has no quotes, slashes or brackets. */
   readonly literal: string
   readonly kind: EventKind | MarkerKind
-  /** The finding to which the message points. */
+  /** The finding code that the message indicates. */
   readonly code?: string
-  /** Other codes that give the same message. */
+  /** Other codes that can cause the same message. */
   readonly alternatives?: readonly string[]
-  /** The code that applies if the message ends a start. */
+  /** The code to use if the error aborts startup. */
   readonly startCode?: string
   /**
-   * Must match the first line of the record, followed by the line with the literal if that is another one. The groups
-   * `subject`, `address` and `value` go into the event; the other groups, such as `id` and `dataDir`, describe the member.
+   * Must match the first line of the record, followed by the line with the literal if that is a different line. The
+   * groups `subject`, `address` and `value` go into the event; others, such as `id` and `dataDir`, describe the member.
    */
   readonly pattern?: RegExp
   /** Must match the whole record, including its stack trace. */

@@ -6,7 +6,7 @@ import { type Rule, rules, type SymptomKind } from './rule.ts'
 
 /** The literal of the rule for a ZooKeeper client that connects to a TLS port without TLS. */
 export const PLAINTEXT_CLIENT = 'not an SSL'
-/** The wait for votes doubles from 200 ms, so it reaches this after about six seconds. */
+/** The notification timeout doubles from 200 ms, so it reaches this value after about six seconds. */
 const STALLED_ELECTION_MS = 6400
 const CLIENT_LENGTH = /Len error(?:\. .*? length of)? (?<value>-?\d+)/
 const QUORUM_LENGTH = /Unreasonable length = (?<value>-?\d+)/

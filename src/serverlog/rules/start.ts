@@ -1,7 +1,7 @@
 /* Startup failure messages. They have the codes that "zkops data doctor" reports for the same faults. */
 import { type Rule, rules } from './rule.ts'
 
-/** The first line of a record that ends a start. */
+/** Matches the first line of a record that reports an aborted startup. */
 export const ABORT = /exiting abnormally|Unable to load database on disk|Severe unrecoverable error, exiting/
 /** Frames of the code that loads the data at startup. */
 const LOADING = /\.loadData|Unable to load database|exiting abnormally/
@@ -79,7 +79,7 @@ export const START_RULES: readonly Rule[] = [
   thrown('log.length', 'NullPointerException', /Exception.*\s+at \S*Util\.readTxnBytes/),
 ]
 
-/** A start that fails for a reason that no other rule matches. These rules come last. */
+/** Startup failures that no other rule matches. These rules come last. */
 export const UNKNOWN_FAILURE_RULES: readonly Rule[] = ['exiting abnormally', 'Unable to load database on disk'].flatMap(
   (literal) => [
     thrown('data.snapshot-refused', literal, /at \S*FileSnap\.deserialize/),

@@ -1,4 +1,4 @@
-/* Errors of the command line, of this machine and of zkops itself. */
+/* Usage errors, environment errors and internal errors. */
 import { errorCatalogue, type FindingCatalogue } from '../finding.ts'
 
 export const GENERAL_ERRORS = {

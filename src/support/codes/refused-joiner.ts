@@ -1,4 +1,4 @@
-/* Refusals about a server that is to join an ensemble. */
+/* Refusals about a server that is joining an ensemble. */
 import { errorCatalogue } from '../finding.ts'
 
 const SHARED = {

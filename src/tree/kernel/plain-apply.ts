@@ -1,4 +1,4 @@
-/* assembly/apply.ts in JavaScript, on decoded transactions: DataTree.processTxn and what it calls. */
+/* The JavaScript equivalent of assembly/apply.ts, for decoded transactions: DataTree.processTxn and its callees. */
 import { encodeBody } from '../../formats/txnlog/encode.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, MultiTxn, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'

@@ -16,7 +16,7 @@ export interface PlainNode {
   digest: number
 }
 
-/** DataTree's nodes, ephemerals and counters, NodeHashMapImpl's digest. */
+/** Mirrors the nodes, ephemerals and counters of DataTree, and the digest of NodeHashMapImpl. */
 export interface PlainNodes {
   get(path: string): PlainNode | undefined
   byRow(row: number): PlainNode

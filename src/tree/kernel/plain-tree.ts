@@ -1,6 +1,6 @@
 /*
- * The tree in plain JavaScript, structured as in the server: a map of paths, and a set of children in each node. It
- * serves runtimes without WebAssembly SIMD, and tests as a reference. assembly/ is the fast implementation.
+ * The tree in plain JavaScript, structured as in the server: a map of paths, and a set of children in each node. It is
+ * the fallback for runtimes without WebAssembly SIMD, and the reference in tests. assembly/ is the fast implementation.
  */
 import { FIRST_FREE, TABLE_ROWS } from '../../formats/kernel/kernel.ts'
 import { plainKernel } from '../../formats/kernel/plain.ts'

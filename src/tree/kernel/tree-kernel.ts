@@ -16,7 +16,7 @@ export interface Stat {
   readonly ctime: bigint
   readonly mtime: bigint
   readonly version: number
-  /** Counts creates of children; clients see twice this minus the number of children. */
+  /** The number of child creations. Clients see twice this value minus the number of children. */
   readonly cversion: number
   readonly aversion: number
   readonly ephemeralOwner: bigint
@@ -72,7 +72,7 @@ export interface ReplayState {
   /** The result for a fuzzy snapshot's digest, which belongs to a later zxid. */
   readonly snapshotDigest: 'waiting' | 'right' | 'wrong'
   readonly ignored: Ignored
-  /** The first transaction on which a server that looks up ACLs (since 3.8.4 and 3.9.2) fails. */
+  /** The first transaction that would fail on a server that looks up ACLs (since 3.8.4 and 3.9.2). */
   readonly listMissingAt: bigint | null
 }
 
@@ -125,13 +125,13 @@ export interface TreeKernel {
 
   /** Returns the row of a path, or 0 if it does not exist. The root's path is empty. */
   find(path: Uint8Array): number
-  /** All rows, in no order. */
+  /** All rows, in no particular order. */
   rows(): Uint32Array
   /** A faster implementation of `Tree.walkRows`. */
   walkRows?(root: number): Uint32Array
   /** The length of the largest value. */
   largestValue(): number
-  /** Whether a row has an ACL reference that `acls` lacks, other than the open one. */
+  /** Whether any row refers to an ACL that is missing from `acls`, other than the open ACL. */
   hasUndefinedAcl(): boolean
   /** 0 for the root. */
   parentOf(row: number): number
@@ -148,7 +148,7 @@ export interface TreeKernel {
   stat(row: number): Stat
   /** The 60 bytes of StatPersisted in file order, valid until the next call. */
   statBytes(row: number): Uint8Array
-  /** Writes the same bytes at `at`. */
+  /** Writes the bytes of `statBytes` at `at`. */
   copyStat(row: number, into: DataView, at: number): void
   value(row: number): ValueLocation
   aclId(row: number): bigint

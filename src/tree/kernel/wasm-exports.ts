@@ -1,7 +1,7 @@
 type Global<T> = { readonly value: T }
 type Call = (...args: number[]) => number
 
-/** What assembly/index.ts exports. */
+/** The exports of assembly/index.ts. */
 export interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer }
   readonly stopKind: Global<number>

@@ -40,7 +40,7 @@ function wrap(kernel: Exports): TreeKernel {
   let view = new DataView(buffer)
   let table = new Uint32Array(0)
   let bufferEnd = 0
-  /** Views of memory become empty when it grows. */
+  /** Recreates the views, which are detached when the memory grows. */
   const refresh = (): void => {
     if (table.length > 0) return
     buffer = kernel.memory.buffer

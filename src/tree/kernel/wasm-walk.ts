@@ -1,16 +1,16 @@
-/* The depth-first order of the rows in WebAssembly memory. Rows are addresses, so tables indexed by them replace sorting. */
+/* Orders the rows in WebAssembly memory depth-first. Rows are addresses, so address-indexed tables avoid a sort. */
 
 /** The size of a row without its name. Dividing a row's address by it gives a unique index. */
 const MIN_ROW_BYTES = 112
 
 /**
  * Lists the rows reachable from the root: parents before children, and siblings by descending row. `words` is the
- * memory, in which a row starts with the row of its parent. `rows` has all rows, and is overwritten.
+ * memory, in which each row starts with the address of its parent. `rows` contains all rows, and is overwritten.
  */
 export function walkRows(words: Uint32Array, heapEnd: number, rows: Uint32Array, root: number): Uint32Array {
   const indexOf = (row: number): number => (row / MIN_ROW_BYTES) >>> 0
   const firstChild = new Uint32Array(indexOf(heapEnd) + 1)
-  // Each entry first holds its own row. That sorts the rows, so that they are visited in the order of memory.
+  // Each entry initially holds its own row. This sorts the rows, so that they are visited in memory order.
   const nextSibling = new Uint32Array(firstChild.length)
   for (let i = 0; i < rows.length; i++) nextSibling[indexOf(rows[i]!)] = rows[i]!
   for (let index = 0; index < nextSibling.length; index++) {

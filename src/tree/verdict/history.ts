@@ -12,7 +12,7 @@ import { maxOf } from '../../support/bigint.ts'
 import { parentPath } from '../../support/znode-path.ts'
 
 export interface ZnodeState {
-  /** Null if only a later change of the znode could be read. */
+  /** Null if the creation is unknown because only a later change to the znode could be read. */
   readonly created: { readonly zxid: bigint; readonly timeMs: bigint } | null
   readonly mzxid: bigint
   readonly mtime: bigint
@@ -27,17 +27,17 @@ export interface ZnodeState {
   readonly acl?: string | undefined
 }
 
-/** A write that the other member lacks, or is not proven to have had. */
+/** A write that the other member lacks, or that it cannot be shown to have applied. */
 export interface LackingWrite {
   readonly path: string
   readonly zxid: bigint
 }
 
 export interface HistoryComparison {
-  /** True if the other member is past the zxid of a write but lacks it, or has another value for it. */
+  /** True if the other member is past the zxid of a write but lacks it, or has a different value for it. */
   readonly differs: boolean
   readonly lacking: readonly LackingWrite[]
-  /** The znodes that have another value or ACL on each member, although both have applied the same write. */
+  /** The znodes whose value or ACL differs between the members, although both have applied the same write. */
   readonly altered: readonly string[]
   /** Whether the trees share at least one write. */
   readonly isLinked: boolean
@@ -52,13 +52,13 @@ export interface HistoryOptions {
 }
 
 export interface HistoryTally {
-  /** Adds one path. Null: the member does not have it. Undefined: it exists, but may not be read. */
+  /** Adds one path. A state is null if the member lacks the znode, and undefined if the znode is unreadable. */
   add(path: string, own: ZnodeState | null, other: ZnodeState | null | undefined): void
   /** The znodes that the other member may have deleted. */
   readonly absent: ReadonlyMap<string, ZnodeState>
   /**
-   * `deletions` has the zxids at which the other member's log deletes absent znodes. With `diverged`, other evidence has
-   * shown that the histories differ, so only those deletions count.
+   * `deletions` maps absent znodes to the zxid of their deletion in the other member's log. If `diverged` is set, other
+   * evidence has shown that the histories differ, so only those deletions count.
    */
   result(deletions?: ReadonlyMap<string, bigint>, diverged?: boolean): HistoryComparison
 }
@@ -74,7 +74,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   const lastParents = new Map<string, bigint>()
   const sharedEpochs = new Set<bigint>()
   const absent = new Map<string, ZnodeState>()
-  /** The pzxid of znodes whose children have changed after `ownZxid`; null if it may not be read. */
+  /** The pzxid of znodes whose children have changed after `ownZxid`; null if the znode is unreadable. */
   const changedParents = new Map<string, bigint | null>()
   const newer: LackingWrite[] = []
   const newerChildren: LackingWrite[] = []
@@ -105,7 +105,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
       return
     }
     const hasOtherAcl = own.aversion === other.aversion && areUnequal(own.acl, other.acl)
-    // A stat does not show when an ACL was set, so in two epochs one of the two writes may be uncommitted.
+    // A stat does not record when the ACL was set. With members in different epochs, one write may be uncommitted.
     const isConflictingAcl = hasOtherAcl && own.aversion > 0 && epochOf(ownZxid) !== epochOf(otherZxid)
     const isSameStat = isSameWrite && own.pzxid === other.pzxid && own.aversion === other.aversion
     if (!isSameZnode || !(isSameWrite || isOverwritten)) newer.push({ path, zxid: own.mzxid })
@@ -164,7 +164,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
         else if (!ephemeral) (mayBeDeleted(path) ? unproven : missing).push({ path, zxid })
         else if (!mayBeDeleted(path)) isStale ||= isPassed(zxid) && !mayBeDeletedInTail(path)
       }
-      // The creation of an absent child is reported for the child.
+      // An absent child is already reported itself, so its creation is not reported again for the parent.
       const creations = new Set([...absent.values()].map(({ created }) => created?.zxid))
       missing.push(...newerChildren.filter(({ zxid }) => !creations.has(zxid) && (exactPzxid || !isPassed(zxid))))
       const hasSkipped = missing.some(({ path, zxid }) => isSkipped(zxid) && !mayBeDeletedInTail(path))

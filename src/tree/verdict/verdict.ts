@@ -30,7 +30,7 @@ export interface MemberEvidence {
 
 export type EqualityVerdict = 'same' | 'different' | 'unknown'
 
-/** What the evidence shows about two members. */
+/** The verdict for one pair of members. */
 export interface PairVerdict {
   readonly a: string
   readonly b: string
@@ -58,7 +58,7 @@ export interface Examined {
 }
 
 export interface DataVerdict {
-  /** Same only if `examined` has every member, and covers the last transaction of each. */
+  /** The verdict is `same` only if `examined` includes every member and covers the last transaction of each. */
   readonly verdict: EqualityVerdict
   readonly examined: Examined
   /** Same: all members agree up to this zxid. Different: the lowest zxid among the differing pairs. Otherwise null. */
@@ -179,7 +179,7 @@ function isMajority(group: readonly string[], members: readonly MemberEvidence[]
   return 2 * voters.filter(({ name }) => group.includes(name)).length > voters.length
 }
 
-/** The group must be known to agree at or after the difference; otherwise only two members are being compared. */
+/** Requires the group to agree at or after the differing zxid. Otherwise it is only one member against another. */
 function differsFromGroup(name: string, group: readonly string[], byContent: readonly PairVerdict[]): boolean {
   const own = byContent.filter((pair) => involves(pair, name) && group.some((other) => involves(pair, other)))
   if (own.length === 0 || own.some(({ verdict }) => verdict === 'same')) return false

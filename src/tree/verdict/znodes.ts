@@ -84,8 +84,8 @@ export function hasExclusiveWrite(own: ZnodeVersion, other: ZnodeVersion | null)
 }
 
 /**
- * Whether a member that lacks the znode may have deleted it, which is a write too. `latest` is the last zxid at which it
- * can have done so. An ephemeral znode is deleted on every member when its session ends.
+ * Whether a member that lacks the znode may have deleted it, which also counts as a write. `latest` is the last zxid at
+ * which that could have happened. An ephemeral znode is deleted on every member when its session ends.
  */
 export function mayHaveDeleted(znode: Pick<ZnodeVersion, 'czxid' | 'ephemeral'>, latest: bigint | undefined): boolean {
   return znode.ephemeral !== true && (latest === undefined || latest > znode.czxid)

@@ -7,7 +7,7 @@ import type { TreeReads } from './reads.ts'
 
 /** The maximum number of operations in one multiRead. Larger batches are no faster. */
 export const BATCH_OPS = 500
-/** The intended size of a reply. A server builds each one in memory. */
+/** The target size of a reply. A server builds each reply in memory. */
 export const BATCH_BYTES = 512 << 10
 /** The sampling interval for the value sizes that are checked before a batch is requested. */
 const SAMPLE_EVERY = 100
@@ -18,7 +18,7 @@ const MANY_CHILDREN = 10_000
 /** Keeps a request far below jute.maxbuffer. */
 const REQUEST_CHARS = 64 << 10
 
-/** All paths are the real ones, including a chroot. */
+/** All paths are server paths, which include the chroot. */
 export interface BatchReader {
   stats(paths: readonly string[]): Promise<readonly (LazyStat | Absent)[]>
   children(paths: readonly string[]): Promise<readonly (readonly string[] | Absent)[]>
@@ -36,7 +36,7 @@ export function absentFor(error: unknown): Absent {
 }
 
 export function batchReader(session: TreeReads): BatchReader {
-  /** The mean size of the latest values. It accounts for scattered large ones, which samples miss. */
+  /** The mean size of recently read values. It accounts for scattered large values, which sampling misses. */
   let recentBytes = 0
   let offset = 0
 

@@ -7,7 +7,7 @@ import type { Visited, WalkParts } from './sorted-walk.ts'
 
 export interface ScanParts extends Pick<WalkParts, 'reader' | 'real'> {
   readonly walk: () => AsyncIterable<readonly Visited[]>
-  /** Null if ACLs are not wanted. */
+  /** Null if ACLs were not requested. */
   readonly aclOf: ((path: string) => Promise<bigint>) | null
   readonly unknownAcl: bigint
 }

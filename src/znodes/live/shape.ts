@@ -1,4 +1,4 @@
-/* Batched reads of a live tree for callers that choose the znodes: a pruned shape, and values by path. */
+/* Batched reads of selected znodes in a live tree: the shape of a pruned subtree, and values by path. */
 
 import { pipelined } from '../../support/pipelined.ts'
 import { baseName, childPath } from '../../support/znode-path.ts'

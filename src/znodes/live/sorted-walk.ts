@@ -34,12 +34,12 @@ export interface WalkParts {
   readonly limiter: RateLimiter
 }
 
-/** Children of one parent that are still to be read, or with `names: null`, a parent that is still to be listed. */
+/** Unread children of one parent or, if `names` is null, a parent that has not been listed yet. */
 interface Task {
   /** The first path that the task can produce, or a prefix of it. */
   readonly path: string
   readonly parent: Visited
-  /** Sorted. As a string, they are joined by slashes. */
+  /** The sorted child names, as an array or joined by slashes. */
   readonly names: readonly string[] | string | null
   readonly from: number
 }

@@ -40,7 +40,7 @@ export interface LiveTreeOptions {
   readonly rate?: number | undefined
 }
 
-/** Runs `work` on the tree of a new session. Throws `usage` for an invalid path, and as withLiveSession does. */
+/** Runs `work` on the tree of a new session. Throws `usage` for an invalid path, and the errors of withLiveSession. */
 export async function withLiveTree<T>(
   options: LiveOptions,
   context: LiveContext,

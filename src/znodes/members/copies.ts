@@ -16,7 +16,7 @@ import type { ZnodeCopy, ZnodeVersion } from '../../tree/verdict/znodes.ts'
 /** `existence` covers the creation: czxid, ctime and the ephemeral owner. */
 export type ZnodePart = 'existence' | 'data' | 'acl' | 'children'
 
-/** One znode in the order of the members. Undefined stands for a member that could not be read. */
+/** One read of a znode from each member, in member order. Undefined means that the member could not be read. */
 export type Round = readonly (LiveZnode | undefined)[]
 
 export interface ConfirmedDifference {
@@ -29,7 +29,7 @@ const READ = 1
 
 export const checksumOf = (data: Uint8Array): string => createHash('sha256').update(data).digest('hex')
 
-/** The fast test of a first round. A znode that fails it must be read again before it counts as different. */
+/** A quick check for the first round. A znode that fails it must be read again before it counts as different. */
 export function looksEqual(round: Round): boolean {
   const first = round.find((znode) => znode !== undefined)
   return round.every((znode) => znode === first || znode === undefined || isEqual(first!, znode))
@@ -72,7 +72,7 @@ export const isOpaque = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
 export const faultyIn = (rounds: readonly Round[]): readonly number[] =>
   [...rounds[0]!.keys()].filter((i) => rounds.every((round) => round[i]?.fault !== undefined))
 
-/** Returns null if no difference is proven. `comparePzxid` is false for releases that can lose it in a restart. */
+/** Returns null unless a difference is confirmed. `comparePzxid` is false if a restart can lose the pzxid. */
 export function confirmDifference(
   path: string,
   rounds: readonly [Round, Round, Round],
@@ -100,7 +100,7 @@ export function confirmDifference(
     (part) => differs(part) || (part === 'acl' && isServedElsewhere),
   )
   if (parts.length === 0) return null
-  // Otherwise a member may deny the znode because it sees another identity or address of this client.
+  // Unless the znode is public, a member may deny access because it sees this client under another identity or address.
   const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
   const copies = second.map((znode, i): ZnodeCopy => {
     if (faulty.includes(i)) return opaque('fault')

@@ -45,7 +45,7 @@ export interface DifferingZnode {
 /** The znodes for which one member has a write that another member lacks. */
 export interface Exclusive {
   readonly znodes: Tally<string>
-  /** The deepest znode that contains them all. */
+  /** The deepest znode whose subtree contains all of `znodes`. */
   root: string
 }
 

@@ -24,7 +24,7 @@ const UNDECIDED = 'it is unknown which member is right'
 
 export const treesCommand = ({ flags }: Target): string => `zkops ensemble divergence --trees${flags}`
 
-/** Differences come first. */
+/** Lists differences before inconclusive results. */
 export function dataFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
   const { verdict } = comparison
   const differences = verdict.verdict === 'different' ? differenceFindings(comparison, target) : []
@@ -142,7 +142,7 @@ function proofOf(comparison: MemberComparison, name?: string): Proof {
   return countsProof(comparison) ?? { code: 'divergence.mismatches', text, zxid }
 }
 
-/** The first zxid at which members of one release line have different digests; with `name`, that member is one of them. */
+/** The first zxid at which members of one release line have different digests. If given, `name` must be one of them. */
 export function firstDigestDifference(evidence: readonly MemberEvidence[], name?: string): DigestDifference | null {
   const zxids = [...new Set(evidence.flatMap(({ digests }) => [...(digests?.keys() ?? [])]))].sort(ascending)
   for (const zxid of zxids) {

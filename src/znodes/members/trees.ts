@@ -17,22 +17,22 @@ import { attempt, catchUp, type MemberReader, type ReaderOptions, type ReadFailu
 export interface TreeScope {
   /** The path on the servers. */
   readonly path: string
-  /** Compares only the znode at `path` and its first children. */
+  /** Compares only the znode at `path` and its direct children, if there are few. */
   readonly shallow?: boolean
-  /** Znodes per second and member. */
+  /** The maximum number of znodes to read per second from each member. */
   readonly rate?: number | undefined
   readonly progress?: Progress
 }
 
 export interface TreeComparison extends Pick<Differences, 'exclusive'> {
   readonly path: string
-  /** Its `complete` refers to the subtree at `path`. */
+  /** `evidence.complete` applies only to the subtree at `path`. */
   readonly evidence: TreeEvidence
   readonly znodes: number
   readonly differing: Differences['znodes']
   /** Znodes whose value, ACL hashes or children are hidden. */
   readonly unreadable: Tally<string>
-  /** The znodes that a member fails to serve, by member. Its znodes below them are not compared. */
+  /** The znodes that each member fails to serve. Their descendants on that member are not compared. */
   readonly unservable: ReadonlyMap<string, Tally<string>>
   readonly failures: ReadFailures
 }
@@ -62,7 +62,7 @@ export function compareTrees(
 ): Promise<TreeComparison> {
   const failures: ReadFailures = new Map()
   return withReaders(members, options, failures, async (readers) => {
-    // The first sync only shows each member's zxid.
+    // The first sync serves only to learn each member's zxid.
     await catchUp(readers, failures)
     const zxid = await catchUp(readers, failures)
     const sources = readers
@@ -95,7 +95,7 @@ async function compare(
   const unservable = new Map<string, Tally<string>>()
   let isPartial = false
   let znodes = 0
-  // Before 3.6, replaying a log over a fuzzy snapshot can leave a healthy member with another pzxid (ZOOKEEPER-3125).
+  // Before 3.6, replay over a fuzzy snapshot can leave a healthy member with a different pzxid (ZOOKEEPER-3125).
   const comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
 
   async function* suspects(): AsyncGenerator<Suspect> {

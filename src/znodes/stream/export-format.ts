@@ -24,7 +24,7 @@ export interface ExportHeader {
   readonly chroot: string | null
   /** The ensemble or directory that was read. */
   readonly source: string
-  /** The state of a data directory. Null for a running ensemble, which is not read at one point in time. */
+  /** The zxid of an offline tree. Null for a running ensemble, which is not read at a single point in time. */
   readonly zxid: string | null
   readonly exportedAt: string
 }

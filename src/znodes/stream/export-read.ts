@@ -18,7 +18,7 @@ export interface ExportFile {
   readonly header: ExportHeader
   /** Can be iterated once. It throws `input.export` before it ends if any part of the file is invalid. */
   readonly records: AsyncIterable<ZnodeRecord>
-  /** After the last record: whether counters were derived from a file from which znodes have been removed. */
+  /** Valid after the last record. True if counters were derived from a file that has had znodes removed. */
   hasLowCounters(): boolean
 }
 
@@ -105,7 +105,7 @@ function contentOf(line: Buffer): Buffer {
   return line.subarray(line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? 3 : 0, end)
 }
 
-/** Yields the header, then batches of records, then a mark if an edited file has fewer znodes than its trailer says. */
+/** Yields the header, batches of records, and a marker if an edited file has fewer znodes than its trailer says. */
 async function* readExport(
   file: string,
   { edited, signal }: ReadExportOptions,

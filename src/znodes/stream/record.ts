@@ -5,7 +5,7 @@ import type { SavedCounter } from '../../change/znodes/sequence.ts'
 import type { NodeKind } from '../../formats/snapshot/owner.ts'
 import type { Stat } from '../../tree/kernel/tree-kernel.ts'
 
-/** As a client sees it. */
+/** The stat as clients see it. */
 export interface RecordStat extends Stat {
   readonly numChildren: number
 }
@@ -14,17 +14,17 @@ export interface ZnodeRecord {
   readonly path: string
   readonly type: NodeKind
   readonly ttlMs?: number | undefined
-  /** Undefined if the value is redacted or may not be read. */
+  /** Undefined if the value is redacted or unreadable. */
   readonly data: Uint8Array | null | undefined
   /** The size of a redacted value. */
   readonly redactedBytes?: number | undefined
-  /** Undefined if it may not be read. */
+  /** Undefined if the ACL is unreadable. */
   readonly acl: readonly Acl[] | undefined
-  /** The children may not be listed. */
+  /** True if permission to list the children is denied. */
   readonly unreadable?: boolean | undefined
   readonly stat?: RecordStat | undefined
   readonly counter?: SavedCounter | undefined
-  /** The data version. An export file is read without the rest of the stat. */
+  /** The data version. It is separate from `stat`, which is not loaded from export files. */
   readonly version?: number | undefined
 }
 

@@ -2,8 +2,8 @@
  * Stores ACLs like ReferenceCountedACLCache: ids are assigned from 1 in order of first use, each list has a reference
  * count, and an unused list is dropped without reusing its id.
  *
- * An entry (40 bytes) stays as long as znodes point at it. A znode may refer to an id without a list, because a fuzzy
- * snapshot writes the lists first. A later transaction may assign that id to another list, which the znode then has.
+ * An entry (40 bytes) is kept while znodes point to it. A znode may refer to an id without a list, because a fuzzy
+ * snapshot writes the lists first. If a later transaction assigns that id to another list, the znode gets that list.
  * Lists are stored and compared as bytes: the count, then perms, scheme and id of each element.
  */
 import { give, take } from './heap'
@@ -145,7 +145,7 @@ export function aclMissing(entry: u32): bool {
   return entry != 0 && load<u32>(entry + LIST) == 0
 }
 
-/** Adds an ACL of a snapshot (ReferenceCountedACLCache.deserialize). Of two equal lists, lookups find the later. */
+/** Adds an ACL from a snapshot (ReferenceCountedACLCache.deserialize). If two are equal, lookups find the later. */
 export function addAcl(id: i64, at: u32, length: u32): void {
   const entry = aclOfId(id)
   if (entry == 0) return
@@ -211,7 +211,7 @@ export function convertAcl(at: u32, length: u32): u32 {
   return entry
 }
 
-/** addUsage of a loaded znode: an id without a list is not counted. */
+/** Mirrors addUsage for a loaded znode. An id without a list is not counted. */
 export function useAcl(entry: u32): void {
   if (entry != 0 && load<u32>(entry + LIST) != 0) store<i32>(entry + REFS, load<i32>(entry + REFS) + 1)
 }
@@ -221,7 +221,7 @@ export function keepAclId(entry: u32): void {
   if (entry != 0 && load<i64>(entry + ID) > lastId) lastId = load<i64>(entry + ID)
 }
 
-/** removeUsage. */
+/** Mirrors removeUsage. */
 export function releaseAcl(entry: u32): void {
   if (entry == 0 || load<u32>(entry + LIST) == 0) return
   const refs = load<i32>(entry + REFS) - 1
@@ -240,7 +240,7 @@ export function leaveAcl(entry: u32): void {
   drop(entry)
 }
 
-/** purgeUnused, after a load. */
+/** Mirrors purgeUnused, which runs after a snapshot is loaded. */
 export function purgeAcls(): void {
   for (let i: u32 = 0; i < buckets; i++) {
     let entry = load<u32>(byId + (i << 2))

@@ -95,7 +95,7 @@ export function give(at: u32, bytes: u32): void {
   store<u32>(slot, at)
 }
 
-/** Copies names and paths between disjoint blocks. memory.copy leaves WebAssembly, which costs more than the copy. */
+/** Copies names and paths between disjoint blocks. memory.copy is a runtime call, which costs more than the copy. */
 export function copyShort(to: u32, from: u32, length: u32): void {
   if (length < 8) {
     for (let i: u32 = 0; i < length; i++) store<u8>(to + i, load<u8>(from + i))

@@ -5,9 +5,9 @@
  *   slot = hash1:4 row:4                                            row 0: empty
  *
  *   name      bits 0..28 its length, 29 NOT_ASCII (anywhere in the path), 30 EXCLUDED (below /zookeeper/), 31 GHOST
- *   length    of the value; -1 is null. The value stays in its file: `offset` and bits 0..7 of `location` are the
+ *   length    size of the value; -1 is null. The value stays in its file: `offset` and bits 0..7 of `location` are the
  *             position, bits 8..31 of `location` the number of the file
- *   state     CRC-32 register after path and value, so that a changed stat costs 60 bytes
+ *   state     CRC-32 register after path and value, so that a stat change rehashes only 60 bytes
  *   digest    the znode's part of the tree digest; 0 when EXCLUDED
  *   refs      rows that have this one as parent
  *   next, previous  the list of its session's ephemerals

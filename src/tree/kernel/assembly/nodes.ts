@@ -18,7 +18,7 @@ export const NODE_EXISTS: u32 = 2
 /** The operation is undecodable or has an invalid path. */
 export const BAD: u32 = 3
 
-/** Bits of the rules; ../../rules.ts has the same list. */
+/** The rule flags. ../../rules.ts has the same values. */
 const CVERSION_UP: u32 = 1
 const PARENT_FIRST: u32 = 2
 const EXISTS_BY_PATH: u32 = 4
@@ -33,7 +33,7 @@ export const OWN_LIST_IDS: u32 = 1024
 
 export let rules: u32 = 0
 
-/** The zxid of the first transaction on which a server that looks up ACLs fails; 0 for none. */
+/** The zxid of the first transaction that would fail on a server that looks up ACLs, or 0 if there is none. */
 export let listMissingAt: i64 = 0
 
 /** File offset of address 0, and the file's number. */
@@ -141,7 +141,7 @@ function setCversion(parent: u32, cversion: i32): void {
   store<i64>(parent + PZXID, rawZxid)
 }
 
-/** DataTree.deleteNode of the path that was read. */
+/** DataTree.deleteNode for the current path operand. */
 export function deleteNode(): u32 {
   const name = nameStart()
   if (name == 0) return BAD

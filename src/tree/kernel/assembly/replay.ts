@@ -22,7 +22,7 @@ const AHEAD: u32 = 64
 let start: i64 = 0
 let started: bool = false
 let matching: bool = true
-/** The zxid of the snapshot's digest until it is reached; 0 once digests are compared. */
+/** The zxid of the snapshot's digest while the replay is waiting for it; 0 once digests are being compared. */
 let awaited: i64 = 0
 let awaitedDigest: u64 = 0
 

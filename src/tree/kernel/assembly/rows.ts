@@ -39,7 +39,7 @@ export let ephemeralNodes: u32 = 0
 export let containerNodes: u32 = 0
 export let ttlNodes: u32 = 0
 export let notAsciiNodes: u32 = 0
-/** Bytes of all values; UTF-16 units of all paths. */
+/** The total size of all values in bytes, and of all paths in UTF-16 code units. */
 export let valueBytes: u64 = 0
 export let pathUnits: u64 = 0
 /** Sum of the rows' digests. */
@@ -213,7 +213,7 @@ export function listMissing(row: u32): bool {
 
 /**
  * Computes the tree digest with paths encoded in another charset. With `keep`, the rows are updated too. Values are not
- * needed, because only the difference between the CRC registers of the old and new path is carried across them.
+ * read: the XOR of the old and new path CRC registers is advanced by the length of the value.
  */
 export function digestIn(set: u32, keep: bool): u64 {
   let sum = treeDigest
