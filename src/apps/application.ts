@@ -10,7 +10,7 @@ import type { Report } from './report.ts'
 import type { Survey } from './survey.ts'
 import { bytesOf, type Value, type ValueReader } from './values.ts'
 
-/** An application that was recognized by its shape. */
+/** An application that was recognized by the layout of its znodes. */
 export interface Application {
   /** Usually the name of its subcommand. Some kinds have no subcommand, and `bookkeeper` is shown by `pulsar`. */
   readonly kind: string
@@ -92,7 +92,7 @@ export async function ageAt(path: string, { stat, nowMs }: Context): Promise<num
   return since === null || nowMs === null ? null : Math.max(0, nowMs - since.getTime())
 }
 
-/** Null for 0 and for a time that a Date cannot hold. */
+/** Returns null for 0 and for a time outside the range of Date. */
 export function dateOf(timeMs: bigint | number | null | undefined): Date | null {
   const date = new Date(Number(timeMs ?? 0))
   return date.getTime() > 0 ? date : null
@@ -131,7 +131,7 @@ export interface Format<T> {
   parse(bytes: Uint8Array): T | null
 }
 
-/** Undefined if the znode does not exist. Null, with a finding, if it is unreadable or has another format. */
+/** Returns undefined if the znode does not exist. Reports an unreadable or malformed value and returns null. */
 export function parseValue<T>(report: Report, path: string, value: Value, format: Format<T>): T | null | undefined {
   if (value === 'missing') return undefined
   if (value === 'unreadable') {

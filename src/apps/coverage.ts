@@ -19,7 +19,7 @@ export function covered(names: string): Coverage {
 /** The size of `{}`, which applications write for an empty value. */
 const EMPTY_BYTES = 2
 
-/** Returns the relative paths of the children that are neither covered nor empty. Nothing is allocated for the others. */
+/** Returns the relative paths of the children that are neither covered nor empty. Allocates only for those. */
 export function uncoveredIn(coverage: Coverage): (directory: TreeNode) => string[] {
   const byLength: { readonly name: string; readonly below: ((directory: TreeNode) => string[]) | undefined }[][] = []
   for (const [name, entry] of Object.entries(coverage)) {

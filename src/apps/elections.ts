@@ -96,7 +96,7 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
   }
 }
 
-/** Without a master, `workers` could be any group, so it needs a `tasks` or `assign` sibling, or an explicit path. */
+/** `workers` is a common name, so without a master this requires a `tasks` or `assign` sibling, or an explicit path. */
 function masterWorker(directory: TreeNode, isNamed: boolean): Inspectable<Election> | undefined {
   const [master, group] = [directory.child('master'), directory.child('workers')]
   if (group === undefined || (master !== undefined && master.session === null && !master.unreadable)) return undefined

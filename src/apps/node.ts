@@ -45,7 +45,7 @@ export class TreeNode {
     return this.subtree.shape.znode(this.number)
   }
 
-  /** The number of children ever created. Null if `znode` is. */
+  /** The number of children ever created. Null if `znode` is null. */
   get creates(): number | null {
     return this.subtree.shape.creates(this.number)
   }
@@ -119,7 +119,7 @@ export class TreeNode {
     return number === undefined ? undefined : new TreeNode(this.subtree, number)
   }
 
-  /** The children with these names that exist. */
+  /** Returns the children with these names, omitting any that do not exist. */
   childrenNamed(names: readonly string[]): TreeNode[] {
     return names.flatMap((name) => this.child(name) ?? [])
   }

@@ -3,7 +3,7 @@ import type { Application } from './application.ts'
 import { unknownWaitQueue } from './elections.ts'
 import type { Marker, Survey } from './survey.ts'
 
-/** Their internal locks, elections and queues are not listed separately. */
+/** Finds products without a module. Their internal locks, elections and queues are not listed separately. */
 export function findProducts(survey: Survey): readonly Application[] {
   const store = (kind: string, type: string, marker: Marker, child: string): readonly Application[] =>
     [...survey.named(marker), ...(survey.root.name === marker ? [survey.root] : [])]

@@ -72,7 +72,7 @@ export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.toSorted(bySeverity)
 }
 
-/** The first names of a list, for a message. */
+/** Formats the first few names of a list for a message. */
 export function firstOf(names: readonly string[]): string {
   return names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '')
 }

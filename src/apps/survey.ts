@@ -1,6 +1,6 @@
 /*
- * One pass over a subtree that collects the directories in which an application may be. It tests bytes and creates no
- * object for other znodes, so that a large tree without applications costs little more than loading it.
+ * Collects the directories that may contain an application, in one pass over a subtree. It compares raw bytes and
+ * allocates nothing for other znodes, so that a large tree without applications costs little more than loading it.
  */
 import { nodeKind } from '../formats/snapshot/owner.ts'
 import { baseName, childPath, parentPath } from '../support/znode-path.ts'
@@ -76,7 +76,7 @@ const STATE = Buffer.from('state')
 const MARKERS_BY_LENGTH: (readonly [Marker, Uint8Array])[][] = []
 for (const marker of MARKERS) (MARKERS_BY_LENGTH[marker.length] ??= []).push([marker, Buffer.from(marker)])
 
-/** `skip` names the subtrees that a live survey need not read. */
+/** `skip` selects the subtrees that a live survey need not read. */
 export async function surveyTree(source: TreeSource, root: string, skip: Skip): Promise<Survey | 'missing'> {
   const shape = await source.shape(root, skip)
   if (shape === 'missing') return shape
@@ -188,7 +188,7 @@ function isNamed(name: Uint8Array, expected: Uint8Array): boolean {
   return name.length === expected.length && startsWith(name, expected)
 }
 
-/** 32 hexadecimal digits are followed by two underscores. */
+/** Matches the prefix of a kazoo name: 32 hexadecimal digits followed by two underscores. */
 function isKazooName(name: Uint8Array): boolean {
   return name.length >= 50 && name[32] === 0x5f && name[33] === 0x5f
 }

@@ -1,4 +1,4 @@
-/* The content of a repository according to its manifests. Loading it needs no identity. */
+/* The content of a repository according to its manifests. Loading it needs no decryption key. */
 import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'
 import { isCode, type ZkopsError } from '../support/errors.ts'
@@ -40,7 +40,7 @@ export const timelineKey = (id: number): string => `timelines/${id}/timeline.jso
 
 export class Catalog {
   readonly repository: Repository
-  /** The manifests that were read or written, without those that an index replaces. */
+  /** The manifests that were read or written, except those replaced by an index. */
   readonly manifests = new Map<string, Manifest>()
   /** Documents that cannot be read, by key. */
   readonly damaged = new Map<string, ZkopsError>()
@@ -239,7 +239,7 @@ export class Catalog {
     }
   }
 
-  /** Ids are consecutive. A timeline whose document is lost stays restorable, because the manifests name it. */
+  /** Ids are consecutive. A timeline whose document is lost stays restorable, because the manifests refer to it. */
   async #loadTimelines(): Promise<void> {
     let highest = 0
     for (const { snapshots, logs, states } of this.manifests.values()) {

@@ -1,4 +1,4 @@
-/* Turns the blocks of data objects into gzip members. */
+/* Compresses the blocks of data objects into gzip members. */
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 

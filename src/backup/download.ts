@@ -13,7 +13,7 @@ const CHUNK_BYTES = 1 << 20
 /** The checksum and length before the payload, and the end mark after it. */
 export const RECORD_OVERHEAD = 13
 
-/** The stored bytes. Throws `input.damaged-object` at the end if they do not match. */
+/** Yields the stored bytes. Throws `input.damaged-object` at the end if their size or hash is wrong. */
 async function* storedBytes(
   repository: Repository,
   object: StoredObject,
@@ -34,7 +34,7 @@ async function* storedBytes(
   if (hash.digest('hex') !== object.sha256) throw damagedObject(file, 'SHA-256 mismatch')
 }
 
-/** Needs no identity. Throws `input.damaged-object`. */
+/** Verifies the size and hash, which needs no decryption key. Throws `input.damaged-object`. */
 export async function checkObject(repository: Repository, object: StoredObject, signal: AbortSignal): Promise<void> {
   for await (const _ of storedBytes(repository, object, signal));
 }

@@ -30,7 +30,7 @@ export async function encryptor(recipients: readonly string[]): Promise<Transfor
   }
 }
 
-/** Throws `usage` unless zkops can decrypt for one of the recipients. The keys of the others need an age plugin. */
+/** Throws `usage` if every recipient requires an age plugin, because zkops could then not decrypt the backups. */
 export function requireDecryptable(recipients: readonly string[]): void {
   if (recipients.length === 0 || recipients.some((recipient) => /^age1(pq1)?[^1]+$/.test(recipient))) return
   throw new ZkopsError('usage', 'zkops cannot decrypt for any of the recipients: their identities need an age plugin', {

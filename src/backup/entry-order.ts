@@ -1,4 +1,4 @@
-/* Sorts and deduplicates the entries of a timeline without an object for each, because there can be a million. */
+/* Sorts and deduplicates timeline entries without per-entry allocations, because there can be a million. */
 import { type LogEntry, lastZxidOf, type SnapshotEntry } from './format.ts'
 
 /** Returns the indexes below `count`, sorted by zxid. The sort is stable. */

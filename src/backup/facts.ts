@@ -25,7 +25,7 @@ export function mergeFacts(manifests: Iterable<Partial<Facts>>): Facts {
   }
 }
 
-/** Keeps one item per name, chosen by `isBetter`. */
+/** Keeps one item per key, chosen by `isBetter`. */
 function best<T>(items: readonly T[], nameOf: (item: T) => string, isBetter: (a: T, b: T) => boolean): T[] {
   const kept = new Map<string, T>()
   for (const item of items) {

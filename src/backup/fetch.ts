@@ -157,7 +157,7 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
   })
 }
 
-/** After this many damaged objects, one listing of the store is faster than another attempt for each missing one. */
+/** After this many damaged objects, listing the store once is faster than retrying for each missing object. */
 const LIST_AFTER_ERRORS = 3
 
 /** Retries `work`, excluding each object found to be damaged, until it succeeds or requires a damaged object. */

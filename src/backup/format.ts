@@ -46,7 +46,7 @@ export interface TimelineDocument {
 export interface StoredObject {
   readonly timeline: number
   readonly key: string
-  /** The size and hash are those of the stored bytes, so checking them needs no identity. */
+  /** The size and hash refer to the stored bytes, so they can be checked without a decryption key. */
   readonly size: number
   readonly sha256: string
   readonly rawBytes: number
@@ -73,9 +73,9 @@ export interface SnapshotEntry extends StoredObject {
   readonly endZxid: bigint
   /** Whether the snapshot equals the tree at `endZxid` without replaying any log. */
   readonly exact: boolean
-  /** The latest time in any stat. */
+  /** The latest timestamp in any znode's stat. */
   readonly timeMs: number
-  /** When the file was written. Deletions leave no time in a stat, so this bounds the time of the last transaction. */
+  /** When the file was written. Deletions leave no timestamp, so this bounds the time of the last transaction. */
   readonly writtenMs: number
   readonly znodes: number
   readonly tree: string
@@ -106,9 +106,9 @@ export interface EpochLink {
   readonly timeline: number
   readonly epoch: number
   readonly afterZxid: bigint
-  /** False if it is inferred from a member that has joined the epoch but logged nothing in it. */
+  /** False if the link is inferred from a member that has joined the epoch but logged nothing in it. */
   readonly firm: boolean
-  /** A time at which the epoch already existed, by the clock of the writer or of the member. */
+  /** A time at which the epoch already existed, according to the clock of the writer or of the member. */
   readonly seenMs?: number
 }
 
@@ -133,7 +133,7 @@ export interface Position {
   /** The epoch that the member had joined. */
   readonly epoch: number
   readonly zxid: bigint
-  /** The time and hash of the record at `zxid`. Absent if the member had only a snapshot of it. */
+  /** The time and hash of the record at `zxid`. Absent if the member had that transaction only in a snapshot. */
   readonly timeMs?: number | undefined
   readonly hash?: string | undefined
   /** The member had new transactions although the timeline was already ahead of it. */

@@ -52,7 +52,7 @@ export class History {
   /** The last stored zxid of the history, whether or not it is restorable. Undefined if nothing is stored. */
   readonly headZxid: bigint | undefined
   readonly #confirmed = new Map<bigint, bigint>()
-  /** For each piece, the last zxid that follows it without a gap. */
+  /** For each piece, the last zxid that is reachable from it without a gap. */
   readonly #runEnds: bigint[]
 
   constructor(content: TimelineContent, { without = new Set(), undecided = false }: HistoryOptions = {}) {
@@ -148,7 +148,7 @@ export class History {
     return this.bases.findLast(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
   }
 
-  /** The time of a transaction, as far as the metadata shows it. Inside a log, it is the closest earlier known time. */
+  /** The time of a transaction according to the metadata. Inside a log, this is the closest earlier known time. */
   timeOf(zxid: bigint): number | null {
     const times = this.snapshots.filter(({ endZxid }) => endZxid <= zxid).map(({ timeMs }) => timeMs)
     const index = this.#indexAfter(zxid)

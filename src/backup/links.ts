@@ -62,7 +62,7 @@ export function confirmationsOf({ snapshots, logs, links, positions }: TimelineC
   return [...new Set(zxids)]
 }
 
-/** The copies of one member have the same myid, and count once. */
+/** Copies of a member's data have the same myid, and count as one member. */
 export const memberOf = ({ id, source }: Pick<Position, 'id' | 'source'>): number | string => id ?? source
 
 /** The zxids that at least half of the voters have logged in their epoch. Such a set intersects every quorum. */
@@ -75,7 +75,7 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
   })
 }
 
-/** Equal for links of one timeline that make the same claim. */
+/** Returns a key that is equal for equivalent links of one timeline. */
 export function linkName({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>): string {
   return `${epoch} ${afterZxid} ${firm}`
 }

@@ -15,7 +15,7 @@ export function endOf(catalog: Catalog, timeline: number): bigint {
   return snapshots.reduce((highest, { endZxid }) => maxOf(highest, endZxid), logged)
 }
 
-/** The successions whose timelines have not grown since. */
+/** The successions whose superseded timeline has not grown since they were recorded. */
 export function validSuccessions(catalog: Catalog): Succession[] {
   const all = [...legacySuccessions(catalog), ...catalog.facts.successions]
   return all.filter(({ timeline, zxid }) => endOf(catalog, timeline) <= zxid)
@@ -31,8 +31,8 @@ export function liveTimelines(catalog: Catalog): number[] {
 }
 
 /**
- * Names the members that have reached the end of each timeline, for example `1 (zk1:/data) and 2 (test:/data)`. A clone can
- * have the same names as its original, so the last transactions are added if the names do not differ.
+ * Lists the members that have reached the end of each timeline, for example `1 (zk1:/data) and 2 (test:/data)`.
+ * A clone can have the same member names as its original, in which case the last transactions are added.
  */
 export function timelinesText(catalog: Catalog, ids: readonly number[]): string {
   const sources = ids.map((id) => {

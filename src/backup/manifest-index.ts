@@ -4,7 +4,7 @@ import { mergeFacts } from './facts.ts'
 
 const MANIFESTS_PER_INDEX = 128
 
-/** Does nothing until there are enough manifests of that kind, not counting the `skipNewest` latest ones. */
+/** Does nothing until there are enough manifests of `kind`, not counting the `skipNewest` latest ones. */
 export async function writeIndex(catalog: Catalog, kind: 'archive' | 'create', skipNewest = 0): Promise<void> {
   const small = [...catalog.manifests].filter(([key]) => key.endsWith(`.${kind}.json`))
   const count = Math.min(small.length - skipNewest, 8 * MANIFESTS_PER_INDEX)

@@ -1,6 +1,6 @@
 /*
- * The manifest keys that were seen, and which of them an index replaces. Every pass of an archiver adds a key, and they
- * stay until `backup expire` runs, so these are stored in 16 bytes each.
+ * Tracks the manifest keys that were seen, and which of them an index replaces. Every archiver pass adds a key that
+ * remains until `backup expire` runs, so each key is packed into 16 bytes.
  */
 
 const ARCHIVE_KEY = /^manifests\/(\d{8})T(\d{9})Z-([0-9a-f]{8})([0-9a-f]{8})\.archive\.json$/
@@ -65,7 +65,7 @@ function parse(key: string): boolean {
   return true
 }
 
-/** The offset of the slot that has the words at `from`, or of the free slot for them. */
+/** Returns the offset of the slot that holds the key at `from` in `words`, or of the free slot for that key. */
 function find(slots: Uint32Array, words: Uint32Array, from: number): number {
   const mask = slots.length - WORDS
   const hash = Math.imul(words[from + 1]! ^ words[from + 2]! ^ words[from + 3]!, 0x9e3779b1)
@@ -77,7 +77,7 @@ function find(slots: Uint32Array, words: Uint32Array, from: number): number {
   }
 }
 
-/** Returns false if the words were there already. */
+/** Returns false if the key is already in the table. */
 function insert(slots: Uint32Array, words: Uint32Array, from: number): boolean {
   const at = find(slots, words, from)
   if (slots[at] !== 0) return false

@@ -7,7 +7,7 @@ import { logOrder, orderByZxid } from './entry-order.ts'
 import type { LogEntry, Mark, Position, SnapshotEntry } from './format.ts'
 import type { TimelineContent } from './links.ts'
 
-/** `fits` means that the zxid is inside a stored log, and the time is within the times of that log. */
+/** `fits` means that the zxid is inside a stored log, and the timestamp is within that log's time range. */
 type Verdict = 'same' | 'fits' | 'different' | 'unknown'
 
 export const marksOf = (entry: LogEntry | SnapshotEntry): readonly Mark[] =>

@@ -1,6 +1,6 @@
 /*
- * Log entries in 104 bytes each. Three archivers publish 50,000 entries a day, and parsed JSON takes 600 bytes for one.
- * The fields are getters, so a packed entry must not be copied with the spread syntax.
+ * Packs log entries into 104 bytes each. Three archivers publish 50,000 entries a day, and a parsed JSON entry takes
+ * 600 bytes. The fields are getters, so a packed entry must not be copied with the spread syntax.
  */
 import type { LogEntry, Mark } from './format.ts'
 
@@ -161,7 +161,7 @@ export class LogPacker {
   /** Recent rows by their random id. The indexes that several archivers write at about the same time share entries. */
   readonly #recent: (PackedLog | undefined)[] = new Array(RECENT_ROWS)
 
-  /** Returns an entry with the same values. One that does not fit a row is returned as it is. */
+  /** Returns a packed entry with the same values. An entry that does not fit in a row is returned unchanged. */
   pack(entry: LogEntry): LogEntry {
     if (this.#page === undefined || this.#at === PAGE_BYTES) {
       const bytes = Buffer.alloc(PAGE_BYTES)

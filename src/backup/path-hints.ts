@@ -1,4 +1,4 @@
-/* A command that takes a repository as a path may lack the flags of the backup commands, so its hints name the path. */
+/* Rewrites hints for commands that take a repository as a path, and may lack the flags of the backup commands. */
 import { ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import { quoted } from '../support/shell-words.ts'

@@ -25,7 +25,7 @@ export function branchFindings(current: History, branch: Branch, zxid: bigint): 
   ]
 }
 
-/** Names the abandoned transactions since `sinceMs` that the logs of a branch do not contain. */
+/** Reports the abandoned transactions since `sinceMs` that the logs of a branch do not contain. */
 export function omittedFindings(catalog: Catalog, timeline: number, branch: Branch, sinceMs: number): Finding[] {
   const omitted = (what: string, flag: string): Finding =>
     backupFinding('backup.rolled-back', 'warning', `the ensemble was rolled back, and ${what} are not shown`, {
@@ -72,7 +72,7 @@ export async function endFindings(
   return [backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${next.id} to select those.` })]
 }
 
-/** Names the timelines that were written entirely between the selected transaction and the requested time. */
+/** Reports the timelines that were written entirely between the selected transaction and the requested time. */
 export async function skippedTimelineFindings(
   catalog: Catalog,
   timeline: number,

@@ -17,7 +17,7 @@ function failuresOf(marks: readonly ReplayMark[]): ReplayMark[] {
   return marks.filter((one) => one.failed && !marks.some((other) => !other.failed && passes(other, one)))
 }
 
-/** The ranges of a history, without the points after a failure that no later snapshot restores. */
+/** The restorable ranges of a history, excluding the points between a failed replay and the next usable snapshot. */
 export function rangesWithout(history: History, marks: readonly ReplayMark[]): readonly Span[] {
   const failures = failuresOf(marks)
   if (failures.length === 0) return history.ranges

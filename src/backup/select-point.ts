@@ -37,7 +37,7 @@ export function readingIn(catalog: Catalog, pointInTime: PointInTime): ResolvedP
     spans,
     exists: (zxid) => histories.some((one) => one.baseOf(zxid) !== undefined),
   })
-  // A Unix time has whole seconds, so the second in which the logs begin can precede their first transaction.
+  // A Unix time is in whole seconds, so the second in which the logs begin can precede their first transaction.
   const isFirstSecond =
     reading.pointInTime.timeMs === pointInTime.unixMs && (pointInTime.unixMs ?? Infinity) < (spans[0]?.firstMs ?? 0)
   return isFirstSecond ? { pointInTime: { beforeZxid: spans[0]!.firstZxid } } : reading

@@ -39,7 +39,7 @@ export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, given
   })
 }
 
-/** The other timelines that had the same history at that time, because they forked later. */
+/** The other timelines that had the same history at `timeMs`, because they forked later. */
 export function sharingTime(catalog: Catalog, timeline: number, timeMs: number): number[] {
   const timeOf = (id: number, zxid: bigint): number =>
     new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
@@ -120,7 +120,7 @@ export function periodOf(catalog: Catalog, timeline: TimelineDocument): { startM
   for (const entry of [...snapshots, ...logs]) {
     endMs = Math.max(endMs, 'last' in entry ? entry.maxMs : entry.timeMs)
     const own = marksOf(entry).filter((mark) => parent !== null && mark.zxid > (forkZxid ?? 0n) && !isInherited(mark))
-    // If the fork is inside a log, the next transaction may follow it at once.
+    // If the fork is inside a log, the next transaction may follow it immediately.
     const isForked = 'last' in entry && own.length === 1
     const forkMs = isForked ? Math.max(entry.minMs, inherited!.at(forkZxid ?? 0n)?.timeMs ?? 0) + 1 : Infinity
     startMs = Math.min(startMs, forkMs, ...own.map(({ timeMs }) => timeMs))

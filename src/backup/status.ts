@@ -16,9 +16,9 @@ export interface BackupStatus {
   readonly confirmedMs: number
   /** The member that was backed up. */
   readonly source: string
-  /** Whether a running server was detected on the data directory. False if its process is hidden, as from a sidecar. */
+  /** Whether a running server was detected on the data directory. False if its process is hidden, as in a sidecar. */
   readonly serverSeen: boolean
-  /** When a serving member is known to have had exactly this data. */
+  /** The time at which a serving member is known to have had exactly this data. */
   readonly servedMs?: number | undefined
   /** The timelines that the ensemble may be on. Absent in statuses of earlier releases. */
   readonly live?: readonly number[] | undefined
@@ -26,7 +26,7 @@ export interface BackupStatus {
   readonly failedZxid?: bigint | undefined
 }
 
-/** How many statuses are read. An ensemble has fewer archivers than this. */
+/** The maximum number of statuses to read. An ensemble has fewer archivers than this. */
 const MAX_STATUSES = 16
 
 export async function writeStatus({ store }: Repository, name: string, status: BackupStatus): Promise<void> {

@@ -22,8 +22,8 @@ export interface TimePosition {
 type Stamp = Pick<Mark, 'zxid' | 'timeMs'>
 
 /**
- * The position before the first later transaction. Times after `nowMs` are wrong, and are ignored. Without `repository`
- * no log is read, and the result may be earlier than the exact one.
+ * Returns the position before the first transaction after `timeMs`. Timestamps after `nowMs` are ignored as invalid.
+ * Without `repository`, no log is read and the result may be earlier than the exact position.
  */
 export async function positionAt(
   history: History,
@@ -60,7 +60,7 @@ export async function positionAt(
   return { zxid, certain: next === undefined ? isLast : history.follows(zxid, next), logged, next: later }
 }
 
-/** If the times are out of order around the position, returns another point that may be the last one before the time. */
+/** If timestamps are out of order around the position, returns another candidate for the last point before `timeMs`. */
 export async function ambiguousPosition(
   history: History,
   { zxid, logged, next }: TimePosition,
@@ -90,7 +90,7 @@ export async function ambiguousPosition(
   return atOrBefore ?? beforeStep
 }
 
-/** The last discarded or undecided transaction up to the time, unless the committed history has a later one by then. */
+/** The last discarded or undecided transaction up to `timeMs`, unless a committed one follows it by that time. */
 export async function discardedAt(
   content: TimelineContent,
   history: History,
@@ -137,7 +137,7 @@ export async function earliestTimeOf(
   if (piece === undefined) {
     const own = history.snapshots.filter(({ endZxid }) => endZxid === zxid).map(latestTimeOf)
     const next = history.between(zxid, history.reachFrom(zxid))[0]?.log.first.timeMs
-    // The empty tree has no time of its own.
+    // The empty tree has no timestamp.
     const bounds = [...own, next ?? 0].filter((bound) => bound > 0)
     return bounds.length === 0 ? null : Math.min(...bounds)
   }
@@ -154,7 +154,7 @@ export async function earliestTimeOf(
   }
 }
 
-/** The object is read to its end, where its hash is checked. */
+/** Always reads the object to its end, so that its hash is verified. */
 async function forEachStamp(
   repository: Repository,
   piece: Piece,

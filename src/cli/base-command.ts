@@ -23,7 +23,7 @@ import { type Terminal, terminalOf } from './terminal/terminal.ts'
 const DUPLICATE_SIGTERM_MS = 2000
 
 const LOG_LEVELS = ['error', 'warning', 'info'] as const
-/** Formats that have no escapes of their own for the control characters in data. */
+/** Output formats that do not escape control characters in data. */
 const RAW_FORMATS = ['csv', 'toolkit', 'prometheus']
 
 type OutputFlags = Readonly<{ 'log-level'?: Severity; verbose?: boolean; format?: string }>

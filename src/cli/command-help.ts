@@ -10,10 +10,10 @@ type FlagDescription = Pick<Flag, 'name' | 'summary' | 'helpGroup'>
 
 const SHARED: Readonly<Record<string, Partial<FlagDescription>>> = { ...LIVE, ...ZkopsCommand.baseFlags }
 export const SHARED_GROUPS = ['Connection', 'AdminServer', 'Global'] as const
-/** The examples precede a longer description, so that they begin on the first screen. */
+/** If the description is longer than this, the examples come first, so that they begin on the first screen. */
 const MAX_DESCRIPTION_LINES = 20
 const MAX_LABEL_WIDTH = 22
-/** The flags of a smaller group get no heading of their own. */
+/** Smaller flag groups get no heading of their own. */
 const MIN_GROUP_SIZE = 5
 /** Listed last. */
 const RARE_FLAGS = ['time-zone', 'jute-maxbuffer']
@@ -72,7 +72,7 @@ export class CommandPage extends CommandHelp {
     return Object.entries(sections).map(([header, rows]) => [header, this.rows(rows)])
   }
 
-  /** Names as many of the group's flags as fit in one line. */
+  /** Lists as many of the group's flags as fit on one line. */
   private groupLine(group: string): string[] {
     const names = [...new Set(['json', ...Object.keys(SHARED)])].filter((name) => {
       const flag = this.command.flags[name]
@@ -85,7 +85,7 @@ export class CommandPage extends CommandHelp {
     return first === undefined ? [] : [`${group}: ${first}${more === undefined ? '' : ' ...'} (zkops help flags)`]
   }
 
-  /** Two columns. A wide label gets a line of its own instead of narrowing every text. */
+  /** Formats two columns. A wide label gets its own line, so that it does not narrow the description column. */
   private rows(rows: readonly Row[]): string[] {
     const limit = Math.min(MAX_LABEL_WIDTH, this.opts.maxWidth / 3)
     const column = Math.max(2, ...rows.map(([label]) => label.length).filter((width) => width <= limit)) + 2

@@ -72,7 +72,7 @@ function guidingHint(code: string, { message, hint }: ShownParts, context: Error
   return hint === undefined ? `Example: ${example}` : `${hint}\n  Example: ${example}`
 }
 
-/** The texts of an error, without the arguments that may be secret. */
+/** The message, hint, file and stack of an error, with potentially secret arguments redacted. */
 function shownParts(error: ZkopsError, invocation: Invocation): ShownParts {
   const secrets = secretArguments(invocation)
   const hide = (text: string | undefined): string | undefined => text && withoutSecrets(text, secrets)
@@ -120,7 +120,7 @@ function withoutFrame(message: string): string {
     .replace(/^Parsing (--\S+) *\n\t/, '$1: ')
 }
 
-/** oclif's lines about missing arguments and flags, as one sentence. Other messages are left as they are. */
+/** Condenses oclif's lines about missing arguments and flags into one sentence. Other messages are unchanged. */
 function missingText(message: string): string {
   const args = /^Missing \d+ required args?:\n(.*?)(?:\n\n|$)/s.exec(message)?.[1]
   if (args !== undefined) return `missing argument ${args.toUpperCase().match(/^\S+/gm)!.join(' and ')}`

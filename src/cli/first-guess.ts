@@ -12,7 +12,7 @@ const SERVER_FLAG = /^--?(?:servers?|hosts?|zk|zookeeper|bootstrap-server)$/
 const TARGET_FLAG = /^--(?:connect|ensemble|inventory)\b/
 const MISSING_INPUT = /^(?:missing |expected at least|pass a |specify either |no [a-z ]+ specified)/i
 
-/** Suggests --connect if the error `message` is about servers that were named in another way. */
+/** Suggests --connect if the error `message` is about servers that were specified in another way. */
 export function connectHint(message: string, argv: readonly string[], usage: Usage | undefined): string | undefined {
   if (usage !== undefined && (usage.flags?.connect === undefined || usage.flags.server?.required)) return undefined
   if (argv.some((word) => TARGET_FLAG.test(word))) return undefined
@@ -44,7 +44,7 @@ export function exampleOf(name: string, { examples = [], flags }: Usage): string
   const tails = lines.flatMap((line) => /<%= command\.id %>(.*?)(?: [|>] .*)?$/.exec(line)?.[1] ?? [])
   const [first] = tails
   if (first === undefined) return undefined
-  // A new user has no zkops.yaml, so an example that names its servers is better than one that relies on it.
+  // A new user has no zkops.yaml, so prefer an example that lists its servers explicitly.
   const needsInventory = flags?.connect !== undefined && /^($| --)/.test(first) && !/ --(config|from) /.test(first)
   const named = first.includes(' --ensemble ') ? first : `${first} --ensemble prod`
   const tail = needsInventory ? (tails.find((one) => one.includes(' --connect ')) ?? named) : first

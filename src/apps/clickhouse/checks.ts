@@ -1,4 +1,4 @@
-/* The findings of a table. */
+/* Checks a replicated table and reports its problems. */
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
 import { shell, sql } from '../quote.ts'

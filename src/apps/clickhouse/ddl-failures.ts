@@ -1,4 +1,4 @@
-/* The ON CLUSTER tasks that a host has finished with an error. The error's text can quote a password, and is not shown. */
+/* Reports ON CLUSTER tasks that failed on a host. The error text is not shown, because it can contain a password. */
 import { groupBy } from '../../support/group.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { plural } from '../../support/plural.ts'

@@ -34,7 +34,7 @@ interface Task extends DdlEntry {
   readonly node: TreeNode
   /** The ids of the hosts that have not finished it. */
   readonly pending: readonly string[]
-  /** Its `active` znode was deleted, which is how the cleanup of an old task begins. */
+  /** Whether the task's `active` znode was deleted, which is the first step in the cleanup of an old task. */
   readonly isHalfRemoved: boolean
 }
 
@@ -49,7 +49,7 @@ export async function readDdlQueue(
   const waits = tasks.flatMap((task) => task.pending.map((id) => ({ id, task })))
   let servers: Promise<readonly Server[]> | undefined
   const isDown = async (id: string): Promise<boolean> => {
-    // Current releases register the hosts beside the queue.
+    // Current releases register the hosts in a sibling znode of the queue.
     const registration = queue.sibling('replicas')?.child(id)
     if (registration !== undefined && !registration.unreadable) return !isHeld(registration.child('active'))
     servers ??= readServers(tables, context)
@@ -166,7 +166,7 @@ async function readServers(tables: readonly TableLayout[], { values }: Context):
   return [...servers.values()]
 }
 
-/** A replica records its full name, while a cluster definition often has the short one. */
+/** A replica records its fully qualified host name, while a cluster definition often has the short one. */
 function isSameServer(a: Address, b: Address): boolean {
   const [one, other] = [a, b].map(({ host }) => (host === 'localhost' ? '127.0.0.1' : host.toLowerCase()))
   return a.port === b.port && (one === other || one!.startsWith(`${other}.`) || other!.startsWith(`${one}.`))

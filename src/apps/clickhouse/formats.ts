@@ -50,7 +50,7 @@ export function longOperationIn(bytes: Uint8Array | null): 'merge' | 'mutate' | 
 export interface DdlEntry {
   /** The leading keywords, such as `ALTER TABLE`. */
   readonly statement: string | null
-  /** In the same form as in the names of the task's znodes. */
+  /** The host ids, in the format used for the names of the task's znodes. */
   readonly hosts: readonly string[]
 }
 

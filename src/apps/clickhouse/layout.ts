@@ -82,7 +82,7 @@ function distinct(nodes: readonly TreeNode[]): TreeNode[] {
   return [...new Map(nodes.map((node) => [node.number, node])).values()]
 }
 
-/** The children of a table that hold definitions, hashes and short-lived locks. No check needs them. */
+/** The children of a table that hold definitions, hashes and short-lived locks. The checks do not use them. */
 const BOOKKEEPING = [
   ...'columns blocks async_blocks deduplication_hashes nonincrement_block_numbers temp'.split(' '),
   ...'pinned_part_uuids alter_partition_version lightweight_updates table_shared_id'.split(' '),

@@ -2,7 +2,7 @@
 
 const MINUTE_MS = 60_000
 
-/** These two are the limits of the health query in the manual of system.replicas. */
+/** Both limits come from the health query in the documentation of system.replicas. */
 export const MAX_QUEUE_SIZE = 20
 export const MAX_LAG = 11
 

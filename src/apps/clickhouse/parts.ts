@@ -1,5 +1,5 @@
 /*
- * The highest numbers in the names of parts, as in MergeTreePartInfo:
+ * Finds the highest block and mutation numbers in part names. The formats are those of MergeTreePartInfo:
  *
  *     PARTITION_MIN_MAX_LEVEL[_MUTATION]
  *     YYYYMMDD_YYYYMMDD_MIN_MAX_LEVEL[_MUTATION]    in tables with the old syntax, where the partition is YYYYMM
@@ -62,7 +62,7 @@ export function summarizeParts(directories: readonly TreeNode[], isPartition: (i
   return { partitions, invalid }
 }
 
-/** Returns the number of fields, or 0 if the rest of the name is not integers between underscores. */
+/** Returns the number of fields, or 0 unless the rest of the name consists of underscore-separated integers. */
 function readFields(name: Uint8Array, from: number, fields: number[]): number {
   for (let at = from, count = 0; count < MAX_FIELDS; at++) {
     const isNegative = name[at] === MINUS
@@ -80,7 +80,7 @@ function readFields(name: Uint8Array, from: number, fields: number[]): number {
   return 0
 }
 
-/** Two dates of the same month. */
+/** Whether the name starts with two dates in the same month. */
 function startsWithDates(name: Uint8Array): boolean {
   if (name[DATE_DIGITS] !== UNDERSCORE || name[2 * DATE_DIGITS + 1] !== UNDERSCORE) return false
   for (let i = 0; i < MONTH_DIGITS; i++) if (name[i] !== name[DATE_DIGITS + 1 + i]) return false

@@ -1,4 +1,4 @@
-/* State of a table that makes ClickHouse reject statements although its replicas work: the quorum and the metadata version. */
+/* Checks the insert quorum and metadata version, which can make a table with healthy replicas reject statements. */
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
 import { ageOf, type Context, parseValue, readParsed } from '../application.ts'
@@ -70,7 +70,7 @@ async function checkVersions(
   const isStuck = async (facts: ReplicaFacts): Promise<boolean> => {
     if (facts.metadataVersion! > version) return true
     if (hasBacklog(facts) || facts.replica.lag === null || facts.queue === undefined) return false
-    // On a live server, it may have queued or applied the ALTER during the reads.
+    // On a live server, the replica may have queued or applied the ALTER during the reads.
     const queue = await context.stat(facts.queue.path)
     const own = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
     return typeof queue !== 'string' && queue.children === 0 && own === facts.metadataVersion

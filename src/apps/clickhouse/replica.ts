@@ -1,4 +1,4 @@
-/* One replica of a table, with the figures of system.replicas. */
+/* Reads one replica of a table, and computes the metrics that system.replicas reports. */
 import { hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
 import { ageAt, type Context, dateOf, parseValue } from '../application.ts'
@@ -87,7 +87,7 @@ export function replicaAt(node: TreeNode, hasMutations: boolean): ReplicaLayout 
   return { node, children, paths }
 }
 
-/** The result has no ages; `withAges` adds them. */
+/** The age fields of the result are null until `withAges` fills them in. */
 export function parseReplica(layout: ReplicaLayout, read: readonly Value[], logs: Logs, report: Report): ReplicaFacts {
   const { node, children, paths } = layout
   const { is_active: marker, queue, parts } = children

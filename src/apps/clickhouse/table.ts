@@ -149,7 +149,7 @@ function isListed(directory: TreeNode | undefined): boolean {
   return directory !== undefined && !directory.unreadable
 }
 
-/** In releases that elect a leader, the value of the first candidate is its name. */
+/** In releases that elect a leader, the first candidate znode contains the leader's name. */
 function leaderPathsIn(election: TreeNode | undefined): string[] {
   const [first] = sequenceNumbers(election, 'leader_election-')
   return first === undefined ? [] : [election!.below(sequenceName('leader_election-', first))]
@@ -164,7 +164,7 @@ function unfinishedMutations(numbers: readonly number[], facts: readonly Replica
   })
 }
 
-/** ReplicatedMergeTreeCleanupThread fails on a replica without these two znodes, and ignores one that is lost and down. */
+/** ReplicatedMergeTreeCleanupThread fails if a replica lacks these two znodes, and ignores lost, inactive replicas. */
 function logHolder(replicas: readonly Replica[]): Replica | undefined {
   const blocker = replicas.find(({ missing }) => missing.includes('host') || missing.includes('log_pointer'))
   const behind = replicas.filter(({ lag, lost, active }) => (lag ?? 0) > 0 && (!lost || active))

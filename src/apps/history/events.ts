@@ -49,7 +49,7 @@ export interface Change {
   readonly zxid: bigint
   readonly timeMs: number
   readonly session: bigint
-  /** Set if it ends the session. */
+  /** Set if the transaction closes the session. */
   readonly end: SessionEnd | undefined
 }
 

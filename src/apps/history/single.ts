@@ -9,7 +9,7 @@ interface Single {
   /** The number of levels between the application's path and the znode. */
   readonly levels: number
   matches(path: string, isEphemeral: boolean, dataBytes: number): boolean
-  /** Null if the znode does not name an occupant. */
+  /** Returns null if the znode does not identify a holder. */
   holderName(data: Uint8Array, path: string): string | null
   part?(path: string): string
 }

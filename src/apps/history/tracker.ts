@@ -5,7 +5,7 @@ export interface TrackedNode {
   readonly path: string
   /** The owner of an ephemeral znode; otherwise null. */
   readonly session: bigint | null
-  /** The session that created it; null if that was before the logs. */
+  /** The session that created the znode; null if it was created before the start of the logs. */
   readonly creator: bigint | null
   readonly czxid: bigint
   readonly ctimeMs: number
@@ -46,7 +46,7 @@ export interface Occupant {
   readonly who: string | null
   /** True while the occupant is waiting for the role. */
   readonly waiting: boolean
-  /** Set if the role is derived from several znodes. `node` then shows neither its start nor who ended it. */
+  /** Set if the role is derived from several znodes, so `node` does not show when it started or who ended it. */
   readonly derived?: true
   /** The reason that the application recorded, if the role ends at `timeMs`. */
   reasonAt?(timeMs: number): string | null

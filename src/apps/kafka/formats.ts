@@ -87,7 +87,7 @@ export const TOPIC = jsonFormat<TopicInfo>('the JSON of a replica assignment', (
 })
 
 export interface PartitionState {
-  /** Negative if there is none. */
+  /** Negative if the partition has no leader. */
   readonly leader: number
   readonly isr: readonly number[]
   readonly controllerEpoch: number
@@ -113,7 +113,7 @@ export const REASSIGNMENT = jsonFormat<ReadonlySet<string>>('the JSON of a reass
 })
 
 export interface MigrationInfo {
-  /** Each is null until the migration has recorded it. */
+  /** Each field is null until the migration has recorded it. */
   readonly controllerId: number | null
   readonly controllerEpoch: number | null
   readonly metadataOffset: number | null

@@ -40,7 +40,7 @@ export interface StoredTopic extends TopicInfo {
   readonly minIsr: number | null
   /** Indexed like the assignment. Undefined if the znode does not exist, and null if it cannot be read. */
   readonly states: readonly (PartitionState | null | undefined)[]
-  /** The partitions that `admin/reassign_partitions` names, as `topic/partition`. */
+  /** The partitions listed in `admin/reassign_partitions`, as `topic/partition`. */
   readonly requested: ReadonlySet<string>
 }
 

@@ -27,7 +27,7 @@ interface Evidence {
 type Add = (code: keyof typeof PATRONI_FINDINGS, severity: Severity, text: string, remedy?: string) => void
 
 const MIB = 2 ** 20
-/** One WAL segment. A busy replica is often less than this behind in replaying what it has received. */
+/** One WAL segment. On a busy replica, a replay lag below this is common. */
 const REPLAY_LAG_BYTES = 16 * MIB
 /** More than a leader plausibly writes between two samples. */
 const CERTAIN_LAG_BYTES = 1024 * MIB

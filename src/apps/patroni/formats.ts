@@ -191,7 +191,7 @@ export const HISTORY: Format<readonly TimelineEnd[]> = {
   },
 }
 
-/** Patroni accepts numbers and booleans as text too. */
+/** Patroni also accepts numbers and booleans as strings. */
 function numberOf(value: unknown): number | null {
   return integerOrNull(typeof value === 'string' && /^-?\d+$/.test(value) ? Number(value) : value)
 }

@@ -31,7 +31,7 @@ function primaryTracker(): Tracker {
     occupants(path, nodes): readonly Occupant[] {
       const node = nodes.find(({ session }) => session !== null)
       const holderName = LEADER.parse(node?.data ?? EMPTY)
-      // The leader znodes of Solr and Pulsar have JSON, and there can be thousands of them.
+      // Solr and Pulsar store JSON in their leader znodes, and there can be thousands of them.
       if (node === undefined || holderName === null || holderName.startsWith('{')) return []
       const request = FAILOVER.parse(nodes.find(({ session }) => session === null)?.data ?? EMPTY)
       const reasonAt = (timeMs: number): string | null => {

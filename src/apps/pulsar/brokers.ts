@@ -62,7 +62,7 @@ function authority(url: unknown): string | null {
   return /^[\w+]+:\/\/([^/]+)/.exec(stringOrNull(url) ?? '')?.[1] ?? null
 }
 
-/** A broker, with the addresses by which other znodes may name it. */
+/** A broker, with the addresses by which other znodes may refer to it. */
 interface Registered {
   readonly node: TreeNode
   readonly json: JsonObject | null

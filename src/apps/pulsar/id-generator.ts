@@ -32,7 +32,7 @@ export async function readIdGenerator(root: TreeNode, layout: Layout, { stat }: 
   return { path, next: exactInteger(base + BigInt(counter)), end: exactInteger(base + BigInt(MAX_SHORT_ID)) }
 }
 
-/** A collision within this many ledgers is imminent. */
+/** A collision is considered imminent if an existing ledger is within this many ids of the counter. */
 const NEAR = 1000n
 
 /** Unlike Pulsar, some applications choose ids themselves, so a few distant ledgers do not show that a counter was reset. */

@@ -11,7 +11,7 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { type Context, type Format, readParsed } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 
-/** `other` keeps its ledgers outside ZooKeeper. */
+/** `other` is a layout that stores its ledgers outside ZooKeeper. */
 export type Layout = 'flat' | 'hierarchical' | 'longhierarchical' | 'other'
 
 export const LAYOUT: Format<Layout> = {

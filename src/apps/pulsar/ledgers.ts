@@ -30,7 +30,7 @@ export interface LedgerScan {
   readonly degraded: readonly AffectedLedger[]
   /** The degraded ledgers with entries that have no other copy. */
   readonly unavailable: readonly AffectedLedger[]
-  /** The topics of the ledgers that the caller named. */
+  /** The topic of each ledger that the caller requested. */
   readonly topics: ReadonlyMap<ExactInteger, string | null>
   /** The ensemble size of the ledger with the highest id. */
   readonly ensembleSize: number | null
@@ -108,7 +108,7 @@ function lacksEveryCopy(
 
 const MAX_NAMED = 3
 
-/** Such as `ledger 7 of persistent://a/b/c, ledger 9 and 20 more`. */
+/** Formats a list such as `ledger 7 of persistent://a/b/c, ledger 9 and 20 more`. */
 export function ledgerNames(ledgers: readonly AffectedLedger[]): string {
   const names = ledgers
     .slice(0, MAX_NAMED)

@@ -54,7 +54,7 @@ export const CURSOR: Format<ManagedCursorInfo | 'zstd'> = {
   parse: (bytes) => decodeManagedInfo('Cursor', bytes),
 }
 
-/** Before Pulsar 2.0, a cluster's name follows the tenant. Null in the list stands for an unreadable directory. */
+/** Before Pulsar 2.0, the cluster name follows the tenant in the path. A null entry is an unreadable directory. */
 export function topicNodes(root: TreeNode): readonly (TreeNode | null)[] {
   const collect = (node: TreeNode, depth: number): (TreeNode | null)[] => {
     if (node.unreadable) return [null]

@@ -1,4 +1,4 @@
-/* The znodes of a lock or an election, and the problems of their sessions and watches. */
+/* Reads the contenders of a lock or an election, and checks their sessions and watches. */
 import type { DataValue } from '../../support/data-value.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'

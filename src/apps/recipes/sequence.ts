@@ -11,7 +11,7 @@ export interface Sequence {
   readonly headroom: Count
 }
 
-/** Whether the server can have assigned this suffix, unlike the Unix time in a name such as `build-1700000000`. */
+/** Whether the server could have assigned this suffix. Rules out a Unix time, as in `build-1700000000`. */
 export function isAssigned(directory: TreeNode, sequence: string): boolean {
   return Number(sequence) < (directory.creates ?? 0)
 }

@@ -146,7 +146,7 @@ function hasSession(node: TreeNode | null | undefined): boolean {
   return node?.someChild((child) => child.session !== null || hasSession(child)) ?? false
 }
 
-/** Describes the documents that no active shard accepts, if there are any. */
+/** Describes the hash range that no active shard covers, if there is one. */
 function gapIn(shards: readonly StoredShard[]): string | undefined {
   const active = shards.filter(({ state }) => state === 'active')
   if (active.length === 0) return 'has no active shard'

@@ -16,7 +16,7 @@ export interface StoredReplica {
 export interface StoredShard {
   readonly name: string
   readonly state: string
-  /** The signed hashes that it holds, inclusive. Null with the implicit router. */
+  /** The shard's range of signed hashes, inclusive. Null with the implicit router. */
   readonly range: readonly [from: number, to: number] | null
   readonly replicas: readonly StoredReplica[]
   /** When the shard entered its state, if Solr has recorded that. */
@@ -127,7 +127,7 @@ export function currentShards(collection: StoredCollection, children: Iterable<s
 export interface LeaderRecord {
   readonly node: string
   readonly core: string | null
-  /** Older releases name only the core. */
+  /** Null in older releases, which record only the core. */
   readonly replica: string | null
 }
 
@@ -139,7 +139,7 @@ export const LEADER: Format<LeaderRecord> = {
   },
 }
 
-/** Besides a term for each replica, it has a key `REPLICA_recovering` during a recovery. */
+/** Contains a term for each replica, and an additional key `REPLICA_recovering` during a recovery. */
 export const TERMS: Format<ReadonlyMap<string, number>> = {
   name: 'a JSON object of shard terms',
   parse(bytes) {

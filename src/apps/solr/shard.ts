@@ -51,7 +51,7 @@ export interface Scope {
   isChanging(shard: StoredShard): boolean
   /** Whether replicas are being added, moved or deleted. */
   readonly isScaling: boolean
-  /** Whether a request or a lock shows that Solr works on the collection. */
+  /** Whether a request or a lock shows that an operation on the collection is in progress. */
   readonly isBusy: boolean
 }
 

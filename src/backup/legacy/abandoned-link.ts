@@ -3,7 +3,7 @@ import type { EpochLink, LogEntry } from '../format.ts'
 
 const CLOCK_SKEW_MS = 60_000
 
-/** Whether a log stored by such a release continued long after this idle epoch began. */
+/** Whether an earlier release stored a log that continued long after this idle epoch began. */
 export function isAbandoned({ epoch, afterZxid, firm, seenMs }: EpochLink, logs: readonly LogEntry[]): boolean {
   if (firm || seenMs === undefined) return false
   const start = BigInt(epoch) << 32n

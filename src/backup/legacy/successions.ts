@@ -11,7 +11,7 @@ export function isRollback(timeline: TimelineDocument, all: readonly TimelineDoc
   return parent !== null && minEpoch === null && !isOwnRestore
 }
 
-/** The timeline that such a release wrote to last supersedes the other, unless both were in use at the same time. */
+/** The most recently written legacy timeline supersedes the other, unless both were in use at the same time. */
 export function legacySuccessions(catalog: Catalog): Succession[] {
   const timelines = catalog.timelines.filter(({ reason }) => reason === undefined)
   if (timelines.length < 2) return []

@@ -26,7 +26,7 @@ export interface ObjectStore {
   put(key: string, body: ObjectBody): Promise<void>
   /** Like `put`, but returns false and changes nothing if the key exists. */
   putIfAbsent(key: string, body: Uint8Array): Promise<boolean>
-  /** Returns undefined if the key does not exist. The caller reads the stream to its end or leaves its loop. */
+  /** Returns undefined if the key does not exist. The caller must consume the stream or break out of its loop. */
   get(key: string): Promise<AsyncIterable<Uint8Array> | undefined>
   /**
    * Lists all objects under `prefix`, which is empty or ends with `/`, at any depth and in ascending key order. Pages

@@ -11,7 +11,7 @@ export interface S3Settings {
   readonly region?: string | undefined
 }
 
-/** S3 redirects requests for this region to that of the bucket, and most compatible services accept it. */
+/** S3 redirects requests from this region to the bucket's region, and most compatible services accept it. */
 const DEFAULT_REGION = 'us-east-1'
 const CONNECT_TIMEOUT_MS = 10_000
 const IDLE_TIMEOUT_MS = 60_000

@@ -16,7 +16,7 @@ export function httpStatus(error: unknown): number | undefined {
   return (error as SdkError | null)?.$metadata?.httpStatusCode
 }
 
-/** `url` names the object or prefix. Errors of zkops, such as those of an uploaded stream, are returned unchanged. */
+/** `url` is the object or prefix. A ZkopsError, such as one thrown by an uploaded stream, is returned unchanged. */
 export function s3Error(error: unknown, verb: S3Verb, url: string): unknown {
   if (!(error instanceof Error) || error instanceof ZkopsError) return error
   const { name, code, message } = error as SdkError

@@ -19,7 +19,7 @@ import { createS3Client, type S3Settings } from './s3-client.ts'
 import { httpStatus, type S3Verb, s3Error } from './s3-errors.ts'
 import type { S3Location } from './s3-location.ts'
 
-/** With S3's limit of 10,000 parts, an object can have 78 GiB. */
+/** With S3's limit of 10,000 parts, the maximum object size is 78 GiB. */
 const PART_BYTES = 8 << 20
 const CONCURRENT_PARTS = 2
 

@@ -1,4 +1,4 @@
-/* The local lock, which lets one process at a time change an ensemble. The lock znode excludes other machines. */
+/* The local lock, which lets one process at a time change an ensemble. The lock znode blocks other machines. */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createAppDirectory } from '../../support/app-directory.ts'

@@ -47,7 +47,7 @@ export async function unreadableOf(ensemble: EnsembleName): Promise<readonly Fin
   return unreadableAmong(await journalFiles(journalsDirectory()), ensemble)
 }
 
-/** Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable journal may be one. */
+/** Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable one may be unfinished. */
 export async function unfinishedOf(ensemble: EnsembleName): Promise<readonly Journal[]> {
   const [unreadable] = await unreadableOf(ensemble)
   if (unreadable !== undefined) {

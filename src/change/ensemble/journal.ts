@@ -48,7 +48,7 @@ export interface Journal<Kind extends string = string, Base extends PlanBase = P
   readonly ensemble: string
   /** The members' client addresses as `host:port`, which identify the ensemble even under another name. */
   readonly members: readonly string[]
-  /** The target and login flags of the command that began it. Journals of earlier releases lack them. */
+  /** The target and login flags of the command that started the change. Journals of earlier releases lack them. */
   readonly flags?: string
   readonly startedAt: string
   readonly by: JournalAuthor

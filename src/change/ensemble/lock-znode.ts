@@ -109,7 +109,7 @@ export interface HeldLock {
   keep(): Promise<void>
 }
 
-/** For a change that needs a session. It runs unlocked only if an ACL forbids creating the lock. */
+/** Takes the lock for a change that needs a session. The change runs unlocked only if an ACL forbids the create. */
 export async function requireLock(session: Session, kind: string): Promise<HeldLock> {
   try {
     await takeLock(session, kind)
@@ -120,7 +120,7 @@ export async function requireLock(session: Session, kind: string): Promise<HeldL
   }
 }
 
-/** For a change that also works without a session. Only a lock held by another session prevents it. */
+/** Runs a change that also works without a session. It is refused only if another session holds the lock. */
 export async function withOptionalLock<T>(
   { connect, kind, signal }: { connect: () => Promise<HeldSession>; kind: string; signal: AbortSignal },
   work: (lock: HeldLock) => Promise<T>,

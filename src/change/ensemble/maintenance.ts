@@ -1,4 +1,4 @@
-/* Makes ensemble changes respect a maintenance window (`zkops maintenance start`): its owner and its end. */
+/* Checks ensemble changes against the owner and end time of a maintenance window (`zkops maintenance start`). */
 
 import { type FoundTarget, findTarget, type LiveOptions, type Target } from '../../ensemble/inventory/target.ts'
 import { maintenanceOf } from '../../ensemble/state/maintenance.ts'

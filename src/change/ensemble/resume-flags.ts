@@ -1,4 +1,4 @@
-/* The flags that select the ensemble of a change and log in to it, for the commands that resume or abort it. */
+/* The connection and login flags for the commands that resume or abort a change. */
 import { resolve } from 'node:path'
 import { quoted, shellWords } from '../../support/shell-words.ts'
 import type { Journal } from './journal.ts'

@@ -22,7 +22,7 @@ export interface OnlineChange<J extends Journal> {
   readonly head: NewJournal<J>
   /** `done`: the steps that the journal or the ensemble shows as done. `changed`: earlier runs may have had an effect. */
   readonly resumed: { readonly journal: Journal; readonly done: Iterable<number>; readonly changed: boolean } | null
-  /** For a change that may run concurrently with rolls and reconfigs: its own local lock and journal directory. */
+  /** A separate local lock and journal directory, for a change that may run concurrently with rolls and reconfigs. */
   readonly scope?: { readonly lock: string; readonly directory: string }
   readonly signal: AbortSignal
   /** Holds the lock znode during `work`; see lock-znode.ts. */
@@ -32,7 +32,7 @@ export interface OnlineChange<J extends Journal> {
 }
 
 export interface ChangeStep {
-  /** The step that a failed gate is recorded against. Without it, that failure is not recorded. */
+  /** The step number under which a failed gate is recorded. If undefined, the failure is not recorded. */
   readonly n?: number
   /** The step does not need the lock znode. */
   readonly unlocked?: boolean

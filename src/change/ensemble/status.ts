@@ -63,7 +63,7 @@ export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: Change
 export const isUnfinished = ({ changes, findings }: Pick<Changes, 'changes' | 'findings'>): boolean =>
   changes.some(({ outcome }) => outcome === null) || findings.some(({ code }) => code === 'journal.unreadable')
 
-/** `flags` select the ensemble if the journal has none of its own. */
+/** `flags` are the connection flags to use if the journal does not record any. */
 export function changeStatus(journal: Journal, flags: string): ChangeStatus {
   const { id, file, plan, startedAt, by } = journal
   const { done, open, outcome } = progressOf(journal)

@@ -12,7 +12,7 @@ import {
 import { isInProgress, type Journal, lastAuthor } from './journal.ts'
 import { flagsOf } from './resume-flags.ts'
 
-/** Refuses a new change. `flags` select the ensemble; a resume also needs the login of the unfinished change. */
+/** Refuses a new change. `flags` select the ensemble; a resume also needs the login flags of the unfinished change. */
 export function unfinishedRefusal(journal: Journal, flags: string): Refusal {
   const { id, kind, plan, startedAt } = journal
   const why =

@@ -11,7 +11,7 @@ import { FORM, parsed, readJournal } from './journal.ts'
 const JOURNAL_NAME = /^\d{8}T\d{6}Z-/
 const CODE = 'journal.unreadable'
 
-/** Reports those of `files` that cannot be read and may belong to an unfinished change of the ensemble. */
+/** Reports the files that cannot be read and may belong to an unfinished change of the ensemble. */
 export async function unreadableAmong(files: readonly string[], name: EnsembleName): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const file of files) {

@@ -45,7 +45,7 @@ import { contentOf, entryState, lstatOf, othersIn, sameContent } from './undo-st
 
 export type FileChange =
   | { readonly kind: 'remove'; readonly target: string }
-  /** `source` is installed at `target` and also kept. If `own` is set, zkops created the file, and takes the target's owner and mode. */
+  /** Installs `source` without removing it. If zkops created it (`own`), it gets the target's owner and mode. */
   | { readonly kind: 'put'; readonly target: string; readonly source: string; readonly own: boolean }
   | { readonly kind: 'write'; readonly target: string; readonly bytes: Uint8Array }
 

@@ -1,8 +1,8 @@
 /*
  * Restores the files of a bundle with their content, mode, owner and times, and the times of their directories.
  *
- * 1. The undo is refused if a file matches neither its old nor its new version, or if another file beside it was added
- *    or written since. That means that a server has run or a user has worked there.
+ * 1. The undo is refused if a file matches neither its old nor its new version, or if another file in its directory
+ *    was added or modified since the change. Either means that a server or a user has written to the directory.
  * 2. Old files are renamed into position, then created files are unlinked. Each file is always either old or new.
  * 3. The bundle is removed last, so that an interrupted undo can be repeated.
  */

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join, sep } from 'node:path'
 import { resolveRealPath } from '../../datadir/target-checks.ts'
 import type { Bundle } from './undo-bundle.ts'
 
-/** Throws for a path that leads out of the directory. */
+/** Throws for a relative path that escapes the directory. */
 export function resolveBundlePath(root: string, path: string): string {
   if (isAbsolute(path)) return path
   if (!isWithin(path)) throw new RangeError(path)

@@ -1,6 +1,6 @@
 /*
- * The part of the running-server guard for servers that the process list cannot reveal. It looks for indirect evidence,
- * refuses the change if there is any, and otherwise states in the plan what could not be checked.
+ * The part of the running-server guard for servers that are not visible in the process list. It looks for indirect
+ * evidence, refuses the change if there is any, and otherwise states in the plan what could not be checked.
  */
 
 import { readdir, realpath, stat } from 'node:fs/promises'

@@ -31,7 +31,7 @@ export interface Access {
   allows(action: Action, path: string, acl: readonly Acl[]): Promise<boolean>
   /** Whether the caller may create and delete children of `path`, which has the ACL `acl`. */
   allowsChildren(path: string, acl: readonly Acl[]): Promise<boolean>
-  /** Whether the server accepts the type of the content, which is to be created at `path`. */
+  /** Whether the server supports the znode type of `content`, which is to be created at `path`. */
   supports(path: string, content: Content): Promise<boolean>
   /** Whether the server accepts the entries of `acl`. */
   acceptsAcl(znode: FoundZnode, acl: readonly Acl[]): Promise<boolean>

@@ -1,4 +1,4 @@
-/* ACLs as users type them and as servers return them. */
+/* Parses, formats and compares ACLs. */
 import { permsText } from '../../formats/txnlog/perms.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Acl } from './model.ts'
@@ -20,7 +20,7 @@ export function permsOf(letters: string): number | undefined {
   return perms
 }
 
-/** Parses `scheme:id:perms,…` as zkCli takes it. An id may contain colons and commas. Throws `usage`. */
+/** Parses zkCli's syntax `scheme:id:perms,…`. An id may contain colons and commas. Throws `usage`. */
 export function parseAcl(text: string): readonly Acl[] {
   const entries = text.trim().split(/(?<=:[a-z]*)\s*[,\n]\s*(?=[\w-]+:)/i)
   return entries.map((entry, index) => {
@@ -72,7 +72,7 @@ function sameSets(a: readonly Acl[], b: readonly Acl[], same: (a: Acl, b: Acl) =
   return a.every((x) => b.some((y) => same(x, y))) && b.every((y) => a.some((x) => same(x, y)))
 }
 
-/** Order and duplicates do not count, and a masked hash equals any hash of the same user. */
+/** Ignores order and duplicates. A masked hash equals any hash of the same user. */
 export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean => sameSets(a, b, sameEntry)
 
 /** Whether `stored` can result from writing `sent`. A server replaces an `auth` entry with the caller's identities. */

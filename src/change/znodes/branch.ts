@@ -29,7 +29,7 @@ export type Wanted = { readonly [Field in keyof Content]?: Content[Field] | unde
 export interface Frame {
   readonly path: string
   readonly live: LiveZnode
-  /** The ACL while children are created and deleted; undefined if it may not be read. */
+  /** The ACL in effect while children are created and deleted; undefined if it is unreadable. */
   acl: readonly Acl[] | undefined
   /** Whether it can have children after the change. */
   exists: boolean
@@ -40,11 +40,11 @@ export interface Frame {
   remove?: boolean
   /** The value is written again after the create, to restore the data version. */
   isRewritten?: boolean
-  /** The children that stay. */
+  /** The number of children that remain. */
   children: number
   created: number
   highestSequence: number
-  /** The highest sequence number that counts as evidence of an unknown counter. */
+  /** The highest child sequence number that can be used to infer an unknown counter. */
   trustedSequence: number
   readonly saved: SavedCounter | undefined
   readonly expires: boolean
@@ -58,13 +58,13 @@ export interface Branch {
   push(live: LiveZnode, wanted?: Wanted): Frame
   /** Closes the frames that are not ancestors of `path`. Returns a promise only if it has to query the server. */
   leave(path: string | null): Promise<void> | undefined
-  /** If the counter of the parent is unknown, the names of all its former children are evidence of it. */
+  /** If the parent's counter is unknown, it is inferred from the names of all its former children. */
   noteName(path: string): void
   emitCreate(frame: Frame, hasChildren: boolean): void
   emitSet(path: string, data: Uint8Array | null, seen: ExpectedState): void
 }
 
-/** Records the number in the name of a child. Only a child that has existed before is evidence of the counter. */
+/** Records the sequence number in a child's name. Only a restored child is used to infer the counter. */
 export function noteSequence(parent: Frame, path: string, isRestored: boolean): void {
   const sequence = sequenceOf(path)
   // Every sequence number that the server has assigned is below the counter.
@@ -132,7 +132,7 @@ export function createBranch(
         else record(edits.counters.denied, advance)
       })
     }
-    // Whether the counter needs an advance is known only now, after the create was planned.
+    // The create is already planned by the time it is known whether the counter must be advanced.
     if (!access.grants(acl, ADVANCE)) edits.amend(path, provisionalAcl(frame, acl))
     edits.counters.add(advance)
     return undefined

@@ -10,7 +10,7 @@ import { readStats, readValues } from './read.ts'
 import { counterOf } from './sequence.ts'
 import { dataHash, type UndoEntry } from './undo-file.ts'
 
-/** All edits have the same operation. */
+/** All edits must have the same operation. */
 export function readStates(connection: Connection, edits: readonly Edit[]): Promise<LiveZnode[]> {
   const paths = edits.map(({ path }) => path)
   return edits[0]?.op === 'setacl' ? readStats(connection, paths) : readValues(connection, paths)

@@ -22,7 +22,7 @@ export interface Connection {
   readonly chroot: string | null
   /** An internal error of the server on one znode is returned as the `fault` of that znode, and not thrown. */
   readonly keepsFaults?: boolean
-  /** The path on the servers. */
+  /** Prefixes the chroot, which gives the path on the servers. */
   real(path: string): string
   /** The current session, which `recover` may replace. */
   session(): Session
@@ -30,7 +30,7 @@ export interface Connection {
   isStale(): boolean
   /** Waits until a server answers again and, unless it is read-only, has caught up with the leader. Throws `server.*` if none does. */
   recover(): Promise<void>
-  /** Runs `request`, and runs it again after a transient error. It must have no effect. */
+  /** Runs `request`, and retries it after a transient error. The request must have no side effects. */
   read<T>(request: (session: Session) => Promise<T>): Promise<T>
 }
 
@@ -112,7 +112,7 @@ export function withConnection<T>(
               if (clock.now() - failedAt > target.timeoutMs) throw error
               await clock.sleep(RETRY_MS, signal)
             }
-            // The first error names the znode.
+            // Prefer the first error, because its message includes the znode's path.
             await recover().catch((failure) => Promise.reject(isCode(failure, error.code) ? error : failure))
           }
         }

@@ -6,14 +6,14 @@ import { createSpool } from './spool.ts'
 /** The maximum number of create-and-delete pairs that one change sends. */
 export const MAX_PAIRS = 2_000_000
 
-/** A name with a higher number is not trusted as the only evidence of a counter. */
+/** A counter is not inferred from a child's name alone if the sequence number is higher than this. */
 export const MAX_GUESSED = 1_000_000
 
 export interface CounterGap {
   readonly path: string
   /** The counter after the other writes of the change. */
   readonly counter: number
-  /** The counter to continue at. */
+  /** The value that the counter must reach. */
   readonly wanted: number
 }
 
@@ -35,7 +35,7 @@ export interface Parent extends Omit<Advance, 'wanted'> {
 
 export class CounterPlan {
   readonly advances: Tally<Advance> = tally()
-  /** Counters that stay too low, because the user has accepted that. */
+  /** Counters that are left too low with the user's consent. */
   readonly accepted: Tally<CounterGap> = tally()
   /** Counters that are too low, under an ACL that does not let the caller advance them. */
   readonly denied: Tally<CounterGap> = tally()
@@ -44,7 +44,7 @@ export class CounterPlan {
   /** Parents whose counter ends at or below the number in the name of a restored child. */
   readonly collisions: Tally<{ readonly path: string; readonly counter: number; readonly highest: number }> = tally()
   pairs = 0
-  /** The sum of the lengths of the parent's path in all pairs. */
+  /** The total length of the parent paths over all pairs. */
   pathBytes = 0
   largest: Advance | undefined
   /** Whether a counter of an existing znode is advanced, which no undo can revert. */

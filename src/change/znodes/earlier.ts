@@ -9,11 +9,11 @@ import { dataHash } from './undo-file.ts'
 
 export interface EarlierRuns extends EarlierWrites {
   readonly deletes: number
-  /** The missing ancestors of the subtree that were created, from the top. */
+  /** The missing ancestors of the subtree that were created, in top-down order. */
   readonly ancestors: readonly string[]
 }
 
-/** The writes of earlier runs of an unfinished change that a new plan cannot see on the server. */
+/** Collects the writes from earlier runs of an unfinished change that a new plan cannot detect on the server. */
 export async function earlierRuns(
   journal: ZnodeJournal | undefined,
   access: Access,

@@ -1,4 +1,4 @@
-/* The writes of a plan, in the order in which they are safe. They are spooled, so a plan can have millions. */
+/* The writes of a plan, in a safe order. They are spooled, so a plan can have millions. */
 
 import { createHash } from 'node:crypto'
 import { hex64 } from '../../support/hex.ts'
@@ -8,7 +8,7 @@ import { createSpool, type Spool } from './spool.ts'
 
 /** The state of a znode in the plan. The write is conditional on it. */
 export interface ExpectedState {
-  /** In hexadecimal digits. Null for a znode that the same change creates. */
+  /** In hexadecimal. Null for a znode that the same change creates. */
   readonly czxid: string | null
   readonly version: number
   readonly aversion: number
@@ -40,7 +40,7 @@ export type Edit = { readonly path: string } & (
       readonly op: 'set'
       readonly data: string | null
       readonly seen: ExpectedState
-      /** How often one transaction writes the value, to raise the data version (default: 1). */
+      /** How many times one transaction writes the value, to raise the data version (default: 1). */
       readonly times?: number
       /** A later edit writes the znode again. */
       readonly isInterim?: boolean
@@ -100,7 +100,7 @@ const byPhase = <T>(factory: () => T) =>
 
 type Create = Extract<Edit, { op: 'create' }>
 
-/** A create that differs from the one before it only in these fields is spooled without the others. */
+/** The compact spool format for a create whose other fields equal those of the previous create. */
 type ShortCreate = readonly [path: string, data: string | null]
 
 function sharesFields(a: Create, b: Create | undefined): boolean {

@@ -16,9 +16,9 @@ export interface EnsembleIdentity {
   readonly addresses: readonly string[]
   /** A hash of the server entries in /zookeeper/config. */
   readonly membership: string
-  /** The last change to the children of the root, which never decreases. Null if it may not be read. */
+  /** The zxid of the last change to the root's children, which never decreases. Null if the root is unreadable. */
   readonly rootZxid: string | null
-  /** Top-level znodes that the change leaves in place, by their path on the servers, with creation zxid and time. */
+  /** The creation zxid and time of top-level znodes that the change leaves in place, keyed by server path. */
   readonly witnesses: Readonly<Record<string, string>>
 }
 

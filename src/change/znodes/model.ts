@@ -1,4 +1,4 @@
-/* Znodes as changes read and write them. Paths are relative to the chroot, and streams of znodes are in tree order. */
+/* The znode types that changes read and write. Paths are relative to the chroot, and streams are in tree order. */
 import type { NodeKind } from '../../formats/snapshot/owner.ts'
 import type { Acl, ZnodeStat } from '../../net/client/types.ts'
 import type { SavedCounter } from './sequence.ts'
@@ -11,7 +11,7 @@ export interface Content {
   readonly acl: readonly Acl[]
   readonly type: Exclude<NodeKind, 'ephemeral'>
   readonly ttlMs?: number | undefined
-  /** The sequence counter to continue at, if the znode has existed before. */
+  /** The sequence counter to restore, if the znode existed before. */
   readonly counter?: SavedCounter | undefined
   /** The znode's previous data version, if the source records it. */
   readonly version?: number | undefined
@@ -24,9 +24,9 @@ export interface LiveZnode {
   readonly state: 'found' | 'denied' | 'missing'
   readonly stat?: ZnodeStat
   readonly acl?: readonly Acl[]
-  /** Undefined if it was not requested or may not be read. */
+  /** Undefined if the data was not requested or is unreadable. */
   readonly data?: Uint8Array | null
-  /** The data or the child list may not be read. */
+  /** The caller has no permission to read the data or the child list. */
   readonly unreadable?: boolean
   /** The error with which the server failed to serve a `denied` znode; see `Connection.keepsFaults`. */
   readonly fault?: string
@@ -85,7 +85,7 @@ export function record<T>(into: Tally<T>, item: T): void {
   if (into.count++ < SAMPLE_SIZE) into.first.push(item)
 }
 
-/** A znode that is left as it is, although the change would otherwise write it. */
+/** A znode that the change would write, but leaves unchanged for the given reason. */
 export interface Conflict {
   readonly path: string
   readonly reason: string

@@ -3,11 +3,11 @@ import { type Conflict, type Tally, tally } from './model.ts'
 /** The results of planning other than the edits. Plain strings are paths. */
 export interface Observations {
   readonly conflicts: Tally<Conflict>
-  /** Writes that the caller may not make. */
+  /** Writes for which the caller lacks permission. */
   readonly denied: Tally<Conflict>
-  /** Znodes whose content is needed but may not be read. */
+  /** Znodes whose content is needed but unreadable. */
   readonly unreadable: Tally<string>
-  /** Znodes that are not deleted because a child stays. */
+  /** Znodes that are not deleted because they still have a child. */
   readonly notEmpty: Tally<string>
   /** Ephemerals that are deleted. */
   readonly ephemerals: Tally<string>
@@ -15,7 +15,7 @@ export interface Observations {
   readonly skippedEphemerals: Tally<string>
   /** ACLs that are saved or written without their digest hashes. */
   readonly masked: Tally<string>
-  /** Containers and TTL znodes that the server cannot create as such. */
+  /** Container and TTL znodes whose type the server does not support. */
   readonly unsupported: Tally<string>
   readonly tooLarge: Tally<string>
   /** Znodes that are created with an additional ACL entry for the caller. */

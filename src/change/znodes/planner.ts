@@ -1,4 +1,4 @@
-/* Turns the wanted and the live state of znodes, given in tree order, into edits. Memory use depends on the depth. */
+/* Turns the desired and live states of znodes, given in tree order, into edits. Memory use depends on the depth. */
 
 import { parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
@@ -13,7 +13,7 @@ import { sequenceOf } from './sequence.ts'
 import { VersionPlan, type VersionUse, versionUse } from './versions.ts'
 
 export interface PlannerOptions extends BranchOptions {
-  /** The content of a missing parent, which is then created. Without it, a missing parent is a conflict. */
+  /** Supplies the content with which a missing parent is created. If undefined, a missing parent is a conflict. */
   readonly parents?: ((path: string) => Promise<Content>) | undefined
 }
 
@@ -22,7 +22,7 @@ export interface Planner {
   /** Complete after `finish`. */
   readonly versions: VersionPlan
   create(path: string, content: Content): Promise<void>
-  /** Sets what is given and differs. `live` must include its value if `data` is given. */
+  /** Updates the specified fields that differ. `live` must include its value if `data` is specified. */
   update(live: FoundZnode, wanted: Wanted): Promise<void>
   /** Deletes the znode if all its children are deleted too. */
   remove(live: FoundZnode): Promise<void>
@@ -47,7 +47,7 @@ export function createPlanner(
   const versions = new VersionPlan()
   const { push, leave, emitCreate, emitSet } = branch
 
-  /** The frame of the parent, which is read if the caller has not passed it. The chroot has none. */
+  /** Returns the parent's frame, reading the parent if the caller has not passed it. Undefined for the chroot. */
   async function parentOf(path: string, create: boolean): Promise<Frame | undefined> {
     const pending = leave(path)
     if (pending !== undefined) await pending

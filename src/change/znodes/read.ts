@@ -16,7 +16,7 @@ export const REPLY_BYTES = 2 << 20
 /** Limits one request for values, well below the default jute.maxbuffer. */
 const REQUEST_BYTES = 32 << 10
 
-/** From this number of paths in memory, the uncollected garbage that V8 allows becomes significant. */
+/** With this many paths in memory, the uncollected garbage that V8 allows becomes significant. */
 export const MANY_PATHS = 1 << 18
 
 /** A server answers with a marshalling error if a request throws, as it does for a znode whose ACL it has lost. */
@@ -152,7 +152,7 @@ interface Listed {
   readonly names: readonly string[]
 }
 
-/** The znodes of one depth: those whose names are known, and those that are being read or have been read. */
+/** The walk's state at one depth: the known child names, and the znodes that are being read or have been read. */
 interface Level {
   readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
   /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */

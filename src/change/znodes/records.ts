@@ -10,7 +10,7 @@ import type { EnsembleIdentity } from './identity.ts'
 import { type LoggedBatch, readUndoFile } from './undo-file.ts'
 
 export interface ZnodeChangeData {
-  /** A hash of the request. The same request continues the change while it is unfinished. */
+  /** A hash of the request. Repeating the request resumes the change if it is unfinished. */
   readonly request: string
   readonly path: string
   readonly chroot: string | null
@@ -26,7 +26,7 @@ export const changesDirectory = (): string => stateDirectory('znode-changes')
 export const undoFileOf = (journalFile: string): string => `${journalFile.slice(0, -SUFFIX.length)}.undo`
 
 export interface Records {
-  /** By their last activity, newest first. */
+  /** Sorted by last activity, newest first. */
   readonly journals: readonly ZnodeJournal[]
   readonly unreadable: readonly { readonly id: string; readonly error: ZkopsError }[]
 }

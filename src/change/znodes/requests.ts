@@ -47,7 +47,7 @@ export async function sendTogether({ session, real }: Connection, edits: readonl
   const ops = edits.flatMap((edit) => (edit.op === 'setacl' ? [] : operationsOf(edit, real(edit.path))))
   const readZxid = (): Promise<string | null> | null =>
     ops[0]?.type === 'create' ? creationZxid(session(), ops[0].path) : null
-  // Replies arrive in order, so the read is pipelined. The native client writes in another session, so it may reread.
+  // Replies are ordered, so the read is pipelined. The native client writes in another session and may need a reread.
   const [[first], created] = await Promise.all([session().multi(ops), readZxid()])
   return first?.type === 'setData' ? hex64(first.stat.mzxid) : (created ?? readZxid())
 }

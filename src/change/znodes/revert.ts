@@ -75,7 +75,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   return planner.update(live, wanted)
 }
 
-/** The content must be what the change wrote, and the last write must be its own or that of a later undo. */
+/** Whether the value is the one that the change wrote, and was last written by the change or by a later undo. */
 function hasOurValue({ writes, later }: PathHistory, { stat, data }: FoundZnode): boolean {
   const hash = dataHash(data ?? null)
   const sameContent = (write: LoggedWrite) =>

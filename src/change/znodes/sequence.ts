@@ -5,13 +5,13 @@
 
 /** The counter that a znode had in an export, a backup or an undo file. */
 export interface SavedCounter {
-  /** Null if the source does not record it. It may rise until all children of the znode have been read. */
+  /** Null if the source does not record it. The value may increase until all children of the znode have been read. */
   readonly value: number | null
 }
 
 export const UNKNOWN_COUNTER: SavedCounter = { value: null }
 
-/** The sum is read as unsigned, because the cversion of a client overflows at half the range of the counter. */
+/** The sum is treated as unsigned, because the cversion that clients see overflows at half the counter's range. */
 export function counterOf({
   cversion,
   numChildren,
@@ -22,7 +22,7 @@ export function counterOf({
   return (cversion + numChildren) >>> 1
 }
 
-/** A longer run of digits, or a number of a billion or more, is far more likely a hash or a time. */
+/** A longer run of digits, or a number of a billion or more, is far more likely a hash or a timestamp. */
 const SEQUENTIAL_NAME = /(?<!\d)0\d{9}$/
 
 /** The sequence number at the end of a path, or -1. */

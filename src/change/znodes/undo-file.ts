@@ -19,7 +19,7 @@ import { readLineBatches } from './lines.ts'
 
 const VERSION = 1
 
-/** ACLs are in the form of json.ts. */
+/** ACLs are encoded as in json.ts. */
 export type UndoEntry = { readonly path: string } & (
   | {
       readonly op: 'create'

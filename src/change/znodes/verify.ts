@@ -73,8 +73,8 @@ export async function verifyEdits(
 }
 
 /**
- * An ACL needs a request of its own. Znodes that one transaction created with the same ACL, and whose ACL version is
- * still 0, all have the same stored ACL, so it is read for one of them.
+ * Each ACL needs a separate request. Znodes that one transaction created with the same ACL, and whose ACL version is
+ * still 0, all have the same stored ACL, so only one of them is read.
  */
 async function readAcls(
   connection: Connection,

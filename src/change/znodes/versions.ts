@@ -17,7 +17,7 @@ const MULTI_WRITES = 500
 const MULTI_BYTES = 64 * 1024
 
 export interface VersionUse {
-  /** Whether a higher version is wrong too. */
+  /** Whether the version must match exactly. Otherwise a higher one is acceptable. */
   readonly isExact: boolean
   /** The effect of a wrong version on the application. */
   readonly effect: string
@@ -59,15 +59,15 @@ interface Versioned {
 }
 
 export class VersionPlan {
-  /** The znodes that are written and must end at `wanted`. */
+  /** The znodes that are written until their version reaches `wanted`. */
   readonly restored: VersionGap[] = []
-  /** Versions that stay wrong. */
+  /** Versions that cannot be restored. */
   readonly wrong: Tally<VersionGap> = tally()
   readonly unknown: Tally<string> = tally()
   writes = 0
   private readonly pending = new Map<string, Versioned>()
 
-  /** Takes over the write of the value, if it changes. */
+  /** Registers a znode. If its value changes, that write is planned here too. */
   add(path: string, versioned: Versioned): void {
     this.pending.set(path, versioned)
   }

@@ -27,7 +27,7 @@ export interface BatchOptions {
   readonly maxBytes: () => number
 }
 
-/** All edits have the same operation. An edit that exceeds the size limit gets a batch of its own. */
+/** All edits must have the same operation. An edit that exceeds the size limit gets a batch of its own. */
 export function* writeBatches(
   edits: Iterable<Edit>,
   { real, maxEdits, maxBytes }: BatchOptions,
@@ -39,7 +39,7 @@ export function* writeBatches(
     const acl = 'acl' in edit ? edit.acl : []
     const bytesPerWrite = requestBytes(real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
     const size = bytesPerWrite * timesOf(edit)
-    // A further edit of the same znode depends on the version that the previous one leaves.
+    // A second edit of the same znode depends on the version that results from the first.
     const isRepeated = edit.path === batch.at(-1)?.path
     const full = batch.length >= Math.min(BATCH_EDITS, maxEdits) || reply > REPLY_BYTES
     if (batch.length > 0 && (full || isRepeated || request + size > maxBytes())) {

@@ -30,7 +30,7 @@ export interface Writer {
   readonly written: number
   /** The paths that were left out because of a conflict. */
   readonly skipped: ReadonlySet<string>
-  /** All edits have the same operation. Throws `server.*` and `stopped.journal`. */
+  /** All edits must have the same operation. Throws `server.*` and `stopped.journal`. */
   write(edits: Iterable<Edit>, onProgress: (done: number) => void): Promise<void>
 }
 
@@ -106,7 +106,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       if (reason !== undefined) skip(edit, reason)
       if (failures === 0) unapplied.push(index)
     }
-    /** A server removes an empty container by itself. Undo still has to recreate it for its children. */
+    /** Servers delete empty containers automatically. The undo still has to recreate the container for its children. */
     const handleMissing = (one: Pending): void => {
       if (one.edit.op !== 'delete') {
         abandon(one, one.edit.op === 'create' ? 'the parent does not exist' : 'deleted by another client')

@@ -34,7 +34,7 @@ export async function extractInputs(
   for (const [i, value] of argv.entries()) argv[i] = substitute(value)
 }
 
-/** Names archives and repositories instead of temporary paths. Chunks without such a path, binary ones included, pass unchanged. */
+/** Replaces temporary paths with archive and repository names. Other chunks, including binary ones, pass unchanged. */
 export function rewritingSink(sink: Sink, syntax: 'text' | 'json'): Sink {
   return {
     ...sink,

@@ -14,7 +14,7 @@ export const MEMBER_DIRECTORIES = {
   }),
 }
 
-/** The expected load of the servers to configure. */
+/** The expected load on the servers that are being configured. */
 export const LOAD = {
   'data-size': size({ summary: 'Total size of znode paths and data (zk_approximate_data_size).', helpGroup: 'LOAD' }),
   'write-rate': Flags.integer({ summary: 'Writes per second.', min: 0, helpGroup: 'LOAD' }),

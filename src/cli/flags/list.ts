@@ -1,6 +1,6 @@
 /**
- * Returns the comma-separated lists passed with `flag`. A value with commas is one list, and so are several values
- * without commas after one flag. This reads the raw arguments because oclif merges the values of all occurrences.
+ * Returns the comma-separated lists passed with `flag`. A value with commas is one list. Several values without commas
+ * after one flag also form one list. This reads the raw arguments because oclif merges the values of all occurrences.
  */
 export function listsOf(words: readonly string[], flag: string): readonly string[] {
   const end = words.indexOf('--')
