@@ -20,7 +20,7 @@ import { ELECTION_MS, RESTART_MS, waitsOf, wasRunning } from './waits.ts'
 const FAILED_ROUNDS = 3
 const FREQUENT_ROUNDS = 8
 const ROUND_GAP_MS = 60_000
-/** When all members are stopped one at a time, the last one is without a leader for less than this. */
+/** In a shutdown of all members, one at a time, the last member is leaderless for less than this duration. */
 const SHUTDOWN_MS = 1200
 const LONG_WAIT_MS = 60_000
 const BLOCKED = {
@@ -58,7 +58,7 @@ export function electionLoops({ members }: History): readonly Problem[] {
   })
 }
 
-/** Finds members that failed to take their role after an election, in logs that end before an election loop shows. */
+/** Finds members that failed to take their role after an election, if the logs end too early to show a loop. */
 export function failedJoins({ members }: History): readonly Problem[] {
   return members.flatMap(({ name, events: all }): Problem[] => {
     const last = all.findLast(({ kind, subject }) => kind === 'join-failed' && subject === undefined)
@@ -184,7 +184,7 @@ function lastSeen(
   }
 }
 
-/** The connection errors that a member logged during waits that a restart of one peer does not explain. */
+/** The connection errors that a member logged during leaderless periods not explained by a single peer's restart. */
 function outagePeerErrors(member: Member, peerErrors: readonly MemberEvent[]): readonly MemberEvent[] {
   const own = peerErrors.filter((event) => event.member === member)
   return waitsOf(member).flatMap(({ rounds: [first], hasServed, end }) => {

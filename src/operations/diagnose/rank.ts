@@ -12,9 +12,9 @@ import { hasStopped } from './recency.ts'
 export interface Ranked {
   readonly problem: Problem
   readonly cause: Problem | undefined
-  /** The highest severity of its cause and all consequences of that cause. */
+  /** The highest severity in its incident: the root cause and all its consequences. */
   readonly impact: Severity
-  /** The first cause of its incident. */
+  /** The root cause of its incident. */
   readonly root: Problem
   /**
    * Ongoing: an outage of the incident has not ended. Recurring: its cause is still logged at the end of the evidence.
@@ -29,7 +29,7 @@ const INCIDENT_GAP_MS = 10 * 60_000
 /** Among faults that were last logged within this time of each other, the more frequent one comes first. */
 const SAME_END_MS = 30_000
 
-/** `endOf` gives the time up to which the evidence would show a problem. */
+/** `endOf` returns the time at which the evidence for a problem ends. */
 export function rank(problems: readonly Problem[], endOf: (problem: Problem) => number): readonly Ranked[] {
   const byDepth = [...problems].sort((a, b) => depthOf(a) - depthOf(b) || a.events[0]!.order - b.events[0]!.order)
   const causes = new Map<Problem, Problem>()

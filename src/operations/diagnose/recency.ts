@@ -1,4 +1,4 @@
-/* A fault that logs no recovery is present while it recurs at the end of the evidence, and over after that. */
+/* A fault that logs no recovery is active if it still recurs at the end of the evidence, and otherwise has stopped. */
 import { lastTime, occurrences, type Problem } from './problem.ts'
 
 export const QUIET_MS = 5 * 60_000
@@ -6,7 +6,7 @@ export const QUIET_MS = 5 * 60_000
 export const MAX_PAUSE_MS = 3_600_000
 const PERIODIC = 3
 
-/** A periodic fault is over only after two expected occurrences are missing. False if the events have no times. */
+/** A periodic fault has stopped only after two missed occurrences. Returns false if the events have no timestamps. */
 export function hasStopped({ events }: Pick<Problem, 'events'>, end: number): boolean {
   const [last, count] = [lastTime(events), occurrences(events)]
   const period = count < PERIODIC ? 0 : Math.min(MAX_PAUSE_MS, (last - events[0]!.time) / (count - 1))

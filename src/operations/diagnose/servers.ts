@@ -72,7 +72,7 @@ function unloggedServer({ server: id, directory }: Examined): DiagnosedServer {
   }
 }
 
-/** Adds what the data directory shows and the log does not. */
+/** Fills in the fields that are missing from the log with values from the data directory. */
 function withDirectories(server: DiagnosedServer, examined: Examined | undefined): DiagnosedServer {
   if (examined === undefined) return server
   const { dataDir, dataLogDir, role } = examined.result.evidence

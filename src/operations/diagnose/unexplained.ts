@@ -9,7 +9,7 @@ import { lastTime, namesOf, occurrences, type Problem, restartAfter } from './pr
 const MAX_ERRORS = 10
 const MAX_WARNINGS = 4
 const FLOOD = { count: 100, perMinute: 60, shareOfLines: 0.2 }
-/** An error this close before an exit is its reason. */
+/** An error logged within this window before an exit is treated as its cause. */
 const LAST_ERROR_WINDOW = { ms: 5000, lines: 100 }
 /** The values of the server's ExitCode. */
 const EXIT_REASONS: Readonly<Record<number, string>> = {
@@ -25,7 +25,7 @@ const EXIT_REMEDIES = {
   explained: 'Read the lines before the exit. Run zkops data doctor on the data directory, and start the server again.',
 }
 
-/** The error with which a process ended. */
+/** Finds the error that caused a process to exit. */
 function lastErrorOf({ member, run, time, line }: MemberEvent): MemberEvent | undefined {
   return member.events.findLast(
     (event) =>
@@ -98,7 +98,7 @@ export function unexplained({ events }: History, quoted: ReadonlySet<MemberEvent
   ]
 }
 
-/** A record in the log of an application that its ZooKeeper client did not write. */
+/** Whether a record in an application's log came from the application rather than its ZooKeeper client. */
 function isFromApplication({ member, run }: MemberEvent): boolean {
   return member.isClient && !run.isClient
 }
@@ -119,7 +119,7 @@ interface Wording {
   readonly many: string
 }
 
-/** One problem each for the most frequent and the latest groups, and one for all others. */
+/** Returns one problem for each of the most frequent and most recent groups, and one that summarizes the rest. */
 function bounded(
   groups: readonly (readonly MemberEvent[])[],
   limit: number,

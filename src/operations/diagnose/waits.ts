@@ -1,8 +1,8 @@
-/* When a member was running, and when it was waiting for a leader. */
+/* Determines when a member was running and when it was waiting for a leader. */
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { keepsRole } from './problem.ts'
 
-/** An election takes less than this. */
+/** The upper bound on the duration of a normal election. */
 export const ELECTION_MS = 2500
 /** A peer that is missing for less than this when the logs end may be restarting. */
 export const RESTART_MS = 10_000

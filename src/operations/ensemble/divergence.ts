@@ -1,4 +1,4 @@
-/* Whether running members have the same data, and with `trees`, which znodes differ. */
+/* Checks whether running members have the same data and, given a `TreeRequest`, which znodes differ. */
 
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget, type SecretPrompt } from '../../ensemble/inventory/target.ts'
@@ -76,7 +76,7 @@ export interface Divergence {
 }
 
 export interface TreeRequest {
-  /** Relative to the chroot. Without it, the whole tree is compared, including what is outside the chroot. */
+  /** Relative to the chroot. If omitted, the whole tree is compared, including znodes outside the chroot. */
   readonly path?: string | undefined
   readonly rate?: number | undefined
   readonly progress: Progress

@@ -19,15 +19,15 @@ import { checkMemberData } from '../../znodes/members/gate.ts'
 
 export interface PreflightMember extends MemberEvidence {
   readonly observed: ObservedMember
-  /** Null if its files are on this machine or out of reach. */
+  /** Null if the member's files are local or inaccessible. */
   readonly executor: Executor | null
-  /** Its entry after a membership change. A joiner that has adopted the membership is in no other list. */
+  /** The member's entry after a membership change. No other list contains a joiner that has adopted the membership. */
   readonly entry?: ServerLine | undefined
 }
 
 export interface PreflightRequest {
   readonly target: Target
-  /** All members, and the servers that join. */
+  /** All current members and joining servers. */
   readonly members: readonly PreflightMember[]
   /** The ids of the members whose next start the change depends on. */
   readonly judged: readonly number[]
@@ -35,7 +35,7 @@ export interface PreflightRequest {
   readonly restarts: readonly Restart[]
   /** The ids that the whole change restarts, removes or demotes. */
   readonly leaving: readonly number[]
-  /** The ids of the joiners and of the observers that get a vote. */
+  /** The ids of the joiners and of the observers being promoted. */
   readonly joiningOrPromoted: readonly number[]
   readonly auth: SessionAuth | null
   readonly signal: AbortSignal
@@ -68,7 +68,7 @@ function tlsMember(member: PreflightMember): TlsMember {
   return { id, votes, executor, config, election: { host, port: address.electionPort } }
 }
 
-/** A session is a transaction, and after the first one a 3.4 server has a log without a snapshot, which 3.5 refuses. */
+/** Opening a session is a transaction. After the first one, 3.4 has a log but no snapshot, which 3.5 rejects. */
 export function mustStayUnwritten(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
   const written = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
   return !written && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))

@@ -31,7 +31,7 @@ export interface Stage {
   readonly queue: number | null
 }
 
-/** Derived from the growth of a sum and a count. There is none if the count did not grow or the server restarted. */
+/** Derived from the increase of a sum and a count. Unavailable if the count did not grow or the server restarted. */
 interface Mean {
   readonly count: number
   readonly ms: number

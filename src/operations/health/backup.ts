@@ -20,7 +20,7 @@ const HOUR_MS = 3_600_000
 /** A newer transaction may have been stored after the members were queried, or may not have reached a follower. */
 const SETTLED_MS = 60_000
 
-/** Throws only `usage` and the reason of the signal: an unreachable repository must not hide the ensemble's status. */
+/** Throws only `usage` and the signal's abort reason: an unreachable repository must not hide the ensemble's status. */
 export async function backupFacts(
   settings: InventoryBackup,
   timeoutMs: number,
@@ -47,11 +47,11 @@ export interface BackupAge {
   readonly rolledBackZxid: bigint | undefined
 }
 
-/** Backups of a frozen or cut-off member keep succeeding, so their time counts only while they match the ensemble. */
+/** Backups of a frozen or partitioned member keep succeeding, so the backup time counts only if the zxid is current. */
 export function backupAgeOf(latest: BackupStatus, { at, members }: Pick<Overview, 'at' | 'members'>): BackupAge {
   const zxids = members.flatMap(({ answer }) => answer?.zxid ?? [])
   const newest = zxids.reduce(maxOf, 0n)
-  // Until the first transaction of an epoch, only the followers show the last one of the previous epoch.
+  // Until the first transaction of an epoch, only the followers report the last zxid of the previous epoch.
   const last = zxids.filter((zxid) => counterOf(zxid) > 0n).reduce(maxOf, 0n)
   const isCurrent = last === 0n || latest.zxid === last || latest.zxid === newest
   const sinceMs = isCurrent ? latest.confirmedMs : Math.min(latest.confirmedMs, latest.servedMs ?? latest.timeMs ?? 0)

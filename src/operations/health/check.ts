@@ -50,7 +50,7 @@ export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly server: number | undefined
   /** Host checks (disks, memory, clocks, zoo.cfg). True: also locally. False: none. Undefined: only via `exec`. */
   readonly local: boolean | undefined
-  /** The backup repository, if it is not that of the inventory. */
+  /** Overrides the backup repository in the inventory. */
   readonly backup?: InventoryBackup | undefined
   readonly splayMs: number
   readonly signal: AbortSignal

@@ -20,7 +20,7 @@ export interface RuleCheck {
 
 export interface Checks {
   readonly checks: readonly RuleCheck[]
-  /** Whether the rules of `--only` would pass without having been checked. */
+  /** Whether the rules selected by `--only` would pass merely because they were not checked. */
   isUnanswered(only: readonly string[]): boolean
 }
 

@@ -266,7 +266,7 @@ export function gapOf({ code }: Rule, view: HealthView, limits: Limits): Gap | u
   return need(view, limits) ?? (noneResponds ? { reason: 'silent' } : undefined)
 }
 
-/** Whether the rule checked no member, and the next run would not either. */
+/** Whether the rule could not check any member, for a reason that will persist in the next run. */
 export const isLasting = (gap: Gap | undefined): boolean =>
   gap !== undefined && gap.members === undefined && gap.reason !== 'history'
 

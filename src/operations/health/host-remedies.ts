@@ -17,7 +17,7 @@ export function purgeRemedy(advice: string, member: ObservedMember, { local }: H
   return `${advice} To see what can be deleted, run on ${member.address.host}: ${command}`
 }
 
-/** Adds a comparison with the running server if that reports its settings on a plaintext port. */
+/** Adds a diff command against the running server, if the server reports its settings on a plaintext port. */
 export function diffRemedy(advice: string, { address, answer }: ObservedMember, file: string): string {
   if (address.clientPort === null || !answer?.settings.has('dataDirSize')) return advice
   const live = hostPort({ host: address.host, port: address.clientPort })

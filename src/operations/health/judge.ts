@@ -50,7 +50,7 @@ export function statusOf(view: HealthView, findings: readonly Finding[]): Health
   const cutOff = !view.expected.singleMember && isCutOff(view)
   if (hasError(findings.filter(({ code }) => !cutOff || code !== 'health.no-answer'))) return 'critical'
   if (cutOff) return 'unknown'
-  // Members that allow no query are neither healthy nor faulty.
+  // Members that reject all queries count as neither healthy nor faulty.
   const states = view.members.map(stateOf)
   if (states.includes('unknown') && states.every((state) => state === 'unknown' || state === 'down')) return 'unknown'
   const warnings = findings.filter(({ severity }) => severity === 'warning')

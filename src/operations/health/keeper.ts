@@ -78,7 +78,7 @@ type Members = Pick<Overview, 'members'>
 
 const entryOf = (code: string): Applicable | undefined => APPLICABLE[code.slice('health.'.length)]
 
-/** The rules that can be judged: all of them for ZooKeeper. */
+/** Returns the rules that can be evaluated. For ZooKeeper, all rules apply. */
 export function applicableRules(rules: readonly Rule[], { members }: Members): readonly Rule[] {
   if (!members.some(isKeeper)) return rules
   return rules.filter(({ code }) => {
@@ -88,7 +88,7 @@ export function applicableRules(rules: readonly Rule[], { members }: Members): r
   })
 }
 
-/** Gives the findings Keeper's remedies, and adds one that lists the `rules` that could not be judged. */
+/** Substitutes Keeper-specific remedies, and adds a finding that lists the `rules` that could not be evaluated. */
 export function forKeeper(findings: readonly Finding[], rules: readonly Rule[], overview: Members): readonly Finding[] {
   if (!overview.members.some(isKeeper)) return findings
   const reworded = findings.map((finding) => {

@@ -1,6 +1,7 @@
 /*
- * Recent latency. The percentiles of the default metrics provider sample the whole uptime (AvgMinMaxPercentileCounter), and
- * those of the Prometheus provider stay high for up to ten minutes. So the growth of a sum and a count is used.
+ * Recent latency, computed from the increase of a sum and a count. Percentiles are unsuitable: the default metrics
+ * provider samples the whole uptime (AvgMinMaxPercentileCounter), and with the Prometheus provider they stay high for
+ * up to ten minutes.
  */
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
@@ -8,9 +9,9 @@ import { type Issue, type Limits, metric, rounded, severityOf } from './rule.ts'
 import type { HealthView } from './view.ts'
 
 export interface Timer {
-  /** The server's summaries, without `sum_` or `cnt_`. */
+  /** The names of the server's summary metrics, without the `sum_` or `cnt_` prefix. */
   readonly names: readonly string[]
-  /** With this many requests, the period since the previous run needs no confirmation. */
+  /** The minimum number of requests since the previous run for a slow result to need no confirmation. */
   readonly enough: number
   /** A metric that is an upper bound for all requests since the last role change. */
   readonly ceiling?: string
@@ -77,7 +78,7 @@ function periodOf(before: Metrics, after: Metrics, { names }: Timer): Period | u
   return { timeMs: times.reduce((a, b) => a + b), count: counts.reduce((a, b) => a + b) }
 }
 
-/** The issue of a slow period. `what` is the subject of its message. */
+/** Creates the issue for a slow period. `what` is the subject of the message. */
 export function slowIssue(latency: Latency, what: string, limits: Limits): Issue | undefined {
   if (latency.kind !== 'slow') return undefined
   return {

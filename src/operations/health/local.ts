@@ -1,6 +1,6 @@
 /*
- * What the health rules need from the survey of each member's host: disks, snapshots, swap, open files, the clock and
- * the configuration. Hosts are surveyed in parallel, so one that hangs costs one timeout.
+ * Collects the data that the health rules need from each member's host: disks, snapshots, swap, open files, the clock
+ * and the configuration. Hosts are surveyed in parallel, so a hung host adds only one timeout.
  */
 import { loadMember } from '../../config/files/load.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
@@ -30,7 +30,7 @@ export interface ConfigFacts {
   readonly changedAtMs: number
   /** Whether zoo.cfg names a dynamic file. A reconfiguration rewrites both files. */
   readonly dynamic: boolean
-  /** When a membership was proposed that is not yet committed, or null. */
+  /** The time of a pending (uncommitted) membership proposal, or null. */
   readonly proposedAtMs: number | null
   /** Null if autopurge is off. */
   readonly purge: { readonly hours: number; readonly keep: number } | null
@@ -57,7 +57,7 @@ export interface HostDetails {
   readonly metrics: ReadonlyMap<string, ReadonlyMap<string, number>>
   /** The configurations of members on this machine. */
   readonly configs: readonly Member[]
-  /** Why a host could not be surveyed. */
+  /** The failure for each host that could not be surveyed. */
   readonly unseen: ReadonlyMap<string, HostFailure>
 }
 
@@ -108,7 +108,7 @@ async function surveyMember(
 ): Promise<Survey | HostFailure> {
   const [dataDir, dataLogDir] = directoriesOf(member, server)
   const local = { id: member.address.id ?? 0, host: member.address.host, zone: null, config: null, exec: null }
-  // The placeholders in exec keep the values of the inventory.
+  // Placeholders in the exec command are still filled in from the inventory.
   const options = { timeoutMs, signal, name: server?.exec ?? 'the local host check', dataDir, dataLogDir }
   try {
     const { survey, failure } = await surveyHost(server ?? { ...local, dataDir, dataLogDir }, {

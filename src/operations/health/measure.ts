@@ -14,9 +14,9 @@ import { type Limits, metric, type Rule } from './rule.ts'
 import type { HealthView } from './view.ts'
 
 export interface Measured {
-  /** The metrics after the first sample, oldest first, by `memberKey`. */
+  /** The metrics of each sample after the first, oldest first, keyed by `memberKey`. */
   readonly samples: ReadonlyMap<string, readonly Metrics[]>
-  /** The fastest of a few sessions that were opened on one member. */
+  /** The shortest time to open a session, out of several attempts on one member. */
   readonly write?: { readonly member: string; readonly ms: number } | undefined
 }
 
@@ -96,7 +96,7 @@ async function fastestSession(
   while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && restMs({ deadline }) > limitMs) {
     const timed = await timeSession({ host: address.host, ...at }, { timeoutMs: restMs({ deadline }), routes, signal })
     if (timed === undefined) break
-    // A session that the deadline cut short gives only a lower bound.
+    // An attempt that was interrupted by the deadline provides only a lower bound.
     if (timed.granted || (times.length === 0 && timed.ms >= limitMs)) times.push(timed.ms)
     if (!timed.granted) break
   }

@@ -1,4 +1,4 @@
-/* The metrics of a health check, for graphs: first those of the ensemble, then those of each member. */
+/* The metrics that a health check reports for graphing: ensemble metrics first, then per-member metrics. */
 
 import { lagOf } from '../../ensemble/member-status.ts'
 import { isSingleServerUnresponsive } from '../../ensemble/outage.ts'
@@ -64,7 +64,7 @@ type Value = Omit<HealthMetric, 'warn' | 'critical'>
 
 function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
   const { quorum, moreVoters, members } = overview
-  // With unseen voters, the other two numbers are only lower bounds and would look like a lost quorum.
+  // If some voters cannot be queried, the other two numbers are only lower bounds and would look like a lost quorum.
   const known = overview.unseenVoters === 0 ? quorum : { voters: quorum.voters, needed: quorum.needed }
   const ensemble = Object.entries(singleMember || moreVoters || isSingleServerUnresponsive(overview) ? {} : known).map(
     ([name, value]) => ({ name, member: null, host: null, value, unit: '' }) as const,

@@ -11,7 +11,7 @@ export interface Expectations {
   readonly servers: readonly { readonly id: number; readonly role: 'participant' | 'observer' }[] | null
   /** Failure domain by id; empty when they are not known. */
   readonly zones: ReadonlyMap<number, string>
-  /** More than one server was named. */
+  /** Whether more than one server was specified. */
   readonly ensemble: boolean
   /** Only one server is checked, regardless of the others. */
   readonly singleMember: boolean

@@ -24,7 +24,7 @@ export interface ClientOptions {
   readonly signal: AbortSignal
 }
 
-/** Keeps the watches of `paths` only. */
+/** Collects watches only for `paths`. */
 export async function liveSessions(
   options: ClientOptions,
   paths: readonly string[],

@@ -1,6 +1,6 @@
 /*
- * The history of applications. A lock's holder depends on the earlier waiters, so the replay starts from a known tree:
- * the empty one, or the oldest usable snapshot. After a gap in the logs, it resumes at the next snapshot.
+ * Reconstructs application history. A lock's holder depends on earlier waiters, so the replay starts from a known
+ * state: an empty tree or the oldest usable snapshot. After a gap in the logs, it resumes at the next snapshot.
  */
 
 import type { Kind } from '../../apps/detect.ts'
@@ -155,7 +155,7 @@ interface EventCollector {
   result(): Pick<History, 'events' | 'omitted' | 'locks'>
 }
 
-/** Keeps the newest events. Whether a tracker confirms an application is known only at the end. */
+/** Retains the newest events. They are filtered last, because a tracker can confirm an application only at the end. */
 function eventCollector({ kind, root = '/', sinceMs, limit, includes }: HistoryScope): EventCollector {
   const counter = lockCounter()
   const counts = new Map<Tracker, Map<string, number>>()

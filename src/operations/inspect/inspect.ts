@@ -43,7 +43,7 @@ export interface Inspected<Entry> extends Inspection {
 }
 
 export interface Inspector<Entry> {
-  /** The kind whose history is wanted; undefined for all. */
+  /** The application kind for the history, or undefined for all kinds. */
   readonly kind: Kind | undefined
   readonly skip: Skip
   /** `contextFor` looks up the sessions of the given applications. */
@@ -160,7 +160,7 @@ async function reportOwners(
   }
 }
 
-/** The result as --json prints it, with the entries under the name that their command gives them. */
+/** Builds the --json result, with the entries under the command-specific key `name`. */
 export function withList<Name extends string, Entry>(
   name: Name,
   { entries, history, findings, ...head }: Inspected<Entry>,

@@ -49,7 +49,7 @@ export function inspectAll(options: InspectOptions): Promise<Inspected<Applicati
       )
       reportUnchecked(others, report)
       const all = [...applications, ...others]
-      // An empty result below the root is explained by the application above it, if there is one.
+      // If nothing is found in a subtree, the enclosing application, if any, is reported instead.
       if (all.length > 0 || survey.root.path === '/') reportUnknown(survey.root, all, report)
       return [...examined, ...others.map(measure)].sort((a, b) => compareText(a.path, b.path))
     },

@@ -23,7 +23,7 @@ async function inspectPart(options: InspectOptions, cluster: string, root: strin
     const isShown = entry.path === cluster ? collections?.length !== 0 : includes(entry.path)
     return isShown ? [{ ...entry, collections }] : []
   })
-  // An unreadable znode outside the collections, such as live_nodes, also limits what is known about this one.
+  // An unreadable znode outside the collections, such as live_nodes, also affects the selected collection.
   const concerns = ({ code, path = root }: Finding): boolean =>
     includes(path) ||
     isWithin(root, path) ||

@@ -30,7 +30,7 @@ export function reportUnknown(root: TreeNode, applications: readonly Application
   const minNodes = Math.min(LARGE_NODES, Math.max(MIN_NODES, MIN_SHARE * root.size().nodes))
   const isLarge = ({ nodes, dataBytes }: Size): boolean => nodes >= minNodes || dataBytes >= LARGE_BYTES
   const found: Unknown[] = []
-  // The list grows while it is visited. The small subtrees of a directory count together.
+  // The list grows during iteration. The sizes of a znode's small subtrees are added together.
   const directories = claimed.has(root.number) ? [] : [root]
   for (const directory of directories) {
     const rest = { nodes: 0, dataBytes: 0 }

@@ -97,7 +97,7 @@ export async function* logSession(
 
 type SessionTracker = ReturnType<typeof trackSession>
 
-/** Moves the session's rows that are shown to the front of the table, and returns how many there are. */
+/** Moves the session's rows that are inside the window to the front of the table, and returns their count. */
 function keepOwn(
   batch: LogBatch,
   id: bigint,

@@ -73,7 +73,7 @@ export class VerifyAhead {
   readonly done: Promise<void>
   readonly #logs: readonly LogFile[]
   readonly #thread: Thread<Range, CleanRun>
-  /** For each log, in descending order. */
+  /** The runs of each log, in descending offset order. */
   readonly #runs = new Map<LogFile, CleanRun[]>()
   #reader = { log: 0, offset: 0 }
 
@@ -96,7 +96,7 @@ export class VerifyAhead {
     this.done = this.#work(sizes, rangeBytes).catch(() => {})
   }
 
-  /** The run that contains the last record of the batch and continues after it, if the batch has its first record. */
+  /** Returns the run that starts in this batch and extends past its last record, if any. */
   runAfter({ log, table, count, base }: LogBatch): CleanRun | undefined {
     const offset = base + table[2 * (count - 1)]!
     this.#reader = { log: this.#logs.indexOf(log, this.#reader.log), offset }

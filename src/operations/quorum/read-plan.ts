@@ -24,7 +24,7 @@ export interface GivenPlan extends QuorumPlan {
   readonly from: GivenMembership
   /** All memberships, including the initial one. */
   readonly memberships: readonly GivenMembership[]
-  /** Some steps give only a membership, without the method that applies it. */
+  /** Whether some steps specify only a membership, without the method that applies it. */
   readonly open: boolean
 }
 
@@ -38,7 +38,7 @@ interface Parts {
   open: boolean
 }
 
-/** A plan that goes through the lists in order. Throws `usage`. */
+/** Builds a plan that applies the membership lists in order. Throws `usage`. */
 export function planOfLists(lists: readonly string[], method: Method): GivenPlan {
   const parts = noParts()
   for (const list of lists) addMembership(parts, list, method)

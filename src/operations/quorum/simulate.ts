@@ -2,8 +2,8 @@
  * `quorum simulate`: checks a plan against every failure that it must survive.
  * 1. The plan is read. No server is queried.
  * 2. The plan is checked (quorum/check-plan.ts).
- * 3. If the plan gives only memberships, verdicts are reported for both methods, reconfig and files. If editing the
- *    files in one step is unsafe, a sequence that changes one server at a time is sought.
+ * 3. If the plan specifies only memberships, verdicts are reported for both methods, reconfig and files. If editing the
+ *    files in one step is unsafe, the command searches for a sequence that changes one server at a time.
  */
 import { type Counterexample, checkPlan, type Step, type StepOutcome, type Verdict } from '../../quorum/check-plan.ts'
 import { counterexampleText, type Names, neededText } from '../../quorum/counterexample.ts'
@@ -14,7 +14,7 @@ import type { Count, Int } from '../../support/json-types.ts'
 import { type GivenPlan, idsOf, type Method, planOfLists, readPlan } from './read-plan.ts'
 
 export interface SimulateOptions {
-  /** The plan file. Without it, `servers` is used. */
+  /** The plan file. If undefined, `servers` is used. */
   readonly plan: string | undefined
   readonly servers: readonly string[]
   /** The method that applies the listed memberships. */
@@ -68,7 +68,7 @@ export interface SimulateResult {
   readonly steps: readonly SimulatedStep[]
   /** @description How each membership in the list is applied; null if the plan specifies it. */
   readonly method: Method | null
-  /** The verdict for each method, if the plan gives only memberships. */
+  /** The verdict for each method, if the plan specifies only memberships. */
   readonly methods: Readonly<Record<Method, { readonly safe: boolean; readonly counterexample: string | null }>> | null
   /**
    * @description A sequence of memberships that is safe to apply by editing files, changing one server per step. Null

@@ -5,7 +5,7 @@
  * 2. Before each step, joiners are verified to be in sync by reading the newly written lock znode from them, and the
  *    preflight runs again.
  * 3. Each request is conditional on the version that the previous one produced. It is complete when the configuration
- *    that is read back is the wanted one.
+ *    that is read back matches the target.
  * 4. The result is verified, the removed servers are stopped if that was requested, and the journal is closed.
  *
  * After an interruption, the journal and the configuration show which steps were done (resume.ts).
@@ -177,7 +177,7 @@ async function joinersReady(
 /** After a step, the members reconnect and reopen their election ports. */
 const REOPEN_MS = 10_000
 
-/** Repeats the preflight and the path probes for one step. Earlier steps added `joined`. Throws `refused.*`. */
+/** Repeats the preflight and path probes for one step. `joined` lists earlier steps' joiners. Throws `refused.*`. */
 async function requirePreflight(
   { seen, requests, accept, signal }: ReconfigWork,
   step: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,

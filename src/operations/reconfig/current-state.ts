@@ -18,15 +18,15 @@ export interface CurrentState {
   readonly membership: GivenMembership
   /** Members and joiners by id. A server that is absent was not observed. */
   readonly seen: ReadonlyMap<number, MemberObservation>
-  /** Ids that were members before. */
+  /** The ids of former members. */
   readonly retired: ReadonlySet<number>
-  /** Joiners whose entry is the one they last had as members. */
+  /** Joiners that return with the same server.N entry that they last had as members. */
   readonly returning?: ReadonlySet<number>
   /** Clients use TLS, and no entry has a client address. */
   readonly tlsOnly?: boolean
   /** The leader's setting. If true, the leader rejects fewer than two voters. */
   readonly standaloneEnabled: boolean
-  /** The flags with which the undo command finds the ensemble, such as ` --connect …`. */
+  /** The flags that select the ensemble in the undo command, such as ` --connect …`. */
   readonly flags?: string
 }
 
@@ -69,7 +69,7 @@ export function linesOf(entries: readonly string[]): ReadonlyMap<number, ServerL
   return new Map([...lines].filter(([id]) => id !== 0))
 }
 
-/** Compares by meaning, ignoring differences in notation. */
+/** Compares memberships semantically, ignoring differences in notation. */
 export function sameMembership(a: GivenMembership, b: GivenMembership): boolean {
   return comparable(a) === comparable(b)
 }

@@ -36,7 +36,7 @@ import { listedExecutor } from './paths.ts'
 
 type ObservedParts = Pick<EnsembleObservation, 'target' | 'overview' | 'sessions'>
 
-/** Undefined for a member that is down or out of reach. */
+/** Returns undefined for a member that is down or whose host is inaccessible. */
 function executorFor(member: ObservedMember, line: ServerLine | undefined, target: Target): Executor | undefined {
   const { address, answer } = member
   const id = idOf(member)
@@ -46,7 +46,7 @@ function executorFor(member: ObservedMember, line: ServerLine | undefined, targe
   return listed ?? { id, host: address.host, exec: null, zone: null, config: null, dataDir: null, dataLogDir: null }
 }
 
-/** The port and the directories that a member reports identify it on a shared host. */
+/** The port and directories that a member reports are used to identify its process on a shared host. */
 async function surveyOf(
   { address, answer }: ObservedMember,
   executor: Executor | undefined,
@@ -58,7 +58,7 @@ async function surveyOf(
   return (await surveyHost(executor, { ...hints, signal })).survey
 }
 
-/** `path` ends with the membership to check. `last` is the final one of the whole change. No checks without a path. */
+/** Checks the last membership of `path`, if it has one. `last` is the final membership of the whole change. */
 export async function preflightChecks(
   { target, overview, sessions }: ObservedParts,
   { committed, path, joiners }: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,

@@ -31,7 +31,7 @@ export async function joinerPortsFromHere(
     : refused(check, JOINER_PORTS, `no listener on ${where}`, 'refused.joiner-unreachable')
 }
 
-/** A server that answers at an address outside its entry may be in a network that this machine cannot see. */
+/** A server that responds at an address other than its entry's may be on a network that this machine cannot reach. */
 function isForwarded(
   { address, answer }: JoinerObservation['member'],
   { addresses, client }: JoinerObservation['line'],

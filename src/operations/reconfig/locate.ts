@@ -36,7 +36,10 @@ export async function observeJoiners(
   )
 }
 
-/** The entry's client address, the members' client port on the entry's host, and the unclaimed addresses of --connect. */
+/**
+ * The addresses to try: the entry's client address, the members' client port on the entry's host, and the addresses in
+ * --connect that belong to no other member.
+ */
 function candidates(id: number, line: ServerLine, { target, overview }: Known): readonly MemberAddress[] {
   const written = addressFromEntry(id, line, target)
   const at = (host: string, port: number): MemberAddress => ({

@@ -26,7 +26,7 @@ export async function configOf(member: ObservedMember, access: Access, signal: A
   const read = await configZnode({ ...access, address, deadline, signal }).catch(() => null)
   signal.throwIfAborted()
   const stored = read?.membership ?? null
-  // Without reconfig, only followers update the znode. A leader since startup still has the value from its snapshot.
+  // Without reconfig, only followers update the znode. A server that has led since startup keeps its snapshot's value.
   const isZnodeStale = stored?.version === 0n && seen !== null && member.answer.state === 'leading'
   return { id, member, membership: isZnodeStale ? { ...seen, version: 0n } : stored }
 }

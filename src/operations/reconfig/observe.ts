@@ -94,7 +94,7 @@ export async function observeReconfig(
   return { name: targetName(target), target, sessions: known, overview, access: fullAccess, configs, findings }
 }
 
-/** Adds what the members' responses show about a session that could not be opened. */
+/** Extends a session error with the cause of the outage, as inferred from the members' responses. */
 function withOutage(error: unknown, observed: ObservedEnsemble, target: Target): unknown {
   if (!isCode(error, 'server.refused', 'server.timeout', 'server.connection-loss')) return error
   if (isCutOff(observed)) {
@@ -237,7 +237,7 @@ function seenMember(member: ObservedMember): MemberObservation {
   }
 }
 
-/** Which joiners were members before, according to the journals on this machine. */
+/** Finds the joiners that are former members, according to the journals on this machine. */
 async function historyOf(
   ensemble: string,
   members: readonly string[],

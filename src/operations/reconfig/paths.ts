@@ -25,7 +25,7 @@ import type { EnsembleObservation, JoinerObservation } from './observe.ts'
 
 type Change = Pick<PlannedChange, 'committed' | 'path' | 'joiners'>
 
-/** Returns one check for each joiner, and one for the paths between the other members. None without a plan. */
+/** Returns one check per joiner and one for the paths between the other members, or no checks if there is no plan. */
 export async function pathChecks(
   seen: Pick<EnsembleObservation, 'target' | 'overview'>,
   { committed, path, joiners }: Change,

@@ -1,5 +1,5 @@
 /*
- * Plans a membership change from the current and the wanted state, without I/O.
+ * Plans a membership change from the current and the desired state, without I/O.
  *
  * 1. The request is checked for unknown or reused ids, silent replacements, and joiners that are down or behind.
  * 2. Candidate paths (wanted.ts) are tried, shortest first. A path is taken if the checker (quorum/check-plan.ts) finds
@@ -74,7 +74,7 @@ export function planReconfig(
   return { plan: planOf(wanted, present, chosen.path, requests, undo), requests, refused: null }
 }
 
-/** The undo command, with the --accept values that it needs if the same servers are running by then. */
+/** Builds the undo command, with the --accept values it will need if the same servers are still running. */
 function undoOf(
   undoRequest: UndoRequest,
   present: CurrentState,
@@ -114,7 +114,7 @@ function choosePath(wanted: Wanted, present: CurrentState, accept: ReadonlySet<A
 
 function unsafe(path: Path, present: CurrentState, accept: ReadonlySet<Acceptable>): Refusal | undefined {
   const { membership } = present
-  // Two voters tolerate no failure, and accepting `two-voters` accepts that.
+  // Two voters tolerate no failure, a risk that `--accept two-voters` explicitly allows.
   const two = accept.has('two-voters') && path.some((step) => votersOf(step).length === 2)
   const verdict = checkPlan({
     from: membership,

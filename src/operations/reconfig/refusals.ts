@@ -68,7 +68,7 @@ export function refusedRequest(
   return undefined
 }
 
-/** Whether the request leaves no voter without a group. */
+/** Whether every voter still belongs to a group after the request. */
 function keepsGroupsComplete(wanted: Wanted, membership: CurrentState['membership']): boolean {
   // Observers belong to no group.
   if (wanted.kind === 'add') return [...linesOf(wanted.servers).values()].every(({ role }) => role === 'observer')
@@ -124,8 +124,8 @@ function refusedJoiner(id: number, { seen }: CurrentState): Refusal | undefined 
 }
 
 /**
- * Catches entries that would cause BadArguments or hide the member from clients. `hasPort`: zoo.cfg sets the client
- * port.
+ * Rejects entries that would cause BadArguments or hide the member from clients. `hasPort` is true if zoo.cfg sets the
+ * client port.
  */
 function refusedEntry(id: number, line: ServerLine, hasPort: boolean): Refusal | undefined {
   if (line.addresses.some(({ electionPort }) => electionPort === null)) {

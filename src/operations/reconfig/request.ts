@@ -3,8 +3,8 @@
  *
  * 1. The request is conditional on the version that it was planned on.
  * 2. The response may be lost, because a leader that hands over and members that reconnect drop their clients. The
- *    configuration is then read back after a sync. If it is the wanted one, the request is done. If it is the old one,
- *    the request is resent, which is safe because it is conditional. Any other means a concurrent change.
+ *    configuration is then read back after a sync. If it matches the target, the request is done. If it is unchanged,
+ *    the request is resent, which is safe because it is conditional. Anything else indicates a concurrent change.
  * 3. A server's rejection is reported with a remedy.
  */
 

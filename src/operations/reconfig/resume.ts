@@ -35,7 +35,7 @@ export interface ResumeOptions extends JournalOptions {
 
 const KIND = 'reconfig resume'
 
-/** Throws the errors of `lookAt`, and `usage` for an invalid journal. */
+/** Throws the errors of `observeForChange`, and `usage` for an invalid journal. */
 export async function prepareResume(options: ResumeOptions, context: LiveContext): Promise<PreparedReconfig> {
   const seen = await observeForChange(options.live, context)
   const { name: ensemble, findings, sessions } = seen

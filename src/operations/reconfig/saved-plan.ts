@@ -78,7 +78,7 @@ function savedRefusal(refused: Refusal | null): Refusal | null {
 
 type Base = SavedPlan['plan']['base']
 
-/** Describes the differences. `memberships` is the path from the current membership to the wanted one. */
+/** Describes the differences. `memberships` is the path from the current membership to the target. */
 function changesIn(before: Base, after: Base): readonly string[] {
   const text = (base: Base, key: string) => plainText(base[key])
   const differ = (key: string) => text(before, key) !== text(after, key)

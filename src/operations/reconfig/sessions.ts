@@ -9,7 +9,7 @@ import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 
 export interface Sessions {
-  /** For queries of members. */
+  /** The connection settings for querying members. */
   readonly access: Access
   /** Whether sessions have an identity: a password, a SASL login or a client certificate. */
   readonly hasLogin: boolean

@@ -50,7 +50,7 @@ export interface ShownServer {
 
 export interface ShownMember {
   readonly id: Int
-  /** Null where it could not be read. */
+  /** Null if the version could not be read. */
   readonly version: bigint | null
   readonly agrees: boolean
 }
@@ -70,7 +70,7 @@ export interface ReconfigShowResult {
   readonly findings: readonly Finding[]
 }
 
-/** Throws the errors of `observeTarget`. */
+/** Throws the errors of `findTarget` and `observeFound`. */
 export async function showReconfig(options: LiveOptions, signal: AbortSignal): Promise<ReconfigShowResult> {
   const found = await findTarget(options)
   const { target } = found

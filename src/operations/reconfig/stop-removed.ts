@@ -76,7 +76,7 @@ interface StopContext {
   readonly signal: AbortSignal
 }
 
-/** Stops the servers one at a time, and ends at the first failure. */
+/** Stops the servers one at a time, and aborts on the first failure. */
 export async function stopRemoved(
   stops: readonly Stop[],
   verified: readonly Check[],

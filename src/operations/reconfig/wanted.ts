@@ -3,7 +3,7 @@
  * one that survives every failure is taken.
  *
  *   add, remove, replace   one request
- *   role                   one request; an observer whose vote is needed to commit it is removed, then added as a voter
+ *   role                   one request; if the commit needs the observer's own vote, remove it, then add it as a voter
  *   address                one request
  *   resume                 as originally planned
  *   apply, scale           one request; otherwise each address (the leader's last), then one server at a time

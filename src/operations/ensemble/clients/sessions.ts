@@ -46,7 +46,7 @@ export interface SessionsOptions extends LiveOptions {
   /** List only the session that owns this ephemeral znode. Relative to the chroot. */
   readonly path: string | undefined
   readonly session: bigint | undefined
-  /** The hexadecimal reading of a session id that was typed without 0x. */
+  /** The session id parsed as hexadecimal, if it was entered without 0x. */
   readonly sessionHexReading?: bigint | undefined
   /** List only the sessions from this address. */
   readonly client: string | undefined
@@ -178,7 +178,7 @@ async function dumpOfOne({ members, one }: QueryableEnsemble): Promise<Dumped | 
   return last
 }
 
-/** Every session that is connected or was dumped. */
+/** Lists every session that has a connection or appears in the dump. */
 export function sessionsOf(located: readonly MemberConnection[], dump: Dump | null, maxPaths: number): SessionInfo[] {
   const connected = new Map<bigint, MemberConnection>()
   for (const one of located) {

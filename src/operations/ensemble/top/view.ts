@@ -15,7 +15,7 @@ export interface TopView {
   readonly paused: boolean
   readonly clients: boolean
   readonly help: boolean
-  /** Lines above the first one shown. */
+  /** The scroll offset, in lines. */
   readonly scroll: number
   readonly quit: boolean
 }

@@ -81,7 +81,7 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const observed = await assessEnsemble(found, { login: async () => access.auth, keeper: true, signal })
   const { name, overview } = observed
   const isRelayed = overview.members.some(({ answer }) => answer?.relay !== undefined)
-  // A canary should exercise the official client where it can.
+  // Prefer the official client, so that the canary exercises it where possible.
   const client = await chooseClient({ ...access, isRelayed }, 'native')
   const parent = parentOn(overview.members, prefixChroot(target.chroot, options.parent))
   const count = options.performance ?? 1

@@ -114,7 +114,7 @@ export async function runTrial(
   return { ...trial, reader: reader.member, rounds }
 }
 
-/** The read is a sync and a read. The watch is a request to the writer, and then a notification from the reader. */
+/** `read` is a sync plus a read. `watch` is a request to the writer plus a notification from the reader. */
 function withoutDelays(times: Times, writerMs: number, readerMs: number): Times {
   const delays: Times = { create: writerMs, read: 2 * readerMs, watch: (writerMs + readerMs) / 2, delete: writerMs }
   return Object.fromEntries(STEPS.map((step) => [step, Math.max(0, times[step] - delays[step])])) as Times

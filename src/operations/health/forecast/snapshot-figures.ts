@@ -1,4 +1,4 @@
-/* Reads the figures that forecasts need from a snapshot in one pass: sizes and sequence counters. */
+/* Reads the statistics that forecasts need from a snapshot in one pass: sizes and sequence counters. */
 
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/read-snapshot.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'

@@ -146,7 +146,7 @@ async function withObserverMaster(
   return leader !== null && master >= 0 && master !== idOf(leader) ? { ...member, observerMasterPort: null } : member
 }
 
-/** This machine has no path to a member that it reaches through exec, so there is none to test. */
+/** Excludes members that are reached through exec, because there is no direct network path to test. */
 async function directMembers(members: readonly NetworkMember[], routes: Routes | null): Promise<NetworkMember[]> {
   const found = await Promise.all(members.map(({ client, id }) => client && routes?.to(client, id)))
   return members.filter((_, i) => found[i] == null)

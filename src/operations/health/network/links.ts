@@ -44,11 +44,11 @@ export function linksFrom(from: string, members: readonly NetworkMember[]): read
     })
 }
 
-/** A port that is published on this machine's loopback interface does not exist for the other members. */
+/** A port that is published on this machine's loopback interface is not reachable from the other members. */
 const isPublished = ({ client, peers }: NetworkMember): boolean =>
   hostKind(client!.host) === 'loopback' && peers.some(({ host }) => hostKind(host) !== 'loopback')
 
-/** The host names of the members, without IP addresses. */
+/** The members' host names, excluding literal IP addresses. */
 export function namesIn(members: readonly NetworkMember[]): readonly string[] {
   const hosts = members.flatMap(({ client, peers }) => [
     ...(client === null ? [] : [client.host]),

@@ -58,7 +58,7 @@ export const backupAge = rule(
     const isEmpty = latest.timeMs === null && ensembleZxid !== undefined
     const reached = severityOf(hours, limits) ?? (isEmpty ? 'warning' : null)
     if (reached === null) return
-    // The first write after a quiet period is ahead of the archiver for a few seconds.
+    // After a quiet period, the archiver lags behind the first write for a few seconds.
     const isCertain =
       isEmpty || ensembleZxid === undefined || expected.stateless || isSustained(view, 'health.backup-age')
     const overdue = severityOf(confirmedHours, limits)

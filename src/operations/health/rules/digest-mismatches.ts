@@ -27,7 +27,7 @@ export const digestMismatches = memberRule(
       const { message, zxid, evidence } = proof
       return yield { severity: 'error', message, evidence: { zxid, ...evidence } }
     }
-    // Digests of different releases need not be the same.
+    // Different releases may compute different digests.
     const mixed = new Set(view.members.flatMap(({ answer }) => answer?.version ?? [])).size > 1
     const times = view.delta(member, 'digest_mismatches_count') ?? 0
     if (times > 0) {

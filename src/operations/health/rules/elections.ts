@@ -29,7 +29,7 @@ export const elections = memberRule(
   },
 )
 
-/** Reports, once per ensemble, an election that kept the leader and that no counter records (a full restart). */
+/** Reports, once per ensemble, an election that re-elected the leader and appears in no counter (a full restart). */
 function epochChange(member: ObservedMember, view: HealthView): readonly Issue[] {
   const { leader, members, before, expected } = view
   const zxid = member.answer?.zxid ?? null

@@ -1,6 +1,6 @@
 import { limitRule, metric } from '../rule.ts'
 
-/** Every sleep of the monitor is slightly too long, so the sum also grows on a healthy server. */
+/** The pause monitor always oversleeps slightly, so the sum also grows on a healthy server. */
 const DRIFT_MS = 200
 
 export const jvmPause = limitRule(

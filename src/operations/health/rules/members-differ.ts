@@ -22,7 +22,7 @@ export const membersDiffer = rule(
     const roles = reported.filter(({ id, role }) => expected.servers!.some((one) => one.id === id && one.role !== role))
     const joining = missing.filter((id) => members.some((one) => idOf(one) === id && stateOf(one) === 'following'))
     const absent = missing.filter((id) => !joining.includes(id))
-    // A dynamic configuration changes only on request, so a server that it lacks was removed or is yet to be added.
+    // A dynamic configuration changes only on request, so an unlisted server was either removed or not yet added.
     const onlyStale = Boolean(membership.version) && unknown.length + joining.length + roles.length === 0
     const differences = [
       unknown.length === 0 ? '' : `${unknown.join(', ')} not expected`,

@@ -28,7 +28,7 @@ export const znodesDiffer = rule(
   },
 )
 
-/** Different counts, or a difference that health.digest-mismatches cannot report because no member counts mismatches. */
+/** Finds differing counts, or a divergence that health.digest-mismatches misses because no member counts mismatches. */
 function proofOf({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
   const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
   const [first] = differences

@@ -9,8 +9,8 @@ import type { PairSink } from './pair.ts'
 import type { RecordAt, Side } from './side.ts'
 
 /**
- * Why only one side has records. `before`, `behind`: the other side's logs start later or end earlier. `snapshot-sync`:
- * it received a snapshot instead. `branch`: it continues in a later epoch without them. `hole`: it has a gap.
+ * Why records exist on only one side. The other side starts later (`before`), ends earlier (`behind`), received a
+ * snapshot instead (`snapshot-sync`), continues in a later epoch without them (`branch`), or has a gap (`hole`).
  */
 export type OnlyKind = 'before' | 'behind' | 'snapshot-sync' | 'branch' | 'hole'
 

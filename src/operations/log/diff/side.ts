@@ -23,7 +23,7 @@ export interface ComparedInput {
   readonly where: string
   /** The snapshot directory, if it is separate from the logs. */
   readonly data?: string | undefined
-  /** A zxid at which its tree is known to equal the other side's. */
+  /** A zxid at which this member's tree is known to equal the other side's. */
   readonly sameAt?: bigint | undefined
 }
 

@@ -16,7 +16,7 @@ export function gapBetween(after: bigint, before: bigint): ZxidGap | undefined {
 }
 
 /**
- * Finds the snapshot of a SNAP sync that explains a jump. It must reach exactly to `before`, and there must be no
+ * Finds the SNAP sync snapshot that explains a zxid jump. It must end immediately before `before`, and there must be no
  * snapshot near the start of the jump, where a server that kept running would have taken one.
  */
 export function syncSnapshot(snapshots: readonly bigint[], after: bigint, before: bigint): bigint | undefined {

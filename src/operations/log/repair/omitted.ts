@@ -1,4 +1,4 @@
-/* Finds the records that a result ending at a zxid omits, including those after damage and oversized ones. */
+/* Finds the records that are lost by truncating at a zxid, including oversized records and those after damage. */
 import type { LogFile } from '../../../datadir/log-files.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
@@ -11,7 +11,7 @@ import { salvageWithRaisedLimit } from './salvaged.ts'
 const MAX_ZNODES = 1000
 
 export interface Omitted extends Pick<Loss, 'znodes' | 'bytes'> {
-  /** The runs of valid records that reach beyond the cut, in zxid order. */
+  /** The runs of valid records that extend past the truncation point, in zxid order. */
   readonly runs: readonly Run[]
 }
 

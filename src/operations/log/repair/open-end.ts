@@ -59,7 +59,7 @@ export async function isOpen(
   return more || (from < to && !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)))
 }
 
-/** Adds an open end to the loss, which makes the last lost zxid unknown. */
+/** Adds a damaged tail to the loss. The last lost zxid is then unknown. */
 export function withEnd(known: Loss, open: OpenEnd | undefined): Loss {
   return open === undefined ? known : { ...known, firstZxid: known.firstZxid ?? open.after + 1n, lastZxid: null }
 }

@@ -40,7 +40,7 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const gaps = ordered.refused === undefined ? findGaps(salvaged) : []
   const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
   const missing = [...(start === undefined ? [] : [start]), ...gaps.filter((gap) => isLost(gap, salvaged, snapshots))]
-  // A name below the first valid zxid is not wrong if the first record was lost.
+  // If the first record was lost, a file name with a lower zxid than the first valid record is still correct.
   const misnamed = salvaged
     .filter((one) => !isFirstRecordDamaged(one))
     .flatMap(({ survey, chain }) => nameFindings(survey.log, chain[0]?.firstZxid ?? null))

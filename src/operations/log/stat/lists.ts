@@ -9,7 +9,7 @@ type Lists = Pick<
   'byType' | 'byOp' | 'byPrefix' | 'paths' | 'sessions' | 'errors' | 'failedOps' | 'distinct' | 'maxMissed' | 'exact'
 > & { readonly bytes: number; readonly dataBytes: number }
 
-/** Builds the lists of the result, limiting the long ones to `top` rows. `tally` is undefined without records. */
+/** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
 export function listsOf(tally: TallyResult | undefined, top: number): Lists {
   const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } = tally ?? NOTHING
   const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)

@@ -2,8 +2,8 @@
  * Transaction rates, based on the header timestamps (the leader's clock).
  *
  * Records are counted per second. If that needs more than MAX_BUCKETS buckets, they are widened to 10 seconds, and so
- * on. Only non-empty buckets exist, so a clock jump or an absurd timestamp costs one bucket and no resolution. Outliers
- * are excluded from the series and counted separately.
+ * on. Only non-empty buckets are stored, so a clock jump or a bogus timestamp adds one bucket without reducing the
+ * resolution. Outliers are excluded from the series and counted separately.
  */
 
 import { FIELD } from '../../../formats/txnlog/fields.ts'
@@ -49,7 +49,7 @@ export interface RateMeter {
 
 const MAX_BUCKETS = 4096
 export const MAX_SHOWN = 60
-/** Seconds; each divides the next. */
+/** Bucket widths in seconds. Each is a divisor of the next. */
 const WIDTHS = [1, 10, 60, 600, 3600, 21_600, 86_400]
 /** Widths to show, in seconds. */
 const SHOWN_WIDTHS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400]

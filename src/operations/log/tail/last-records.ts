@@ -3,7 +3,7 @@ import type { LogBatch, OpenLogs } from '../../../datadir/read/read-logs.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpEnd, type DumpLogOptions, selectRecords } from '../dump.ts'
 
-/** Keeps copies of the last records that it is given, in batches of one. */
+/** Keeps copies of the most recently added records, each as a single-record batch. */
 export interface RecordBuffer {
   add(batch: LogBatch): void
   readonly records: readonly LogBatch[]

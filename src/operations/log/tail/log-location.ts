@@ -13,7 +13,7 @@ export interface LogLocation {
   readonly snapshots: readonly bigint[]
   /** Stores a listing for `known`. */
   keep(logs: readonly LogFile[]): void
-  /** Known logs that are still there, in zxid order. */
+  /** The known logs that still exist, in zxid order. */
   known(): readonly LogFile[]
 }
 

@@ -7,7 +7,7 @@ import { lastRecords } from './last-records.ts'
 
 export interface TailLogOptions
   extends Pick<DumpLogOptions, 'filter' | 'decode' | 'juteMaxbuffer' | 'signal' | 'progress'> {
-  /** A log, a directory of logs, a data directory. */
+  /** A log file, a log directory or a data directory. */
   readonly location: string
   /** The number of trailing records to print. */
   readonly lines: number

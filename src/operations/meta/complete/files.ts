@@ -1,4 +1,4 @@
-/* Completes paths with all subdirectories, and with the files of the wanted kind. */
+/* Completes paths. The candidates are all subdirectories and the files of the requested kind. */
 import type { Dirent } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -26,6 +26,6 @@ export interface FlagEntry extends ValueEntry {
   readonly char?: string
   readonly helpValue?: string
   readonly multiple?: boolean
-  /** One value for each time that the flag is given. */
+  /** Each occurrence of the flag takes exactly one value. */
   readonly multipleNonGreedy?: boolean
 }

@@ -57,7 +57,7 @@ export function resumedEnable(data: EnableData): RollKindOf {
   }
 }
 
-/** Announces the restarts during which the service is unavailable. */
+/** Warns about the restarts that make the service unavailable. */
 export function downtimeFindings(restarts: readonly Restart[], view: RollView): readonly Finding[] {
   const healthy = { ...view, members: view.members.map((member) => ({ ...member, ready: true })) }
   const needed = restarts.flatMap(({ member }) => (hasQuorumWithout(healthy, member.id) ? [] : [member.name]))

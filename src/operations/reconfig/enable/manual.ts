@@ -1,4 +1,4 @@
-/* The edits and the restart order for an ensemble whose files zkops cannot change or whose members it cannot restart. */
+/* Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
 import { formatEntry } from '../../../config/java/properties.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
