@@ -3,7 +3,7 @@
  * numbers of ordered lists, prints comments, and its boxed tables cause groff warnings on 24 of 45 pages.
  */
 import type { MarkedToken, Token } from 'marked'
-import { known, markdownTokens, markerOf, pageOf } from '../../src/render/markdown/tokens.ts'
+import { contentTokens, markdownTokens, markerOf, pageOf } from '../../src/render/markdown/tokens.ts'
 
 export interface ManPage {
   /** `zkops-log`. */
@@ -40,12 +40,12 @@ function roffOf(block: MarkedToken, depth: number): readonly string[] {
     case 'text':
       return [depth === 0 ? '.PP' : '.sp', protectedLine(textOf(block.tokens))]
     case 'blockquote':
-      return ['.RS 4', ...known(block.tokens).flatMap((one) => roffOf(one, depth + 1)), '.RE']
+      return ['.RS 4', ...contentTokens(block.tokens).flatMap((one) => roffOf(one, depth + 1)), '.RE']
     case 'code':
       return ['.sp', '.RS 4', '.nf', ...escaped(block.text).split('\n').map(protectedLine), '.fi', '.RE']
     case 'list':
       return block.items.flatMap(({ tokens }, i) => {
-        const lines = known(tokens).flatMap((one) => roffOf(one, depth + 1))
+        const lines = contentTokens(tokens).flatMap((one) => roffOf(one, depth + 1))
         return [`.IP ${block.ordered ? markerOf(block, i) : '\\(bu'} 4`, ...lines.slice(lines[0] === '.sp' ? 1 : 0)]
       })
     // a page is as wide as the terminal, so a row is a term with what belongs to it
@@ -65,7 +65,7 @@ function roffOf(block: MarkedToken, depth: number): readonly string[] {
 
 function textOf(tokens: readonly Token[] | undefined, upperCase: boolean = false): string {
   const shown = (text: string): string => escaped((upperCase ? text.toUpperCase() : text).replace(/\s*\n\s*/g, ' '))
-  const parts = known(tokens).map((token) => {
+  const parts = contentTokens(tokens).map((token) => {
     if (token.type === 'codespan') return `\\fB${shown(token.text)}\\fP`
     if (token.type === 'strong') return `\\fB${textOf(token.tokens, upperCase)}\\fR`
     if (token.type === 'em') return `\\fI${textOf(token.tokens, upperCase)}\\fR`

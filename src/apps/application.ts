@@ -99,7 +99,7 @@ export function dateOf(timeMs: bigint | number | null | undefined): Date | null 
 }
 
 /** Null for null data and for a known secret. */
-export function shownData(path: string, value: Value | undefined): DataValue | null {
+export function redactedData(path: string, value: Value | undefined): DataValue | null {
   const bytes = bytesOf(value)
   return secretIn(Buffer.from(path), bytes) === undefined ? dataValue(bytes) : null
 }

@@ -9,7 +9,7 @@ import type { Report } from './report.ts'
 export type OwnerLookup = (path: string) => Application | undefined
 
 /** Returns the innermost application that has the path in one of its subtrees. */
-export function claimsOf(owners: readonly Application[]): OwnerLookup {
+export function createOwnerLookup(owners: readonly Application[]): OwnerLookup {
   let claimed: ReadonlyMap<string, Application> | undefined
   return (start) => {
     claimed ??= new Map(owners.flatMap((owner) => owner.subtrees.map(({ path }) => [path, owner] as const)))

@@ -2,7 +2,7 @@
 import { groupBy } from '../support/group.ts'
 import type { Application } from './application.ts'
 import { hasPrefix, type TreeNode } from './node.ts'
-import { firstOf, type Report } from './report.ts'
+import { abbreviateList, type Report } from './report.ts'
 
 /**
  * The children of a directory by name. True marks a subtree as covered: the view reads it, or it has only bookkeeping
@@ -53,7 +53,7 @@ export function reportUncovered(applications: readonly Application[], report: Re
     const { path } = group[0]!.application
     const znodes = [...new Set(group.flatMap((one) => one.znodes))].sort()
     const others = group.length === 1 ? '' : ` and ${group.length - 1} more`
-    const message = `znodes of ${type} at ${path}${others} were not checked: ${firstOf(znodes)}`
+    const message = `znodes of ${type} at ${path}${others} were not checked: ${abbreviateList(znodes)}`
     const evidence = { count: group.length, znodes: znodes.slice(0, MAX_EVIDENCE) }
     report.add('inspect.not-checked', 'info', message, { path, evidence })
   }

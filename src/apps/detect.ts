@@ -2,7 +2,7 @@
 import { isWithin } from '../support/znode-path.ts'
 import type { Skip } from '../znodes/source.ts'
 import type { Application, Inspectable, Module } from './application.ts'
-import { claimsOf, reportNotListed } from './claims.ts'
+import { createOwnerLookup, reportNotListed } from './claims.ts'
 import { type ClickHouseEntry, clickhouse } from './clickhouse/module.ts'
 import { type Election, electionAtRoot, elections } from './elections.ts'
 import { type HbaseCluster, hbase } from './hbase.ts'
@@ -61,13 +61,13 @@ export async function findKind<K extends Kind>(
   report: Report,
 ): Promise<readonly Inspectable<Entries[K]>[]> {
   const found = await MODULES[kind].find(survey, report)
-  if (!isRecipe(kind)) return selected(survey, found)
+  if (!isRecipe(kind)) return filterToRoot(survey, found)
   const kinds = KINDS.filter((other) => MODULES[other].ownsRecipes || (other === 'yarn' && kind === 'elections'))
   const owners = await Promise.all(kinds.map(async (other) => MODULES[other].find(survey, createReport())))
-  const ownerOf = claimsOf([...findProducts(survey), ...owners.flat()])
+  const ownerOf = createOwnerLookup([...findProducts(survey), ...owners.flat()])
   const sequenceGroups = kind === 'elections' ? findGroups(survey).filter((group) => group.kind === 'sequence') : []
-  reportNotListed(report, kind, selected(survey, [...found, ...sequenceGroups]), ownerOf)
-  return selected(survey, found).filter(({ path }) => ownerOf(path) === undefined)
+  reportNotListed(report, kind, filterToRoot(survey, [...found, ...sequenceGroups]), ownerOf)
+  return filterToRoot(survey, found).filter(({ path }) => ownerOf(path) === undefined)
 }
 
 function isRecipe(kind: string): boolean {
@@ -77,43 +77,43 @@ function isRecipe(kind: string): boolean {
 /** Also treats a lock or an unrecognized wait queue as an election if the user specifies its path as the root. */
 export async function findElections(survey: Survey, report: Report): Promise<readonly Inspectable<Election>[]> {
   const found = await findKind(survey, 'elections', report)
-  const named = found[0]?.path === survey.root.path ? undefined : electionAtRoot(survey)
-  return named === undefined ? found : [named, ...found]
+  const rootElection = found[0]?.path === survey.root.path ? undefined : electionAtRoot(survey)
+  return rootElection === undefined ? found : [rootElection, ...found]
 }
 
-export interface Examinable {
+export interface DetectedApplication {
   /** The subcommand that shows the application. */
   readonly command: Kind
   readonly application: Inspectable<Entries[Kind]>
 }
 
 export interface Detected {
-  readonly inspectable: readonly Examinable[]
+  readonly inspectable: readonly DetectedApplication[]
   readonly others: readonly Application[]
 }
 
 export async function findAll(survey: Survey, report: Report): Promise<Detected> {
-  const byKind = KINDS.map(async (command): Promise<readonly Examinable[]> => {
-    const found = selected<Examinable['application']>(survey, await MODULES[command].find(survey, report))
+  const byKind = KINDS.map(async (command): Promise<readonly DetectedApplication[]> => {
+    const found = filterToRoot<DetectedApplication['application']>(survey, await MODULES[command].find(survey, report))
     return found.map((application) => ({ command, application }))
   })
   const found = (await Promise.all(byKind)).flat()
   const where = (test: (command: Kind) => boolean): readonly Application[] =>
     found.filter(({ command }) => test(command)).map(({ application }) => application)
   const products = findProducts(survey)
-  const productOf = claimsOf([...products, ...where((command) => MODULES[command].ownsRecipes === true)])
-  const yarnOf = claimsOf(where((command) => command === 'yarn'))
+  const productOf = createOwnerLookup([...products, ...where((command) => MODULES[command].ownsRecipes === true)])
+  const yarnOf = createOwnerLookup(where((command) => command === 'yarn'))
   const inspectable = found.filter(
     ({ command, application: { path } }) =>
       !isRecipe(command) || (productOf(path) ?? (command === 'elections' ? yarnOf(path) : undefined)) === undefined,
   )
   const listed = inspectable.filter(({ command }) => command !== 'locks').map(({ application }) => application)
-  const ownerOf = claimsOf([...products, ...listed])
+  const ownerOf = createOwnerLookup([...products, ...listed])
   const groups = findGroups(survey).filter(({ path }) => ownerOf(path) === undefined)
-  return { inspectable, others: selected(survey, [...products, ...groups]) }
+  return { inspectable, others: filterToRoot(survey, [...products, ...groups]) }
 }
 
-function selected<T extends Application>({ root }: Survey, found: readonly T[]): readonly T[] {
+function filterToRoot<T extends Application>({ root }: Survey, found: readonly T[]): readonly T[] {
   return found.filter(({ path }) => isWithin(path, root.path)).sort((a, b) => compareText(a.path, b.path))
 }
 
@@ -122,7 +122,7 @@ const PARTITIONS = /\/brokers\/topics\/[^/]+\/partitions$/
 const ITEM = /\/(queue-[^/]*|qn-|entry-\d{3}-)\d{10}$/
 
 /** The bulky subtrees that a live inspection of one kind need not walk. */
-export function skippedFor(kind: Kind): Skip {
+export function skipRuleFor(kind: Kind): Skip {
   return (path, siblings) =>
     MODULES[kind].skips?.(path, siblings) ?? (PARTITIONS.test(path) || (kind !== 'queues' && ITEM.test(path)))
 }

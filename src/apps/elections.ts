@@ -97,12 +97,12 @@ function electionAt(directory: TreeNode, contenders: readonly Contender[], type:
 }
 
 /** `workers` is a common name, so without a master this requires a `tasks` or `assign` sibling, or an explicit path. */
-function masterWorker(directory: TreeNode, isNamed: boolean): Inspectable<Election> | undefined {
+function masterWorker(directory: TreeNode, isExplicitPath: boolean): Inspectable<Election> | undefined {
   const [master, group] = [directory.child('master'), directory.child('workers')]
   if (group === undefined || (master !== undefined && master.session === null && !master.unreadable)) return undefined
   const workers = group.sortedChildren().filter(({ session, unreadable }) => session !== null || unreadable)
   const subtrees = directory.childrenNamed(['master', 'workers', 'tasks', 'assign'])
-  if (master === undefined && (workers.length === 0 || (subtrees.length === 1 && !isNamed))) return undefined
+  if (master === undefined && (workers.length === 0 || (subtrees.length === 1 && !isExplicitPath))) return undefined
   return {
     kind: 'elections',
     path: directory.path,

@@ -28,12 +28,12 @@ const SAMPLED_CHILDREN = 20
 
 /** The applications at or below the path, and those that contain it. Sorted by path. */
 export function applicationsOwning(source: TreeSource, path: string): Promise<readonly Owner[]> {
-  return ownersOf(source, path, skipper(path))
+  return ownersOf(source, path, createSkipFilter(path))
 }
 
 /** Only the applications that contain the path. Nothing below the path is read. */
 export async function applicationsAbove(source: TreeSource, path: string): Promise<readonly Owner[]> {
-  const skip = skipper(path)
+  const skip = createSkipFilter(path)
   const owners = await ownersOf(source, path, (other) => (other !== path && isWithin(other, path)) || skip(other))
   return owners.filter((owner) => !isWithin(owner.path, path) && isWithin(path, owner.path))
 }
@@ -55,7 +55,7 @@ async function ownersOf(source: TreeSource, path: string, skip: (path: string) =
     .sort((a, b) => compareText(a.path, b.path))
 }
 
-function skipper(target: string): (path: string) => boolean {
+function createSkipFilter(target: string): (path: string) => boolean {
   const sampled = new Map<string, number>()
   const isSampled = (parent: string): boolean => {
     const count = (sampled.get(parent) ?? 0) + 1

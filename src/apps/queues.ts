@@ -4,7 +4,7 @@ import type { DataValue } from '../support/data-value.ts'
 import type { Count } from '../support/json-types.ts'
 import { plural } from '../support/plural.ts'
 import { baseName, parentPath } from '../support/znode-path.ts'
-import { type Age, ageOf, type Context, dateOf, type Inspectable, type Module, shownData } from './application.ts'
+import { type Age, ageOf, type Context, dateOf, type Inspectable, type Module, redactedData } from './application.ts'
 import { compareText, type TreeNode } from './node.ts'
 import { type ItemKind, type ItemName, parseItem } from './recipes/names.ts'
 import { isAssigned, type Sequence, sequenceOf } from './recipes/sequence.ts'
@@ -124,7 +124,7 @@ async function queueAt(layout: QueueLayout, survey: Survey): Promise<Inspectable
   return {
     kind: 'queues',
     path,
-    type: mayBeFramed(layout) && !(await seemsCurator(directory, survey)) ? GENERIC : recipeOf(layout, [sample]),
+    type: mayBeFramed(layout) && !(await looksLikeCurator(directory, survey)) ? GENERIC : recipeOf(layout, [sample]),
     running: locks !== undefined && locks.childCount > 0,
     subtrees: locks === undefined ? [directory] : [directory, locks],
     read: (context) => readQueue(layout, context),
@@ -136,7 +136,7 @@ function mayBeFramed({ sample }: QueueLayout): boolean {
 }
 
 /** Other applications use Curator's names too, so only the values identify it. Reads a few of them. */
-async function seemsCurator(directory: TreeNode, { values }: Survey): Promise<boolean> {
+async function looksLikeCurator(directory: TreeNode, { values }: Survey): Promise<boolean> {
   const paths = [directory.path]
   for (const { node } of itemsIn(directory)) if (paths.push(node.path) > SAMPLED_ITEMS) break
   const [parent, ...items] = await values.all(paths)
@@ -186,7 +186,7 @@ async function readQueue(layout: QueueLayout, context: Context): Promise<Queue> 
     recipe: mayBeFramed(layout) && framed === undefined ? GENERIC : recipeOf(layout, znodes),
     items: counts.reduce((sum, count) => sum + count, 0),
     taken: counts.reduce((sum, count, index) => sum + (isTaken(index) ? count : 0), 0),
-    head: head === undefined ? null : shownData(context.serverPath(head.path), value),
+    head: head === undefined ? null : redactedData(context.serverPath(head.path), value),
     headNode: head?.path ?? null,
     headDue: due === undefined ? null : dateOf(Number.parseInt(due, 16)),
     znodes: znodes.length,

@@ -73,6 +73,6 @@ export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
 }
 
 /** Formats the first few names of a list for a message. */
-export function firstOf(names: readonly string[]): string {
+export function abbreviateList(names: readonly string[]): string {
   return names.slice(0, 5).join(', ') + (names.length > 5 ? ` and ${names.length - 5} more` : '')
 }

@@ -148,9 +148,12 @@ function checkService({ path, name, recipe, instances }: Service, isComplete: bo
     if (recipe === 'Dubbo') return id
     return address === null || (port ?? sslPort) === null ? undefined : hostText(address, port ?? sslPort)
   }
-  for (const [address, same] of groupBy(instances, endpoint)) {
-    if (same.length === 1) continue
-    const message = `${same.length} instances of service ${name} are registered as ${address}`
-    report.add('services.duplicate-address', 'warning', message, { path, evidence: { ids: same.map(({ id }) => id) } })
+  for (const [address, duplicates] of groupBy(instances, endpoint)) {
+    if (duplicates.length === 1) continue
+    const message = `${duplicates.length} instances of service ${name} are registered as ${address}`
+    report.add('services.duplicate-address', 'warning', message, {
+      path,
+      evidence: { ids: duplicates.map(({ id }) => id) },
+    })
   }
 }

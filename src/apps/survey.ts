@@ -109,7 +109,7 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
         if (hasAcls) findUnreadable(shape, directory, unreadable)
         continue
       }
-      const isBare = shape.dataBytes(directory) <= MAX_ADDRESS_BYTES
+      const hasLittleData = shape.dataBytes(directory) <= MAX_ADDRESS_BYTES
       let hasSessions = false
       let hasItems = false
       let hasDocuments = false
@@ -126,7 +126,7 @@ function collect(subtree: Subtree, unreadable: string[], hasAcls: boolean): Omit
         hasSessions ||= isEphemeral ? isRecipeName(name) : isKazooName(name)
         hasItems ||= isItemName(name)
         hasDocuments ||=
-          (isBare || isEphemeral || name.length === UUID_LENGTH) &&
+          (hasLittleData || isEphemeral || name.length === UUID_LENGTH) &&
           !isNamed(name, STATE) &&
           shape.dataBytes(child) >= MIN_INSTANCE_BYTES
       }
@@ -167,13 +167,13 @@ function markerOf(name: Uint8Array): Marker | undefined {
 }
 
 function isItemName(name: Uint8Array): boolean {
-  if (!endsInSequence(name)) return false
+  if (!hasSequenceSuffix(name)) return false
   for (const prefix of ITEM_PREFIXES) if (startsWith(name, prefix)) return true
   return false
 }
 
 /** A negative sequence number can have only nine digits. */
-function endsInSequence(name: Uint8Array): boolean {
+function hasSequenceSuffix(name: Uint8Array): boolean {
   if (name.length < 10) return false
   for (let i = name.length - 9; i < name.length; i++) if (name[i]! < 0x30 || name[i]! > 0x39) return false
   return true
@@ -181,7 +181,7 @@ function endsInSequence(name: Uint8Array): boolean {
 
 /** The leases and party members of kazoo have no sequence number. */
 function isRecipeName(name: Uint8Array): boolean {
-  return endsInSequence(name) || name.length === 32 || (name[32] === 0x5f && name[33] === 0x5f)
+  return hasSequenceSuffix(name) || name.length === 32 || (name[32] === 0x5f && name[33] === 0x5f)
 }
 
 function isNamed(name: Uint8Array, expected: Uint8Array): boolean {

@@ -3,7 +3,7 @@ import { epochOf } from '../formats/zxid.ts'
 import { maxOf } from '../support/bigint.ts'
 import { isCode, type ZkopsError } from '../support/errors.ts'
 import { limitHeapGrowth } from '../support/heap-growth.ts'
-import { pooled } from '../support/pool.ts'
+import { mapConcurrent } from '../support/pool.ts'
 import { distinct } from './entry-order.ts'
 import { type Facts, mergeFacts } from './facts.ts'
 import {
@@ -21,10 +21,10 @@ import {
 } from './format.ts'
 import { type History, type HistoryOptions, historyOf } from './history.ts'
 import { type Branch, branchesOf } from './legacy/branches.ts'
-import { linkName, type TimelineContent } from './links.ts'
+import { linkKey, type TimelineContent } from './links.ts'
 import { ManifestKeys } from './manifest-keys.ts'
 import { LogPacker } from './packed-logs.ts'
-import { type Repository, readDocument, timedName } from './repository.ts'
+import { type Repository, readDocument, timestampedName } from './repository.ts'
 import { keysOf } from './store/object-store.ts'
 
 const PARALLEL_READS = 16
@@ -65,7 +65,7 @@ export class Catalog {
    * refresh lists only the manifests whose names have a timestamp since the previous refresh.
    */
   async refresh(isQuick = false): Promise<this> {
-    const [from, to] = [timedName(this.#listedMs - RECENT_MS), timedName(Date.now() + RECENT_MS)]
+    const [from, to] = [timestampedName(this.#listedMs - RECENT_MS), timestampedName(Date.now() + RECENT_MS)]
     const shared = isQuick ? [...from].findIndex((digit, i) => digit !== to[i]) : 0
     this.#listedMs = Date.now()
     const packer = new LogPacker()
@@ -81,8 +81,8 @@ export class Catalog {
         }
       }
       if (unread === 0) break
-      await pooled(indexes.sort(), PARALLEL_READS, (key) => this.#load(key, packer))
-      await pooled(this.#keys.current(), PARALLEL_READS, (key) => this.#load(key))
+      await mapConcurrent(indexes.sort(), PARALLEL_READS, (key) => this.#load(key, packer))
+      await mapConcurrent(this.#keys.current(), PARALLEL_READS, (key) => this.#load(key))
     }
     await this.#loadTimelines()
     return this
@@ -90,7 +90,7 @@ export class Catalog {
 
   /** Publishes the objects and facts in a manifest, and returns its key. */
   async commit(kind: ManifestKind, content: Partial<Manifest>, source?: string): Promise<string> {
-    const key = `manifests/${timedName()}.${kind}.json`
+    const key = `manifests/${timestampedName()}.${kind}.json`
     const manifest = { ...EMPTY_MANIFEST, ...content }
     const { id, createdMs, recipients, isRootKnown } = this.repository
     // Each manifest includes a copy of repository.json, so that a lost one can be rebuilt.
@@ -174,8 +174,8 @@ export class Catalog {
   /** The highest epoch that a member on the timeline has accepted or used. */
   highestEpoch(timeline: number): number {
     const { snapshots, logs } = this.content(timeline)
-    const higher = (zxid: bigint, entry: LogEntry | SnapshotEntry): bigint => maxOf(zxid, lastZxidOf(entry))
-    const last = logs.reduce(higher, snapshots.reduce(higher, 0n))
+    const maxZxid = (zxid: bigint, entry: LogEntry | SnapshotEntry): bigint => maxOf(zxid, lastZxidOf(entry))
+    const last = logs.reduce(maxZxid, snapshots.reduce(maxZxid, 0n))
     return Math.max(this.state(timeline).acceptedEpoch, Number(epochOf(last)))
   }
 
@@ -197,7 +197,7 @@ export class Catalog {
       snapshots: live([snapshots.filter(({ detached }) => detached), snapshots.filter(({ detached }) => !detached)]),
       positions: (except === undefined && !closed ? this.facts : mergeFacts(manifests)).positions.filter(isOwn),
       logs: live(manifests.map(({ logs }) => logs)),
-      links: [...new Map(links.map((link) => [linkName(link), link])).values()],
+      links: [...new Map(links.map((link) => [linkKey(link), link])).values()],
     }
   }
 
@@ -220,7 +220,7 @@ export class Catalog {
     this.#facts = undefined
     this.#branches.clear()
     let { logs } = manifest
-    if (this.#condensed && manifest.replaces.length > 0) logs = joined(logs)
+    if (this.#condensed && manifest.replaces.length > 0) logs = mergeAdjacentLogs(logs)
     else if (packer !== undefined) logs = logs.map((log) => packer.pack(log))
     this.manifests.set(key, { ...manifest, logs, replaces: [] })
     for (const replaced of manifest.replaces) {
@@ -258,7 +258,7 @@ export class Catalog {
   }
 }
 
-function joined(logs: readonly LogEntry[]): LogEntry[] {
+function mergeAdjacentLogs(logs: readonly LogEntry[]): LogEntry[] {
   const runs: LogEntry[] = []
   for (const log of logs) {
     const at = runs.findLastIndex((run) => run.timeline === log.timeline && run.last.zxid + 1n === log.first.zxid)

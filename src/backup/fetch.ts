@@ -23,8 +23,8 @@ import { type Branch, branchAt } from './legacy/branches.ts'
 import type { TimelineContent } from './links.ts'
 import { type FetchContext, type Materialized, materialize } from './materialize.ts'
 import { branchFindings, endFindings, omittedFindings, skippedTimelineFindings } from './point-findings.ts'
-import { rangesHint, requireRestorable, resolveReading, selectPoint } from './select-point.ts'
-import { selectBranch, selectTimeline, sharingTime } from './select-timeline.ts'
+import { rangesHint, requireRestorable, resolveRestoreTime, selectPoint } from './select-point.ts'
+import { selectBranch, selectTimeline, timelinesSharingHistory } from './select-timeline.ts'
 
 export interface PointInTimeRequest extends FetchContext {
   readonly at: PointInTime
@@ -51,14 +51,14 @@ export interface FetchedPointInTime extends Materialized {
  * possible. Throws `refused.*` for a point that is not restorable, `input.damaged-object` and `input.identity`.
  */
 export async function fetchPointInTime(catalog: Catalog, request: PointInTimeRequest): Promise<FetchedPointInTime> {
-  const at = resolveReading(catalog, request.at)
+  const at = resolveRestoreTime(catalog, request.at)
   const timeline = selectTimeline(catalog, at, request.timeline)
   try {
     return await fetchFromTimeline(catalog, timeline, at, request)
   } catch (error) {
     if (!isCode(error, 'refused.not-restorable') || at.timeMs === undefined || request.timeline !== undefined)
       throw error
-    for (const other of sharingTime(catalog, timeline, at.timeMs)) {
+    for (const other of timelinesSharingHistory(catalog, timeline, at.timeMs)) {
       try {
         return await fetchFromTimeline(catalog, other, at, request)
       } catch (refusal) {
@@ -79,32 +79,38 @@ async function fetchFromTimeline(
   const undecided = request.acceptLoss ?? false
   const branch = selectBranch(catalog, timeline, at, undecided)
   const history = historyOf(branch.content, { undecided })
-  return avoidingDamage(catalog, branch, { undecided, without: request.without ?? [] }, async (readable, damage) => {
-    const point = await selectPoint(repository, { history, readable, content: branch.content }, at, request)
-    const { zxid, text } = point
-    const isEnd = zxid === history.ranges.at(-1)?.toZxid && (at.zxid ?? at.beforeZxid ?? at.beforeDelete) === undefined
-    if (isEnd) requireNewestManifest(catalog, history)
-    const fuzzy = undecided && readable.baseOf(zxid) === undefined ? fuzzyBase(readable, zxid) : undefined
-    if (fuzzy === undefined) requireRestorable(readable, zxid)
-    const base = fuzzy ?? readable.baseOf(zxid)!
-    const pieces = readable.between(base.afterZxid, zxid)
-    const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
-    const files = await materialize(repository, { snapshots, pieces }, request)
-    const last = pieces.at(-1)?.toZxid ?? base.afterZxid
-    const findings = [
-      ...damagedFindings(catalog, 'warning'),
-      ...damage,
-      ...(point.findings ?? []),
-      ...branchFindings(catalog.history(timeline), branch, last),
-      ...(counterOf(last) > 0n ? unconfirmedFinding(history, last) : []),
-      ...(isEnd ? unrestorableFinding(history, 'warning') : []),
-      ...(isEnd ? await endFindings(catalog, timeline, history, at.timeMs) : []),
-      ...(isEnd || at.timeMs === undefined || request.timeline !== undefined
-        ? []
-        : await skippedTimelineFindings(catalog, timeline, last, at.timeMs, request.signal)),
-    ]
-    return { ...files, timeline, history, base, zxid: last, text, findings }
-  })
+  return retryWithoutDamaged(
+    catalog,
+    branch,
+    { undecided, without: request.without ?? [] },
+    async (readable, damage) => {
+      const point = await selectPoint(repository, { history, readable, content: branch.content }, at, request)
+      const { zxid, text } = point
+      const isEnd =
+        zxid === history.ranges.at(-1)?.toZxid && (at.zxid ?? at.beforeZxid ?? at.beforeDelete) === undefined
+      if (isEnd) requireNewestManifest(catalog, history)
+      const fuzzy = undecided && readable.baseOf(zxid) === undefined ? fuzzyBase(readable, zxid) : undefined
+      if (fuzzy === undefined) requireRestorable(readable, zxid)
+      const base = fuzzy ?? readable.baseOf(zxid)!
+      const pieces = readable.between(base.afterZxid, zxid)
+      const snapshots = base.snapshot === null ? [] : [{ snapshot: base.snapshot, afterZxid: base.afterZxid }]
+      const files = await materialize(repository, { snapshots, pieces }, request)
+      const last = pieces.at(-1)?.toZxid ?? base.afterZxid
+      const findings = [
+        ...damagedFindings(catalog, 'warning'),
+        ...damage,
+        ...(point.findings ?? []),
+        ...branchFindings(catalog.history(timeline), branch, last),
+        ...(counterOf(last) > 0n ? unconfirmedFinding(history, last) : []),
+        ...(isEnd ? unrestorableFinding(history, 'warning') : []),
+        ...(isEnd ? await endFindings(catalog, timeline, history, at.timeMs) : []),
+        ...(isEnd || at.timeMs === undefined || request.timeline !== undefined
+          ? []
+          : await skippedTimelineFindings(catalog, timeline, last, at.timeMs, request.signal)),
+      ]
+      return { ...files, timeline, history, base, zxid: last, text, findings }
+    },
+  )
 }
 
 /** All bounds are inclusive and optional. */
@@ -139,7 +145,7 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
     .between(fromZxid - 1n, request.toZxid ?? history.headZxid!)
     .filter(({ log }) => log.maxMs >= sinceMs && log.minMs <= untilMs)
   const [after, last] = [(wanted[0]?.fromZxid ?? 1n) - 1n, wanted.at(-1)?.toZxid ?? 0n]
-  return avoidingDamage(catalog, branch, { undecided: false, without: [] }, async (readable, damage) => {
+  return retryWithoutDamaged(catalog, branch, { undecided: false, without: [] }, async (readable, damage) => {
     const lost = wanted.find((piece) => readable.reachFrom(piece.fromZxid - 1n) < piece.toZxid)
     if (lost !== undefined) throw new ZkopsError('refused.not-restorable', `cannot read ${hex64(lost.fromZxid)}`)
     const base = request.snapshot && wanted.length > 0 ? readable.baseOf(after) : undefined
@@ -161,7 +167,7 @@ export async function fetchRange(catalog: Catalog, request: RangeRequest): Promi
 const LIST_AFTER_ERRORS = 3
 
 /** Retries `work`, excluding each object found to be damaged, until it succeeds or requires a damaged object. */
-async function avoidingDamage<T>(
+async function retryWithoutDamaged<T>(
   catalog: Catalog,
   { content, isMixed }: Branch,
   options: { readonly undecided: boolean; readonly without: readonly string[] },

@@ -3,8 +3,8 @@ import type { Finding, Severity } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import type { Catalog } from './catalog.ts'
 import { backupFinding } from './findings.ts'
-import { countOf, type History, missing, type Span, union } from './history.ts'
-import { abandonedOf, rollbackFindings } from './legacy/branch-findings.ts'
+import { countTransactions, type History, type Span, subtractSpans, union } from './history.ts'
+import { abandonedBranches, rollbackFindings } from './legacy/branch-findings.ts'
 import { replayFindings } from './replay-marks.ts'
 import { spanText } from './select-point.ts'
 
@@ -25,8 +25,8 @@ export function gapsOf(history: History): Gap[] {
 
 /** The discarded proposals, excluding committed transactions that were lost in a rollback. */
 export function discardedOf(catalog: Catalog, timeline: number, { discarded }: History): Span[] {
-  const abandoned = union(abandonedOf(catalog, timeline).flatMap(({ ranges }) => ranges))
-  return discarded.flatMap((span) => missing(span, abandoned))
+  const abandoned = union(abandonedBranches(catalog, timeline).flatMap(({ ranges }) => ranges))
+  return discarded.flatMap((span) => subtractSpans(span, abandoned))
 }
 
 export function timelineFindings(
@@ -54,10 +54,15 @@ export function historyFindings(history: History, discarded: readonly Span[] = h
     }),
     ...discarded.map((span) => {
       const message = `the ensemble discarded the archived proposals ${spanText(span)}`
-      return backupFinding('backup.discarded', countOf([span]) > MAX_IN_FLIGHT ? 'warning' : 'info', message, {
-        zxid: span.fromZxid,
-        evidence: { ...span },
-      })
+      return backupFinding(
+        'backup.discarded',
+        countTransactions([span]) > MAX_IN_FLIGHT ? 'warning' : 'info',
+        message,
+        {
+          zxid: span.fromZxid,
+          evidence: { ...span },
+        },
+      )
     }),
     ...unrestorableFinding(history, 'error'),
   ]

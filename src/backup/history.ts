@@ -11,7 +11,7 @@ import { ascending, maxOf, minOf } from '../support/bigint.ts'
 import { Cover } from './cover.ts'
 import { logOrder } from './entry-order.ts'
 import type { LogEntry, SnapshotEntry } from './format.ts'
-import { confirmationsOf, isInside, type Link, resolveLinks, type TimelineContent } from './links.ts'
+import { confirmationsOf, discardsZxid, type Link, resolveLinks, type TimelineContent } from './links.ts'
 
 /** Both ends are inclusive. */
 export interface Span {
@@ -71,12 +71,12 @@ export class History {
       const log = content.logs[index]!
       const [fromZxid, last] = [log.first.zxid, log.last.zxid]
       let cut = last
-      for (const link of this.links) if (isInside(link, last)) cut = minOf(cut, link.after)
-      const survived = maxOf(cut, fromZxid - 1n)
+      for (const link of this.links) if (discardsZxid(link, last)) cut = minOf(cut, link.after)
+      const lastKeptZxid = maxOf(cut, fromZxid - 1n)
       const isSettled = undecided || epochOf(last) === newestEpoch
-      const toZxid = isSettled ? survived : maxOf(minOf(survived, this.confirmedIn(last)), fromZxid - 1n)
-      if (survived < last) dropped.push({ fromZxid: survived + 1n, toZxid: last })
-      if (toZxid < survived) open.push({ fromZxid: toZxid + 1n, toZxid: survived })
+      const toZxid = isSettled ? lastKeptZxid : maxOf(minOf(lastKeptZxid, this.confirmedIn(last)), fromZxid - 1n)
+      if (lastKeptZxid < last) dropped.push({ fromZxid: lastKeptZxid + 1n, toZxid: last })
+      if (toZxid < lastKeptZxid) open.push({ fromZxid: toZxid + 1n, toZxid: lastKeptZxid })
       if (toZxid >= fromZxid && !(without.size > 0 && without.has(log.key))) kept.add(log, fromZxid, toZxid)
     }
     this.discarded = union(dropped)
@@ -95,7 +95,7 @@ export class History {
   }
 
   isDiscarded(zxid: bigint): boolean {
-    return this.links.some((link) => isInside(link, zxid))
+    return this.links.some((link) => discardsZxid(link, zxid))
   }
 
   /** The last transaction known to be committed in the epoch of `zxid`, or the start of that epoch. */
@@ -191,8 +191,8 @@ export class History {
       counterOf(zxid) === 0n &&
       this.pieces[this.#indexAfter(zxid)]?.fromZxid !== zxid + 1n &&
       !links.some(({ afterZxid, firm }) => firm && afterZxid === zxid)
-    const single = this.snapshots.filter((snapshot) => snapshot.detached || isDeadEnd(snapshot))
-    for (const snapshot of this.snapshots.filter((one) => !single.includes(one))) {
+    const isolatedSnapshots = this.snapshots.filter((snapshot) => snapshot.detached || isDeadEnd(snapshot))
+    for (const snapshot of this.snapshots.filter((one) => !isolatedSnapshots.includes(one))) {
       const { zxid, endZxid, exact } = snapshot
       // A fuzzy snapshot must be replayed up to its end zxid, unless its digest verifies that it is complete.
       const afterZxid = this.reachFrom(zxid) >= endZxid ? zxid : exact ? endZxid : undefined
@@ -203,7 +203,7 @@ export class History {
       const earlier = bases.filter(({ fromZxid }) => fromZxid < first).length
       bases.splice(earlier, 0, { snapshot: null, afterZxid: 0n, fromZxid: first, toZxid: this.#runEnds[0]! })
     }
-    const points = single
+    const points = isolatedSnapshots
       .filter(({ exact, endZxid }) => exact && !contains(bases, endZxid))
       .map((snapshot) => ({
         snapshot,
@@ -222,9 +222,9 @@ const histories = { plain: new WeakMap<TimelineContent, History>(), undecided: n
 /** Like the constructor, but reuses an earlier result, because the history of a long archive is large. */
 export function historyOf(content: TimelineContent, options: HistoryOptions = {}): History {
   if (options.without?.size) return new History(content, options)
-  const known = options.undecided ? histories.undecided : histories.plain
-  if (!known.has(content)) known.set(content, new History(content, options))
-  return known.get(content)!
+  const cache = options.undecided ? histories.undecided : histories.plain
+  if (!cache.has(content)) cache.set(content, new History(content, options))
+  return cache.get(content)!
 }
 
 export const spanOf = ({ first, last }: LogEntry): Span => ({ fromZxid: first.zxid, toZxid: last.zxid })
@@ -233,7 +233,7 @@ export const contains = (spans: readonly Span[], zxid: bigint): boolean =>
   spans.some(({ fromZxid, toZxid }) => fromZxid <= zxid && zxid <= toZxid)
 
 /** The parts of `wanted` that are in none of the sorted spans. */
-export function missing(wanted: Span, present: readonly Span[]): Span[] {
+export function subtractSpans(wanted: Span, present: readonly Span[]): Span[] {
   const parts: Span[] = []
   let { fromZxid } = wanted
   for (const span of present) {
@@ -258,5 +258,5 @@ export function union(
   return joined
 }
 
-export const countOf = (spans: readonly Span[]): number =>
+export const countTransactions = (spans: readonly Span[]): number =>
   spans.reduce((sum, { fromZxid, toZxid }) => sum + Number(toZxid - fromZxid) + 1, 0)

@@ -33,8 +33,8 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
   const firm = claims.filter((link) => link.firm)
   // Only a link read from a member's logs may discard confirmed transactions.
   const confirmed = confirmationsOf(content)
-  const keepsConfirmed = (link: Link): boolean => !confirmed.some((zxid) => isInside(link, zxid))
-  const inferred = snapshots.flatMap((snapshot) => unchangedTree(snapshot, logs) ?? []).filter(keepsConfirmed)
+  const keepsConfirmed = (link: Link): boolean => !confirmed.some((zxid) => discardsZxid(link, zxid))
+  const inferred = snapshots.flatMap((snapshot) => linkFromUnchangedTree(snapshot, logs) ?? []).filter(keepsConfirmed)
   const tentative = claims.filter((link) => !link.firm && keepsConfirmed(link))
   const resolved = new Map<bigint, Link>()
   for (const start of [...new Set([...claims, ...inferred].map((link) => link.start))].sort(ascending)) {
@@ -43,9 +43,9 @@ export function resolveLinks(content: TimelineContent): readonly Link[] {
         .filter((link) => link.start === start)
         // If the preceding epoch has no transactions, its own base is used.
         .map(({ after }) => (resolved.get(after)?.firm ? resolved.get(after)!.after : after))
-    const proved = bases(firm).length > 0 ? bases(firm) : bases(inferred)
+    const confirmedBases = bases(firm).length > 0 ? bases(firm) : bases(inferred)
     const assumed = bases(tentative)
-    if (proved.length > 0) resolved.set(start, { after: proved.reduce(minOf), start, firm: true })
+    if (confirmedBases.length > 0) resolved.set(start, { after: confirmedBases.reduce(minOf), start, firm: true })
     else if (assumed.length > 0) resolved.set(start, { after: assumed.reduce(maxOf), start, firm: false })
   }
   return [...resolved.values()]
@@ -76,12 +76,12 @@ export function loggedByMajority(positions: readonly Position[]): bigint[] {
 }
 
 /** Returns a key that is equal for equivalent links of one timeline. */
-export function linkName({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>): string {
+export function linkKey({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>): string {
   return `${epoch} ${afterZxid} ${firm}`
 }
 
 /** Whether the link discards this transaction. */
-export function isInside({ after, start }: Link, zxid: bigint): boolean {
+export function discardsZxid({ after, start }: Link, zxid: bigint): boolean {
   return after < zxid && zxid < start && counterOf(zxid) > 0n
 }
 
@@ -91,14 +91,14 @@ export function linkOf({ epoch, afterZxid, firm }: Omit<EpochLink, 'timeline'>):
 
 /** Whether a snapshot of the later epoch contains a transaction that the link would discard. */
 function contradicts(snapshot: SnapshotEntry, link: Link): boolean {
-  return snapshot.zxid >= link.start && snapshot.applied.some(({ zxid }) => isInside(link, zxid))
+  return snapshot.zxid >= link.start && snapshot.applied.some(({ zxid }) => discardsZxid(link, zxid))
 }
 
 /**
  * A snapshot named after the start of an epoch does not identify its last transaction. If its tree equals the tree
  * after the last logged transaction, no transaction is missing in between.
  */
-function unchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link | undefined {
+function linkFromUnchangedTree(snapshot: SnapshotEntry, logs: readonly LogEntry[]): Link | undefined {
   const { zxid: start, endZxid, tree, applied } = snapshot
   if (counterOf(start) !== 0n || epochOf(start) === 0n || endZxid !== start) return undefined
   let last: LogEntry['last'] | undefined

@@ -44,11 +44,11 @@ export function timelinesText(catalog: Catalog, ids: readonly number[]): string 
       .slice(0, 3)
   })
   const isAmbiguous = new Set(sources.flat()).size < sources.flatMap((names) => [...new Set(names)]).length
-  const named = (id: number, i: number): string => {
+  const labelOf = (id: number, i: number): string => {
     const details = [...sources[i]!, ...(isAmbiguous ? [endText(catalog, id)] : [])]
     return details.length === 0 ? String(id) : `${id} (${details.join(', ')})`
   }
-  return ids.map(named).join(' and ')
+  return ids.map(labelOf).join(' and ')
 }
 
 function endText(catalog: Catalog, timeline: number): string {

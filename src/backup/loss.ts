@@ -1,5 +1,5 @@
 import type { Loss } from '../support/change.ts'
-import { countOf, type History } from './history.ts'
+import { countTransactions, type History } from './history.ts'
 
 /** The backed-up transactions after a restore point. The result omits them, and they stay in the repository. */
 export function lossAfter(history: History, zxid: bigint): Partial<Loss> {
@@ -8,5 +8,5 @@ export function lossAfter(history: History, zxid: bigint): Partial<Loss> {
   const hasLater = history.snapshots.some((one) => one.endZxid > zxid && (one.applied.at(-1)?.zxid ?? 0n) > zxid)
   if (later.length === 0 && !hasLater) return {}
   const firstZxid = later[0] !== undefined && history.follows(zxid, later[0].fromZxid) ? later[0].fromZxid : zxid + 1n
-  return { txns: history.reachFrom(zxid) >= lastZxid ? countOf(later) : 0, firstZxid, lastZxid }
+  return { txns: history.reachFrom(zxid) >= lastZxid ? countTransactions(later) : 0, firstZxid, lastZxid }
 }

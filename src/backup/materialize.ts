@@ -8,7 +8,7 @@ import { writeLogHeader } from '../formats/txnlog/header.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../formats/txnlog/scan.ts'
 import { temporaryDirectory } from '../io/temporary-directory.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
-import { pooled } from '../support/pool.ts'
+import { mapConcurrent } from '../support/pool.ts'
 import type { Progress } from '../support/progress.ts'
 import { objectBytes, pieceBytes } from './download.ts'
 import type { SnapshotEntry, StoredObject } from './format.ts'
@@ -59,7 +59,7 @@ export async function materialize(
       makeSnapshotName(afterZxid),
       objectBytes(repository, snapshot, combinedSignal),
     ]),
-    ...groups(pieces).map((group): (typeof files)[number] => [
+    ...groupSmallPieces(pieces).map((group): (typeof files)[number] => [
       makeLogName(group[0]!.fromZxid),
       logBytes(repository, group, combinedSignal),
     ]),
@@ -69,7 +69,7 @@ export async function materialize(
   progress.start(`fetching from ${repository.store.location}`, total, 'bytes')
   try {
     mkdirSync(versionDirectory, { mode: 0o700 })
-    await pooled(files, PARALLEL_FILES, async ([name, chunks]) => {
+    await mapConcurrent(files, PARALLEL_FILES, async ([name, chunks]) => {
       const descriptor = openSync(join(versionDirectory, name), 'wx', 0o600)
       try {
         for await (const chunk of chunks) {
@@ -104,7 +104,7 @@ export function temporaryError(error: unknown): unknown {
   })
 }
 
-function groups(pieces: readonly Piece[]): Piece[][] {
+function groupSmallPieces(pieces: readonly Piece[]): Piece[][] {
   const result: Piece[][] = []
   for (const piece of pieces) {
     const group = result.at(-1)
@@ -124,7 +124,7 @@ async function* logBytes(
 ): AsyncIterable<Uint8Array> {
   yield writeLogHeader()
   if (group.length === 1) return yield* pieceBytes(repository, group[0]!, signal)
-  const parts = await pooled(group, PARALLEL_SMALL, async (piece) => {
+  const parts = await mapConcurrent(group, PARALLEL_SMALL, async (piece) => {
     const chunks: Buffer[] = []
     for await (const chunk of pieceBytes(repository, piece, signal)) chunks.push(chunk)
     return chunks

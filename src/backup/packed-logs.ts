@@ -68,7 +68,7 @@ class PackedMark implements Record<keyof Mark, unknown> {
 
   #tag(flag: number, field: number): string | undefined {
     const at = this.#row + field
-    return flagged(this.#page, this.#row, flag) ? this.#page.bytes.toString('hex', at, at + 4) : undefined
+    return hasFlag(this.#page, this.#row, flag) ? this.#page.bytes.toString('hex', at, at + 4) : undefined
   }
 }
 
@@ -94,7 +94,7 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
 
   get key(): string {
     const id = this.#page.bytes.toString('hex', this.#at + ID, this.#at + SHA256)
-    const suffix = flagged(this.#page, this.#at, ENCRYPTED) ? '.age' : ''
+    const suffix = hasFlag(this.#page, this.#at, ENCRYPTED) ? '.age' : ''
     // Unlike a template, `join` returns a flat string, which needs less memory.
     return ['timelines/', this.timeline, '/logs/log.', this.first.zxid.toString(16), '.', id, '.gz', suffix].join('')
   }
@@ -116,11 +116,11 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   }
 
   get compared(): true | undefined {
-    return flagged(this.#page, this.#at, COMPARED) || undefined
+    return hasFlag(this.#page, this.#at, COMPARED) || undefined
   }
 
   get committed(): boolean {
-    return flagged(this.#page, this.#at, COMMITTED)
+    return hasFlag(this.#page, this.#at, COMMITTED)
   }
 
   get first(): PackedMark {
@@ -151,7 +151,7 @@ class PackedLog implements Record<keyof LogEntry, unknown> {
   }
 }
 
-const flagged = ({ view }: Page, at: number, flag: number): boolean => (view.getUint8(at + FLAGS) & flag) !== 0
+const hasFlag = ({ view }: Page, at: number, flag: number): boolean => (view.getUint8(at + FLAGS) & flag) !== 0
 const timeAt = (view: DataView, at: number, field: number): number =>
   view.getFloat64(at + FIRST_MS) + view.getInt32(at + field)
 

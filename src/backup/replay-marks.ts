@@ -18,7 +18,7 @@ function failuresOf(marks: readonly ReplayMark[]): ReplayMark[] {
 }
 
 /** The restorable ranges of a history, excluding the points between a failed replay and the next usable snapshot. */
-export function rangesWithout(history: History, marks: readonly ReplayMark[]): readonly Span[] {
+export function rangesExcludingFailures(history: History, marks: readonly ReplayMark[]): readonly Span[] {
   const failures = failuresOf(marks)
   if (failures.length === 0) return history.ranges
   const spans = history.bases.map(({ snapshot, fromZxid, toZxid }) => {
@@ -40,7 +40,7 @@ export interface ReplayState {
 }
 
 export function replayState(history: History, marks: readonly ReplayMark[]): ReplayState {
-  const ranges = rangesWithout(history, marks)
+  const ranges = rangesExcludingFailures(history, marks)
   const reached = marks.map(({ toZxid, failed }) => (failed ? toZxid - 1n : toZxid)).reduce(maxOf, -1n)
   const range = ranges.findLast(({ fromZxid }) => fromZxid <= reached)
   const zxid = range && minOf(reached, range.toZxid)

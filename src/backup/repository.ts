@@ -36,7 +36,7 @@ export interface Repository extends RepositoryDocument {
 export const randomId = (): string => randomBytes(8).toString('hex')
 
 /** Returns a unique name that sorts chronologically. */
-export const timedName = (timeMs = Date.now()): string =>
+export const timestampedName = (timeMs = Date.now()): string =>
   `${new Date(timeMs).toISOString().replace(/[-:.]/g, '')}-${randomId()}`
 
 interface Access {
@@ -69,16 +69,16 @@ async function openRepository(
 ): Promise<Repository> {
   const name = (key: string): string => `${store.location}/${key}`
   const read = () => readDocument<RepositoryDocument>({ store, name }, ROOT_KEY)
-  const wanted = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
-  if (write && wanted.length > 0) await encryptor(wanted)
+  const requestedRecipients = [...new Set(settings.recipients?.map((recipient) => recipient.trim()))].sort()
+  if (write && requestedRecipients.length > 0) await encryptor(requestedRecipients)
   const stored = await read()
-  const lost = stored === undefined ? await lostRoot(store, wanted, write) : undefined
+  const lost = stored === undefined ? await reconstructRoot(store, requestedRecipients, write) : undefined
   let document = stored ?? lost
   let isNew = false
   if (stored === undefined && (create || (write && lost !== undefined))) {
     if (lost !== undefined || !(await isOccupied(store))) {
-      if (lost === undefined) requireDecryptable(wanted)
-      const root = lost ?? { id: randomId(), createdMs: Date.now(), recipients: wanted }
+      if (lost === undefined) requireDecryptable(requestedRecipients)
+      const root = lost ?? { id: randomId(), createdMs: Date.now(), recipients: requestedRecipients }
       isNew = (await store.putIfAbsent(ROOT_KEY, encodeDocument(root))) && lost === undefined
     }
     // Another writer may have created the repository in the meantime.
@@ -100,7 +100,7 @@ async function openRepository(
     )
   }
   const { id, createdMs, recipients } = document
-  if (write && wanted.length > 0 && wanted.join() !== recipients.join()) {
+  if (write && requestedRecipients.length > 0 && requestedRecipients.join() !== recipients.join()) {
     const state = recipients.length === 0 ? 'is not encrypted' : `is encrypted to ${recipients.join(', ')}`
     throw new ZkopsError('refused.encryption', `cannot change the recipients: ${store.location} ${state}`, {
       hint: 'Omit the recipients, or pass a new location to --repo.',
@@ -129,9 +129,9 @@ async function openRepository(
 }
 
 /** Reconstructs a lost repository.json. Throws `refused.encryption` if a writer cannot determine the recipients. */
-async function lostRoot(
+async function reconstructRoot(
   store: ObjectStore,
-  wanted: readonly string[],
+  requestedRecipients: readonly string[],
   write: boolean,
 ): Promise<RepositoryDocument | undefined> {
   const recovered = await recoverRootDocument(store)
@@ -139,8 +139,8 @@ async function lostRoot(
   const { id = randomId(), createdMs, recipients, isEncrypted } = recovered
   if (recipients !== undefined || !isEncrypted) return { id, createdMs, recipients: recipients ?? [] }
   if (!write) return { id, createdMs, recipients: [UNKNOWN_RECIPIENT] }
-  requireDecryptable(wanted)
-  if (wanted.length > 0) return { id, createdMs, recipients: wanted }
+  requireDecryptable(requestedRecipients)
+  if (requestedRecipients.length > 0) return { id, createdMs, recipients: requestedRecipients }
   throw new ZkopsError(
     'refused.encryption',
     `${store.location} is encrypted, and its ${ROOT_KEY} with the recipients is missing`,

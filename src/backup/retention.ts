@@ -9,7 +9,7 @@ import { positionAt } from './time-position.ts'
 /** An object without a manifest may belong to a running backup. It is deleted only once it is this old. */
 export const ORPHAN_GRACE_MS = 24 * 3_600_000
 
-export interface Retained {
+export interface RetentionResult {
   /** The oldest snapshot that is needed; undefined if nothing can expire. */
   readonly snapshot: SnapshotEntry | undefined
   /** The errors of snapshots that were skipped. */
@@ -20,12 +20,12 @@ export interface Retained {
  * Finds the newest intact snapshot from which the state at `cutoffMs`, and with it every later one, is restorable.
  * Snapshots after `limitZxid` are not considered.
  */
-export async function oldestNeeded(
+export async function oldestNeededSnapshot(
   repository: Repository,
   history: History,
   { cutoffMs, limitZxid }: { readonly cutoffMs: number; readonly limitZxid: bigint },
   signal: AbortSignal,
-): Promise<Retained> {
+): Promise<RetentionResult> {
   const damage: string[] = []
   const reader = repository.readable ? repository : undefined
   const { zxid } = await positionAt(history, cutoffMs, reader, signal, Date.now()).catch((error) => {

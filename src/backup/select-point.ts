@@ -25,7 +25,7 @@ export const spanText = ({ fromZxid, toZxid }: Span): string =>
   fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
 
 /** Resolves input that has two possible interpretations. Throws `usage.ambiguous-id`. */
-export function readingIn(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
+export function interpretPointInTime(catalog: Catalog, pointInTime: PointInTime): ResolvedPointInTime {
   if ((pointInTime.localMs ?? pointInTime.hexReading) === undefined) return { pointInTime }
   const histories = catalog.timelines.map(({ id }) => catalog.history(id))
   const spans = histories.flatMap(({ pieces: [first, ...later] }) => {
@@ -43,9 +43,9 @@ export function readingIn(catalog: Catalog, pointInTime: PointInTime): ResolvedP
   return isFirstSecond ? { pointInTime: { beforeZxid: spans[0]!.firstZxid } } : reading
 }
 
-/** Like `readingIn`, but for a restore. Also throws `refused.time-zone`. */
-export function resolveReading(catalog: Catalog, given: PointInTime): PointInTime {
-  const { pointInTime, refusal } = readingIn(catalog, given)
+/** Like `interpretPointInTime`, but for a restore. Also throws `refused.time-zone`. */
+export function resolveRestoreTime(catalog: Catalog, requested: PointInTime): PointInTime {
+  const { pointInTime, refusal } = interpretPointInTime(catalog, requested)
   if (refusal !== undefined) throw new ZkopsError('refused.time-zone', refusal.why)
   return pointInTime
 }

@@ -7,12 +7,12 @@ import type { Mark, TimelineDocument } from './format.ts'
 import { contains, historyOf } from './history.ts'
 import { type Branch, branchAt } from './legacy/branches.ts'
 import { isRollback } from './legacy/successions.ts'
-import { beforeLink, isInside } from './links.ts'
+import { beforeLink, discardsZxid } from './links.ts'
 import { liveTimelines, timelinesText, validSuccessions } from './live-timelines.ts'
 import { marksOf, StoredMarks } from './marks.ts'
 
 /** Throws `usage` for a timeline that does not exist, `refused.timeline` and `refused.not-restorable`. */
-export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, given: number | undefined): number {
+export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, requested: number | undefined): number {
   const { location } = catalog.repository.store
   const all = catalog.timelines.map(({ id }) => id).filter((id) => catalog.history(id).headZxid !== undefined)
   if (all.length === 0) {
@@ -20,12 +20,12 @@ export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, given
     const hint = 'Run "zkops backup create" first.'
     throw damaged ?? new ZkopsError('refused.not-restorable', `${location} contains no completed backup`, { hint })
   }
-  if (given !== undefined && !all.includes(given)) {
-    throw new ZkopsError('usage', `${location} has no backup of timeline ${given}`, {
+  if (requested !== undefined && !all.includes(requested)) {
+    throw new ZkopsError('usage', `${location} has no backup of timeline ${requested}`, {
       hint: `Pass one of these timelines: ${all.join(', ')}.`,
     })
   }
-  if (given !== undefined || all.length === 1) return given ?? all[0]!
+  if (requested !== undefined || all.length === 1) return requested ?? all[0]!
   const { zxid = pointInTime.beforeZxid, timeMs } = pointInTime
   const ids =
     zxid !== undefined
@@ -40,7 +40,7 @@ export function selectTimeline(catalog: Catalog, pointInTime: PointInTime, given
 }
 
 /** The other timelines that had the same history at `timeMs`, because they forked later. */
-export function sharingTime(catalog: Catalog, timeline: number, timeMs: number): number[] {
+export function timelinesSharingHistory(catalog: Catalog, timeline: number, timeMs: number): number[] {
   const timeOf = (id: number, zxid: bigint): number =>
     new StoredMarks(catalog.content(id)).at(zxid)?.timeMs ?? catalog.history(id).timeOf(zxid) ?? 0
   const shares = (id: number): boolean =>
@@ -56,7 +56,7 @@ export function selectBranch(catalog: Catalog, timeline: number, pointInTime: Po
   const zxid = pointInTime.zxid ?? pointInTime.beforeZxid
   if (zxid === undefined || !discarded) return branch
   const history = historyOf(branch.content)
-  const link = contains(history.discarded, zxid) ? history.links.find((one) => isInside(one, zxid)) : undefined
+  const link = contains(history.discarded, zxid) ? history.links.find((one) => discardsZxid(one, zxid)) : undefined
   return link === undefined ? branch : { ...branch, content: beforeLink(branch.content, link), forkZxid: link.after }
 }
 
@@ -96,17 +96,17 @@ function sharedUpTo({ timelines }: Catalog, one: number, other: number): bigint 
 /** The timelines that had begun by `timeMs`, except those that had ended and whose successor had begun. */
 function byTime(catalog: Catalog, all: readonly number[], timeMs: number): number[] {
   const periods = new Map(all.map((id) => [id, periodOf(catalog, catalog.timelines[id - 1]!)]))
-  const hasBegun = (id: number): boolean => (periods.get(id)?.startMs ?? -Infinity) <= timeMs
-  const left = validSuccessions(catalog).filter(
-    ({ timeline, by }) => hasBegun(by) && (periods.get(timeline)?.endMs ?? 0) < timeMs,
+  const hasStarted = (id: number): boolean => (periods.get(id)?.startMs ?? -Infinity) <= timeMs
+  const superseded = validSuccessions(catalog).filter(
+    ({ timeline, by }) => hasStarted(by) && (periods.get(timeline)?.endMs ?? 0) < timeMs,
   )
-  const kept = withoutCopies(catalog, all.filter(hasBegun))
+  const kept = withoutCopies(catalog, all.filter(hasStarted))
   // An omitted copy is still a candidate if all the remaining timelines ended before it began.
   const beganAfterOthers = (id: number): boolean =>
     kept.every((other) => periods.get(other)!.endMs < periods.get(id)!.startMs)
-  const begun = all.filter((id) => hasBegun(id) && (kept.includes(id) || beganAfterOthers(id)))
-  const current = begun.filter((id) => !left.some(({ timeline }) => timeline === id))
-  return [current, begun, all.slice(0, 1)].find(({ length }) => length > 0)!
+  const started = all.filter((id) => hasStarted(id) && (kept.includes(id) || beganAfterOthers(id)))
+  const current = started.filter((id) => !superseded.some(({ timeline }) => timeline === id))
+  return [current, started, all.slice(0, 1)].find(({ length }) => length > 0)!
 }
 
 /** The earliest and the latest time of the transactions that a timeline does not share with its parent. */

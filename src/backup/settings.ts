@@ -16,8 +16,8 @@ export interface RepositoryOptions {
 /** With `--repo`, the inventory is read only if `--ensemble` or `--inventory` is passed too. Throws `usage`. */
 export async function backupSettings(options: RepositoryOptions): Promise<InventoryBackup> {
   const { ensemble, inventory } = options
-  const named = (ensemble ?? inventory) !== undefined
-  const stored = named || options.repo === undefined ? await inventorySettings(ensemble, inventory) : undefined
+  const usesInventory = (ensemble ?? inventory) !== undefined
+  const stored = usesInventory || options.repo === undefined ? await inventorySettings(ensemble, inventory) : undefined
   const repo = options.repo ?? stored?.repo
   if (repo === undefined) {
     throw new ZkopsError('usage', 'no backup repository specified', {

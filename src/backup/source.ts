@@ -17,7 +17,7 @@ import { lossAfter } from './loss.ts'
 import type { FetchContext } from './materialize.ts'
 import { errorForPath, findingForPath } from './path-hints.ts'
 import { withRepository } from './repository.ts'
-import { readingIn } from './select-point.ts'
+import { interpretPointInTime } from './select-point.ts'
 import { backupSettings, type RepositoryOptions } from './settings.ts'
 
 export interface RepositorySource extends RepositoryOptions {
@@ -68,7 +68,7 @@ export function fetchTree(
   context: FetchContext,
 ): Promise<FetchedSource> {
   return withCatalog(source, context, async (catalog) => {
-    const { pointInTime: at, refusal } = readingIn(catalog, request.at ?? {})
+    const { pointInTime: at, refusal } = interpretPointInTime(catalog, request.at ?? {})
     const fetchedPoint = await fetchPointInTime(catalog, { ...context, at, timeline: source.timeline })
     const { history } = request
     const files =

@@ -1,7 +1,7 @@
 /* Tracks when a repository was last current. Each writer records this in a small document, so monitoring is cheap. */
 import type { InventoryBackup } from '../config/inventory/inventory.ts'
 import { isCode } from '../support/errors.ts'
-import { pooled } from '../support/pool.ts'
+import { mapConcurrent } from '../support/pool.ts'
 import { encodeDocument } from './format.ts'
 import { type Repository, readDocument, withRepository } from './repository.ts'
 import { listAll } from './store/object-store.ts'
@@ -39,7 +39,7 @@ export async function readStatuses(
   limit = MAX_STATUSES,
 ): Promise<(BackupStatus & { readonly key: string })[]> {
   const listed = (await listAll(repository.store, 'status/')).sort((a, b) => b.modifiedMs - a.modifiedMs)
-  const read = await pooled(listed.slice(0, limit), MAX_STATUSES, async ({ key }) => {
+  const read = await mapConcurrent(listed.slice(0, limit), MAX_STATUSES, async ({ key }) => {
     try {
       const status = await readDocument<BackupStatus>(repository, key)
       return status === undefined ? [] : [{ ...status, key }]

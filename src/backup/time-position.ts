@@ -108,12 +108,12 @@ export async function discardedAt(
     const branch = historyOf(beforeLink(content, { start }), { undecided: true })
     const lost = (await positionAt(branch, timeMs, repository, signal)).logged
     if (lost === undefined || epochOf(lost.zxid) !== epoch || !contains(spans, lost.zxid)) continue
-    const movedOnMs = [
+    const supersededAtMs = [
       keptMs,
       ...content.links.filter((link) => link.epoch > epoch).map(({ seenMs }) => seenMs ?? Infinity),
       ...history.snapshots.filter(({ endZxid }) => endZxid > lost.zxid).map(latestTimeOf),
     ]
-    if (!movedOnMs.some((ms) => lost.timeMs <= ms && ms <= timeMs)) return lost.zxid
+    if (!supersededAtMs.some((ms) => lost.timeMs <= ms && ms <= timeMs)) return lost.zxid
   }
   return undefined
 }

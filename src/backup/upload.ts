@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { releasing } from '../io/decompress.ts'
+import { createBufferReleaser } from '../io/decompress.ts'
 import { BLOCK_BYTES, type Compressor } from './compressor.ts'
 import { encryptor } from './encryption.ts'
 import type { StoredObject } from './format.ts'
 import { type Repository, randomId } from './repository.ts'
 
-const release = releasing()
+const release = createBufferReleaser()
 
 export interface UploadTarget {
   readonly repository: Repository

@@ -14,7 +14,7 @@ import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
 import { warnAssumedUtc } from './flags/assumed-utc.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
-import { exitProcess, hasLostTerminal } from './terminal/exit.ts'
+import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
 import { plainProgress, terminalProgress } from './terminal/progress.ts'
 import { escapingSink, openSink, type Sink, writeAll } from './terminal/stdout.ts'
 import { type Terminal, terminalOf } from './terminal/terminal.ts'
@@ -64,7 +64,7 @@ export abstract class ZkopsCommand extends Command {
    * Whether the command exits when stdout is closed, as a listing does in `| head`. All other commands discard their
    * output and finish, so that a change is not interrupted and the exit code reflects its result.
    */
-  protected endsWithReader = false
+  protected exitsOnClosedPipe = false
   protected isOutputClosed = false
 
   private readonly controller = new AbortController()
@@ -142,7 +142,7 @@ export abstract class ZkopsCommand extends Command {
   protected get output(): Sink {
     this.sink ??= openSink(1, () => {
       this.isOutputClosed = true
-      if (this.endsWithReader && !this.signal.aborted) exitProcess(process.exitCode ?? ExitCode.Ok)
+      if (this.exitsOnClosedPipe && !this.signal.aborted) exitProcess(process.exitCode ?? ExitCode.Ok)
     })
     return this.sink
   }
@@ -161,13 +161,13 @@ export abstract class ZkopsCommand extends Command {
   }
 
   /** Like `report`, but flushes stdout first so that the findings follow the output. */
-  protected reportBehind(findings: readonly Finding[]): void {
+  protected reportAfterOutput(findings: readonly Finding[]): void {
     this.sink?.flush()
     this.report(findings)
   }
 
   /** Call this if a member did not respond: its DNS lookup may hang and keep the process alive. */
-  protected endSoon(): void {
+  protected exitAfterOutput(): void {
     setImmediate(() => process.exit())
   }
 
@@ -191,7 +191,7 @@ export abstract class ZkopsCommand extends Command {
     const { exitCode, json, text } = describeError(error, { bin: this.config.bin, command, argv, usage })
     process.exitCode = exitCode
     // The error has to reach stderr even if stdout is closed.
-    this.endsWithReader = false
+    this.exitsOnClosedPipe = false
     if (this.jsonEnabled()) this.logJson(json)
     this.sink?.flush()
     writeAll(2, Buffer.from(withArchivePaths(text(this.stderrTerminal.style))))
@@ -203,7 +203,7 @@ export abstract class ZkopsCommand extends Command {
     // Exit explicitly, because a pending read would keep the process alive.
     // Work that finished before the signal arrived keeps its exit code.
     if (this.signal.aborted) exitProcess(process.exitCode ?? ExitCode.Interrupted)
-    else if (hasLostTerminal()) exitProcess(process.exitCode ?? ExitCode.Ok)
+    else if (isAnyTerminalHungUp()) exitProcess(process.exitCode ?? ExitCode.Ok)
   }
 }
 
@@ -214,7 +214,7 @@ export abstract class ZkopsCommand extends Command {
 export abstract class StreamCommand extends ZkopsCommand {
   static override enableJsonFlag = false
 
-  protected override endsWithReader = true
+  protected override exitsOnClosedPipe = true
 
   /** The flag to suggest instead of `--json`. */
   protected readonly jsonAlternative: string = '--format jsonl'

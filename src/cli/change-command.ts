@@ -4,7 +4,7 @@ import type { Style } from '../render/common/style.ts'
 import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult } from '../support/change.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { ExitCode } from './exit-codes.ts'
-import { confirmed } from './terminal/confirm.ts'
+import { askConfirmation } from './terminal/confirm.ts'
 
 /**
  * A command that makes changes. It shows its plan, asks for confirmation, and reports what it applied and verified.
@@ -67,7 +67,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
       return false
     }
     this.output.flush()
-    const isConfirmed = await confirmed(typed, this.signal)
+    const isConfirmed = await askConfirmation(typed, this.signal)
     if (!isConfirmed) this.note('No changes were made.')
     return isConfirmed
   }

@@ -34,15 +34,15 @@ export class CommandPage extends CommandHelp {
     const own = Object.values(flags).filter((flag) => !isShared(flag))
     const argRows = Object.values(args).map((arg, i, all) => {
       const name = arg.name.toUpperCase() + (strict === false && i === all.length - 1 ? '...' : '')
-      return [arg.required ? name : `[${name}]`, explained(arg.description, arg)] as const
+      return [arg.required ? name : `[${name}]`, withDefaultAndChoices(arg.description, arg)] as const
     })
     const usage = [id, ...argRows.map(([name]) => name), ...own.filter(({ required }) => required).map(flagUsage)]
     const paragraphs = this.wrap(description).split('\n')
-    const shown = (examples as { description: string; command: string }[]).flatMap((example) => [
+    const exampleLines = (examples as { description: string; command: string }[]).flatMap((example) => [
       this.wrap(example.description),
       `  ${this.fill(this.render(example.command).match(SHELL_WORD)!, 8).join(' \\\n    ')}`,
     ])
-    const introSections = Object.entries({ DESCRIPTION: paragraphs, EXAMPLES: shown })
+    const introSections = Object.entries({ DESCRIPTION: paragraphs, EXAMPLES: exampleLines })
     const variables = environmentOf(Object.keys(flags)).map(({ name }) => name)
     const sections: [string, string[]][] = [
       ['USAGE', [`zkops ${usage.join(' ')} [FLAGS]`]],
@@ -53,11 +53,13 @@ export class CommandPage extends CommandHelp {
       ['ENVIRONMENT (zkops help environment)', this.list(variables)],
       ['SEE ALSO', this.list(related as string[])],
     ]
-    const texts = sections.flatMap(([name, lines]) => (lines.length ? this.section(name, lines.join('\n')) : []))
+    const renderedSections = sections.flatMap(([name, lines]) =>
+      lines.length ? this.section(name, lines.join('\n')) : [],
+    )
     const crontab = (this.command.crontab ?? []) as readonly string[]
     if (crontab.length > 0)
-      texts.splice(3, 0, [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '))
-    return texts.join('\n\n')
+      renderedSections.splice(3, 0, [this.section('CRONTAB (crontab -e)', '').trimEnd(), ...crontab].join('\n  '))
+    return renderedSections.join('\n\n')
   }
 
   private flagSections(flags: readonly Flag[]): [string, string[]][] {
@@ -67,7 +69,7 @@ export class CommandPage extends CommandHelp {
       const isLarge = flags.filter(({ helpGroup }) => helpGroup === flag.helpGroup).length >= MIN_GROUP_SIZE
       const header = flag.helpGroup !== undefined && isLarge ? `${flag.helpGroup} FLAGS` : 'FLAGS'
       const label = (flag.char ? `-${flag.char}, ` : '') + flagUsage(flag)
-      sections[header] = [...(sections[header] ?? []), [label, explained(flag.summary, flag)]]
+      sections[header] = [...(sections[header] ?? []), [label, withDefaultAndChoices(flag.summary, flag)]]
     }
     return Object.entries(sections).map(([header, rows]) => [header, this.rows(rows)])
   }
@@ -119,7 +121,7 @@ function flagUsage(flag: Flag): string {
   return `--${flag.name} ${flag.helpValue ?? '<value>'}${flag.multiple ? '...' : ''}`
 }
 
-function explained(text: string = '', input: object): string {
+function withDefaultAndChoices(text: string = '', input: object): string {
   const { options, default: value = '' } = input as { options?: readonly string[]; default?: unknown }
   const words = text.split(/[^\w-]+/)
   const choices = options?.some((option) => !words.includes(option)) ? ` Values: ${options.join(', ')}.` : ''

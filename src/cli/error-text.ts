@@ -4,7 +4,7 @@ import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { connectHint, exampleOf, lacksInput, type Usage } from './first-guess.ts'
-import { type Invocation, secretArguments, withoutSecrets, withoutValues } from './secret-arguments.ts'
+import { type Invocation, redactParserError, redactSecretArguments, secretArguments } from './secret-arguments.ts'
 
 /**
  * @description Printed instead of the result when a command fails under --json.
@@ -44,9 +44,9 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   const error = asZkopsError(thrown, context)
   const exitCode = exitCodeOf(error)
   const { code, offset } = error
-  const parts = shownParts(error, { argv: [], environment: process.env, ...context })
+  const parts = redactError(error, { argv: [], environment: process.env, ...context })
   const { message, file, stack: trace } = parts
-  const hint = code === 'usage' || code === 'input.missing' ? guidingHint(code, parts, context) : parts.hint
+  const hint = code === 'usage' || code === 'input.missing' ? usageHint(code, parts, context) : parts.hint
   return {
     exitCode,
     json: { error: { code, message, hint, file, offset } },
@@ -59,13 +59,13 @@ export function describeError(thrown: unknown, context: ErrorContext): Described
   }
 }
 
-type ShownParts = Pick<ZkopsError, 'message' | 'hint' | 'file'> & { readonly stack: string | undefined }
+type RedactedError = Pick<ZkopsError, 'message' | 'hint' | 'file'> & { readonly stack: string | undefined }
 
 /** Derives the hint from the redacted message, so that the hint cannot reveal a hidden argument. */
-function guidingHint(code: string, { message, hint }: ShownParts, context: ErrorContext): string | undefined {
+function usageHint(code: string, { message, hint }: RedactedError, context: ErrorContext): string | undefined {
   const { bin, command, argv = [], usage } = context
   const connect = connectHint(message, argv, usage)
-  if (connect !== undefined) return withoutSecrets(connect, secretArguments({ argv, environment: {} }))
+  if (connect !== undefined) return redactSecretArguments(connect, secretArguments({ argv, environment: {} }))
   if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput(message, argv)) return hint
   const example = exampleOf(`${bin} ${command.replaceAll(':', ' ')}`, usage)
   if (example === undefined || hint?.startsWith('For example')) return hint
@@ -73,14 +73,14 @@ function guidingHint(code: string, { message, hint }: ShownParts, context: Error
 }
 
 /** The message, hint, file and stack of an error, with potentially secret arguments redacted. */
-function shownParts(error: ZkopsError, invocation: Invocation): ShownParts {
+function redactError(error: ZkopsError, invocation: Invocation): RedactedError {
   const secrets = secretArguments(invocation)
-  const hide = (text: string | undefined): string | undefined => text && withoutSecrets(text, secrets)
+  const hide = (text: string | undefined): string | undefined => text && redactSecretArguments(text, secrets)
   const stack = hide((error.cause as Error | undefined)?.stack ?? error.stack)
   const file = hide(error.file) === error.file ? error.file : undefined
   const source = secrets.find((secret) => secret.expectsFile && error.file?.endsWith(secret.text))?.expectsFile
   if (source === undefined) {
-    return { message: hide(withoutValues(error.message, invocation))!, hint: hide(error.hint), file, stack }
+    return { message: hide(redactParserError(error.message, invocation))!, hint: hide(error.hint), file, stack }
   }
   const hint = `${source} takes the name of a file, not its content. The value is not shown, because it may be a secret.`
   return { message: hide(error.message.replaceAll(error.file!, `the file in ${source}`))!, hint, file, stack }
@@ -94,7 +94,7 @@ function multiLine(text: string): string {
 function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsError {
   const help = `See ${bin} ${command === undefined ? '' : `${command.replaceAll(':', ' ')} `}--help.`
   if (thrown instanceof ZkopsError) {
-    const message = withoutFrame(thrown.message)
+    const message = stripOclifWrapper(thrown.message)
     return message === thrown.message ? thrown : new ZkopsError(thrown.code, message, { hint: thrown.hint ?? help })
   }
   const path = (thrown as NodeJS.ErrnoException | null)?.path
@@ -104,7 +104,9 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
   }
   const error = thrown as OclifError
   if (error?.oclif?.exit === ExitCode.Usage) {
-    return new ZkopsError('usage', missingText(withoutFrame(error.message)), { hint: flagSuggestion(error) ?? help })
+    return new ZkopsError('usage', missingText(stripOclifWrapper(error.message)), {
+      hint: flagSuggestion(error) ?? help,
+    })
   }
   return new ZkopsError('bug', `internal error in zkops: ${error?.message ?? String(thrown)}`, {
     hint: 'Please report this bug with the command line, the output above and, if possible, the input file.',
@@ -113,7 +115,7 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
 }
 
 /** Strips the text that oclif wraps around an error from a flag's parser. */
-function withoutFrame(message: string): string {
+function stripOclifWrapper(message: string): string {
   return message
     .replace(/\nSee more help with --help$/, '')
     .replace(/^The following errors? occurred:\s+/, '')

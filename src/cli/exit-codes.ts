@@ -27,13 +27,13 @@ export const EXIT_CODE_TABLE: readonly (readonly [code: number, meaning: string]
   [ExitCode.Interrupted, 'interrupted'],
 ]
 
-interface WithState {
+interface MemberStatus {
   readonly state: string
   readonly unreachable?: string | undefined
 }
 
 /** A member with an unknown address counts as not responding, unless all are unknown and so none was queried. */
-export function noMemberResponds(members: readonly WithState[]): boolean {
+export function noMemberResponds(members: readonly MemberStatus[]): boolean {
   return (
     members.every(({ state }) => state === 'down' || state === 'unknown') &&
     (members.length === 0 ||
@@ -43,7 +43,7 @@ export function noMemberResponds(members: readonly WithState[]): boolean {
 
 /** The exit code for a check of a live ensemble: unreachable, problems found, or OK. */
 export function exitCodeOfMembers(result: {
-  readonly members: readonly WithState[]
+  readonly members: readonly MemberStatus[]
   readonly findings: readonly Pick<Finding, 'severity'>[]
 }): number {
   if (noMemberResponds(result.members)) return ExitCode.Unreachable

@@ -46,11 +46,11 @@ class TextHelp extends Help {
   protected override async showRootHelp(): Promise<void> {
     await super.showRootHelp()
     const pages = helpPages(this.config.root).map((page) => ({ ...page, title: titleOf(readPage(page)) }))
-    const listed = (isGuide: boolean) =>
+    const pageEntries = (isGuide: boolean) =>
       pages.filter((page) => page.isGuide === isGuide).map(({ name, title }) => [name, title])
-    this.log(this.list('GUIDES: zkops help NAME', listed(true)))
+    this.log(this.list('GUIDES: zkops help NAME', pageEntries(true)))
     this.log('')
-    this.log(this.list('REFERENCE: zkops help NAME', listed(false)))
+    this.log(this.list('REFERENCE: zkops help NAME', pageEntries(false)))
     this.log('')
   }
 
@@ -103,8 +103,10 @@ function suggestion(config: Config, words: readonly string[]): string {
   const first = words[0]!
   if (first === 'cron') return 'Run "zkops health check --quiet" from cron: see "zkops help monitoring".'
   const known = [...config.commandIDs, ...config.topics.map((topic) => topic.name)].map((id) => id.replaceAll(':', ' '))
-  const named = known.includes(first) ? [] : [...new Set(known)].filter((name) => name.endsWith(` ${first}`)).sort()
-  if (named.length > 0) return `Did you mean ${named.map((name) => `zkops ${name}`).join(' or ')}?`
+  const suffixMatches = known.includes(first)
+    ? []
+    : [...new Set(known)].filter((name) => name.endsWith(` ${first}`)).sort()
+  if (suffixMatches.length > 0) return `Did you mean ${suffixMatches.map((name) => `zkops ${name}`).join(' or ')}?`
   const nearest =
     didYouMean(words.join(' '), known) ?? didYouMean(words.slice(0, 2).join(' '), known) ?? didYouMean(first, known)
   return nearest === undefined ? 'See zkops --help.' : `Did you mean zkops ${nearest}?`

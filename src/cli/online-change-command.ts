@@ -1,10 +1,10 @@
 import { type PreChecks, prechecksText } from '../render/reconfig/change.ts'
-import { configDiffsText, rolledText } from '../render/roll/roll.ts'
+import { configDiffsText, rollTimingText } from '../render/roll/roll.ts'
 import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
 import type { Progress } from '../support/progress.ts'
 import { ChangeCommand } from './change-command.ts'
 
-interface Prepared {
+interface PreparedOnlineChange {
   readonly change: Change
   readonly prechecks?: PreChecks
   readonly files?: Parameters<typeof configDiffsText>[0]
@@ -21,7 +21,7 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
   static override baseFlags = ChangeCommand.baseFlags
 
   /** Adds the other fields of `prepared` to the result. With `output`, the plan is saved instead of applied. */
-  protected async applyPrepared<P extends Prepared>(
+  protected async applyPrepared<P extends PreparedOnlineChange>(
     prepared: P,
     flags: { readonly 'dry-run': boolean; readonly execute: boolean; readonly output?: string | undefined },
   ): Promise<(PlanResult | ChangeResult) & Omit<P, 'change' | 'save'>> {
@@ -33,7 +33,7 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
     const result = await this.change(change, output === undefined ? flags : { 'dry-run': true, execute: false })
     if (output !== undefined && change.refused === null) await save?.(output)
     this.judge(result)
-    this.print(rolledText(result, style))
+    this.print(rollTimingText(result, style))
     return { ...result, ...details }
   }
 

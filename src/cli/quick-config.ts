@@ -13,14 +13,14 @@ export type QuickConfig = Pick<
  */
 export function quickConfig(root: string, { name, version, oclif }: PJSON): QuickConfig {
   const bin = oclif.bin ?? name
-  const scoped = (key: string) => `${bin}_${key}`.toUpperCase()
+  const envVarName = (key: string) => `${bin}_${key}`.toUpperCase()
   return {
     root,
     version,
     bin,
     topicSeparator: ' ',
-    scopedEnvVar: (key) => process.env[scoped(key)],
-    scopedEnvVarKeys: (key) => [scoped(key)],
+    scopedEnvVar: (key) => process.env[envVarName(key)],
+    scopedEnvVarKeys: (key) => [envVarName(key)],
     runHook: async () => ({ failures: [], successes: [] }),
   }
 }

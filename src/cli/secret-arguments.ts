@@ -25,14 +25,14 @@ const SECRET_FLAG = new RegExp(String.raw`^--?(?:[\w.-]*[.-])?(?:${SECRET_WORD}|
 const TAKES_VALUES = /^znode:(create|set|setacl)$/
 
 /** Patterns that are matched in any text, because secrets can also come from the inventory. Group 1 is the secret. */
-const KEY_SHAPES: readonly RegExp[] = [
+const KEY_PATTERNS: readonly RegExp[] = [
   /(AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z-]{16,})/gi,
   /-----BEGIN [A-Z ]*PRIVATE KEY-----((?:[\w+/=\s:,]|\\[nr]|-(?!-))+)(?=-----END)/g,
   /\b(?:password|user_\w+)\s*=\s*\\?"((?:[^"\\]|\\[^"])+)/gi,
 ]
 
-const ARGUMENT_SHAPES: readonly RegExp[] = [
-  ...KEY_SHAPES,
+const ARGUMENT_PATTERNS: readonly RegExp[] = [
+  ...KEY_PATTERNS,
   /^(?:--[\w-]+=|-D)?[\w.]*password[=\s]\s*(.+)$/gis,
   new RegExp(String.raw`(?:${SECRET_WORD}|${SECRET_PARAMETER})["']?\s*[=:]\s*["']?([^\s"';&]+)`, 'gi'),
   /(?:^|[=,]|:\/\/)[^\s/:@=,]*:(?!\/\/)(\S+)@/g,
@@ -50,8 +50,8 @@ function isFileName(value: string, isPassword: boolean): boolean {
   return /^(\.{0,2}|~)(\/[a-z\d_.-]+){2,}$/.test(value) || (/^.+\/./.test(value) && existsSync(dirname(value)))
 }
 
-const matchesOf = (text: string, shapes: readonly RegExp[]): string[] =>
-  shapes.flatMap((shape) => [...text.matchAll(shape)].map((match) => match[1]!))
+const matchesOf = (text: string, patterns: readonly RegExp[]): string[] =>
+  patterns.flatMap((pattern) => [...text.matchAll(pattern)].map((match) => match[1]!))
 
 /** Pairs each flag with the argument that would be its value. */
 function flagValues(argv: readonly string[]): (readonly [flag: string, value: string])[] {
@@ -72,29 +72,29 @@ export function secretArguments({ argv, environment }: Invocation): SecretArgume
     else if (name.endsWith('auth-user') && /:./.test(value)) secrets.push({ text: value.slice(value.indexOf(':') + 1) })
   }
   const variables = [environment.AWS_ENDPOINT_URL, environment.AWS_ENDPOINT_URL_S3, environment.ZKOPS_ENSEMBLE]
-  const parts = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_SHAPES))
+  const parts = [...argv, ...variables].flatMap((word) => matchesOf(word ?? '', ARGUMENT_PATTERNS))
   return [...secrets, ...parts.map((text) => ({ text }))]
 }
 
-const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+const escapeRegExp = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 /** Redacts secrets in a message, including their quoted forms and their forms resolved as paths. */
-export function withoutSecrets(message: string, secrets: readonly SecretArgument[]): string {
+export function redactSecretArguments(message: string, secrets: readonly SecretArgument[]): string {
   let text = message
   for (const secret of secrets.toSorted((a, b) => b.text.length - a.text.length)) {
     const forms = [secret.text, JSON.stringify(secret.text).slice(1, -1), secret.text.replaceAll("'", "'\\''")]
     if (secret.expectsFile !== undefined) forms.unshift(resolve(secret.text))
     // A short secret must not match inside a word of the message.
     const [before, after] = secret.text.length < 8 ? ['(?<![\\w-])', '(?![\\w-])'] : ['', '']
-    text = text.replace(new RegExp(`${before}(?:${forms.map(escaped).join('|')})${after}`, 'g'), HIDDEN)
+    text = text.replace(new RegExp(`${before}(?:${forms.map(escapeRegExp).join('|')})${after}`, 'g'), HIDDEN)
   }
-  return matchesOf(text, KEY_SHAPES)
+  return matchesOf(text, KEY_PATTERNS)
     .filter((key) => key !== '…')
     .reduce((rest, key) => rest.replaceAll(key, HIDDEN), text)
 }
 
 /** Redacts the arguments quoted in a parser error if they may contain a password or parts of a value. */
-export function withoutValues(message: string, { command = '', argv }: Invocation): string {
+export function redactParserError(message: string, { command = '', argv }: Invocation): string {
   if (!TAKES_VALUES.test(command) && !argv.some((word) => /^--(admin-)?auth-user\b/.test(word))) return message
   return message
     .replace(/^(Unexpected arguments?: ).*/s, `$1${HIDDEN}`)

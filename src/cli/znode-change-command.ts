@@ -10,17 +10,17 @@ export abstract class ZnodeChangeCommand extends ChangeCommand {
   static override enableJsonFlag = true
   static override baseFlags = ChangeCommand.baseFlags
 
-  /** `typed` is the text that the user must type to confirm. A failed check after the change gives exit code 1. */
+  /** `confirmation` is the text that the user must type to confirm. A failed check after the change gives exit code 1. */
   protected async applyPrepared(
     { change, details }: PreparedZnodes,
     flags: { readonly 'dry-run': boolean; readonly execute: boolean },
-    typed: string | null = null,
+    confirmation: string | null = null,
   ): Promise<ZnodeChangeResult> {
     const { style } = this.stdoutTerminal
     const planned = details()
     this.print(previewText(planned, style))
     if (change.refused === null || planned.conflictCount > 1) this.print(conflictsText(planned, 0, style))
-    const result = await this.change(change, flags, typed)
+    const result = await this.change(change, flags, confirmation)
     this.judge(result)
     this.print(conflictsText(details(), planned.conflictCount, style))
     return { ...result, ...details() }

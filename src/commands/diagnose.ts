@@ -5,7 +5,7 @@ import { ExitCode } from '../cli/exit-codes.ts'
 import { html } from '../cli/flags/html.ts'
 import { LIVE, liveOptions, RUNNING } from '../cli/flags/live.ts'
 import { time } from '../cli/flags/time.ts'
-import { writePage } from '../datadir/write/write-page.ts'
+import { writeHtmlReport } from '../datadir/write/write-page.ts'
 import { diagnoseIncident } from '../operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../operations/diagnose/result.ts'
 import { diagnoseText } from '../render/diagnose/text.ts'
@@ -92,11 +92,11 @@ export default class Diagnose extends ZkopsCommand {
       progress,
     })
     if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
-    await writePage(flags.html, this.config.version, async (pageInfo) =>
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../render/diagnose/page.ts')).diagnosePage(result, pageInfo),
     )
     process.exitCode = result.findings.some(({ severity }) => severity !== 'info') ? ExitCode.Findings : ExitCode.Ok
-    if (isLive || flags.collect || result.configs.length > 0) this.endSoon()
+    if (isLive || flags.collect || result.configs.length > 0) this.exitAfterOutput()
     return result
   }
 }

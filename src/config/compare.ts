@@ -2,9 +2,9 @@
 
 import type { Int } from '../support/json-types.ts'
 import { canonicalServer, type Ensemble, type ServerLine } from './ensemble.ts'
-import { meaningOf } from './keys/meaning.ts'
+import { normalizeSettingValue } from './keys/meaning.ts'
 import { aliasOf, defaultOf, keySpec } from './keys/table.ts'
-import { type Member, type Setting, settingOf, shownValue } from './member.ts'
+import { displaySettingValue, type Member, type Setting, settingOf } from './member.ts'
 import type { Release } from './release.ts'
 
 export interface Side {
@@ -26,8 +26,8 @@ export function compareMembers(a: Member, b: Member, release: Release): readonly
   const keys = new Set([a, b].flatMap(keysOf))
   const settings = [...keys].flatMap((key) => {
     const [left, right] = [sideOf(a, key, release), sideOf(b, key, release)]
-    const same = meaningFor(key, left.value, a) === meaningFor(key, right.value, b)
-    return same ? [] : [{ key, a: shownSide(key, left), b: shownSide(key, right) }]
+    const same = normalizedSetting(key, left.value, a) === normalizedSetting(key, right.value, b)
+    return same ? [] : [{ key, a: redactSide(key, left), b: redactSide(key, right) }]
   })
   return [...settings, ...jvmDifferences(a, b)]
 }
@@ -58,12 +58,12 @@ function memberSetting({ dynamic, ensemble }: Member, key: string): Setting | un
   return /^(group|weight)/.test(key) ? dynamic.settings.find((one) => one.key === key) : undefined
 }
 
-function shownSide(key: string, side: Side): Side {
-  return side.value === null ? side : { ...side, value: shownValue(key, side.value) }
+function redactSide(key: string, side: Side): Side {
+  return side.value === null ? side : { ...side, value: displaySettingValue(key, side.value) }
 }
 
 /** Normalizes a value, so that equivalent values compare equal. */
-function meaningFor(key: string, value: string | null, member: Member): string | null {
+function normalizedSetting(key: string, value: string | null, member: Member): string | null {
   if (value === null) return key === 'dataLogDir' ? (settingOf(member, 'dataDir')?.value ?? null) : null
   const server = serverOf(key, member.ensemble)
   if (server !== undefined) return canonicalServer(server)
@@ -74,7 +74,7 @@ function meaningFor(key: string, value: string | null, member: Member): string |
       .map(Number)
       .sort((x, y) => x - y)
       .join(':')
-  return meaningOf(key, value)
+  return normalizeSettingValue(key, value)
 }
 
 function serverOf(key: string, { servers }: Ensemble): ServerLine | undefined {

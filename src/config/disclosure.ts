@@ -5,7 +5,7 @@ import { aliasOf, keySpec } from './keys/table.ts'
 export const REDACTED = '[redacted]'
 
 /** Settings with a user-defined suffix. Their values are class names and user names. */
-const OPEN_SETTING = /^(?:authProvider|superUser)\.[\w-]+$/
+const PUBLIC_SUFFIXED_SETTING = /^(?:authProvider|superUser)\.[\w-]+$/
 
 /** The properties that launchers set, and the JVM properties that are relevant to a diagnosis. */
 const PUBLIC_PROPERTY = new RegExp(
@@ -37,7 +37,7 @@ const PUBLIC_OPTION = new RegExp(
 /** Takes a key of zoo.cfg or of the dynamic file. */
 export function isPublicSetting(key: string): boolean {
   const spec = keySpec(key) ?? aliasOf(key)
-  return !isSecretName(key) && (spec === undefined ? OPEN_SETTING.test(key) : spec.type !== 'password')
+  return !isSecretName(key) && (spec === undefined ? PUBLIC_SUFFIXED_SETTING.test(key) : spec.type !== 'password')
 }
 
 export function isPublicProperty(name: string): boolean {
@@ -45,7 +45,7 @@ export function isPublicProperty(name: string): boolean {
 }
 
 /** Redacts the value of a JVM argument unless it is known to be public. */
-export function disclosedFlag(flag: string): string {
+export function redactJvmFlag(flag: string): string {
   const name = /^(?:-Xrun[^:=]*:|[^=]*=)/.exec(flag)?.[0]
   if (name === undefined || name === flag) return flag
   const isPublic = flag.startsWith('-D') ? isPublicProperty(name.slice(2, -1)) : PUBLIC_OPTION.test(flag)

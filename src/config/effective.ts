@@ -2,7 +2,7 @@
 
 import type { Int } from '../support/json-types.ts'
 import { defaultOf, isReadBy, KEYS, keySpec } from './keys/table.ts'
-import { type Member, memberId, type Setting, settingOf, shownValue } from './member.ts'
+import { displaySettingValue, type Member, memberId, type Setting, settingOf } from './member.ts'
 import type { Release } from './release.ts'
 
 export interface EffectiveValue {
@@ -22,15 +22,15 @@ export interface EffectiveValue {
 
 /** Returns the explicit settings in file order, followed by all other keys that the release reads. */
 export function effectiveValues(member: Member, release: Release): readonly EffectiveValue[] {
-  const written = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
-  const flags = [...member.flags.values()].filter(({ key }) => flagKey(key, member, release))
+  const fileSettings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
+  const flags = [...member.flags.values()].filter(({ key }) => isEffectiveFlag(key, member, release))
   const values = [
-    ...written.map((setting) => fromFile(setting, member, release)),
+    ...fileSettings.map((setting) => fromFile(setting, member, release)),
     ...flags.map((setting) => fromFlag(setting, release)),
   ]
   const explicitKeys = new Set(values.map(({ key }) => key))
   const rest = KEYS.filter((spec) => spec.place !== 'member' && !explicitKeys.has(spec.name) && isReadBy(spec, release))
-  return [...values, ...rest.map(({ name }) => withoutSetting(name, member, release))]
+  return [...values, ...rest.map(({ name }) => fromDefault(name, member, release))]
 }
 
 function fromFile(setting: Setting, member: Member, release: Release): EffectiveValue {
@@ -42,8 +42,10 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
   const flagOnly = spec?.place === 'flag' ? 'works only as a JVM flag' : null
   const reason = unknown ?? unsupported ?? flagOnly
   const overrideNote =
-    flag === undefined || spec?.place !== 'passed' ? null : `overrides ${shownValue(key, flag.value)} in ${flag.file}`
-  const common = { key, value: shownValue(key, value), origin: 'file', file, line } as const
+    flag === undefined || spec?.place !== 'passed'
+      ? null
+      : `overrides ${displaySettingValue(key, flag.value)} in ${flag.file}`
+  const common = { key, value: displaySettingValue(key, value), origin: 'file', file, line } as const
   return {
     ...common,
     default: spec === undefined ? null : defaultOf(spec, release),
@@ -53,7 +55,7 @@ function fromFile(setting: Setting, member: Member, release: Release): Effective
 }
 
 /** True for a flag that the server reads and the file does not override. */
-function flagKey(property: string, member: Member, release: Release): boolean {
+function isEffectiveFlag(property: string, member: Member, release: Release): boolean {
   const key = property.replace(/^zookeeper\./, '')
   const spec = keySpec(key)
   if (spec === undefined || !isReadBy(spec, release)) return false
@@ -62,19 +64,19 @@ function flagKey(property: string, member: Member, release: Release): boolean {
 
 function fromFlag({ key: property, value, file, line }: Setting, release: Release): EffectiveValue {
   const key = property.replace(/^zookeeper\./, '')
-  const common = { key, value: shownValue(key, value), origin: 'flag', file, line } as const
+  const common = { key, value: displaySettingValue(key, value), origin: 'flag', file, line } as const
   return { ...common, default: defaultOf(keySpec(key)!, release), used: true, note: null }
 }
 
-function withoutSetting(key: string, member: Member, release: Release): EffectiveValue {
+function fromDefault(key: string, member: Member, release: Release): EffectiveValue {
   const defaultValue = defaultOf(keySpec(key)!, release)
-  const found = derived(key, member, release)
+  const found = deriveValue(key, member, release)
   const common = { key, file: null, line: null, default: defaultValue, used: true } as const
   if (found === undefined) return { ...common, value: defaultValue, origin: 'default', note: null }
   return { ...common, value: found.value, origin: 'derived', note: found.from }
 }
 
-function derived(key: string, member: Member, release: Release): { value: string; from: string } | undefined {
+function deriveValue(key: string, member: Member, release: Release): { value: string; from: string } | undefined {
   const own = member.ensemble.servers.get(memberId(member) ?? -1n)
   const tick = Number(settingOf(member, 'tickTime')?.value ?? defaultOf(keySpec('tickTime')!, release))
   const dataDir = settingOf(member, 'dataDir')?.value

@@ -97,8 +97,8 @@ export function similarity(one: Ensemble, other: Ensemble): number {
   for (const [id, { addresses }] of one.servers) {
     const otherAddresses = other.servers.get(id)?.addresses
     if (otherAddresses === undefined || [...addresses, ...otherAddresses].some(({ host }) => isWildcard(host))) continue
-    const texts = new Set(otherAddresses.map(peerAddress))
-    sum += addresses.some((address) => texts.has(peerAddress(address))) ? 1 : -1
+    const otherEndpoints = new Set(otherAddresses.map(peerAddress))
+    sum += addresses.some((address) => otherEndpoints.has(peerAddress(address))) ? 1 : -1
   }
   return sum
 }

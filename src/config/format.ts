@@ -22,14 +22,14 @@ export function formatConfig(file: PropertiesFile): Uint8Array {
 
 /** Removes trailing whitespace, except for a character that is escaped with a backslash. */
 function trimValueEnd(value: string): string {
-  const end = withoutBlanks(value)
+  const end = trimTrailingBlanks(value)
   let escapes = 0
   while (end[end.length - 1 - escapes] === '\\') escapes++
   return escapes % 2 === 1 ? value.slice(0, end.length + 1) : end
 }
 
 /** Trims trailing whitespace in a loop, because a regular expression would take quadratic time. */
-function withoutBlanks(text: string): string {
+function trimTrailingBlanks(text: string): string {
   let end = text.length
   while (end > 0 && ' \t\f'.includes(text[end - 1]!)) end--
   return text.slice(0, end)
@@ -41,7 +41,7 @@ function commentLines(bytes: Uint8Array, from: number, to: number): readonly str
   const text = Buffer.from(bytes.buffer, bytes.byteOffset + from, to - from).toString('latin1')
   const lines = text.split(/\r\n|\r|\n/)
   if (lines.at(-1) === '') lines.pop()
-  const trimmed = lines.map((line) => withoutBlanks(line).replace(/^[ \t\f]+/, ''))
+  const trimmed = lines.map((line) => trimTrailingBlanks(line).replace(/^[ \t\f]+/, ''))
   // A lone backslash has no effect here, but could act as a line continuation elsewhere.
   return trimmed.map((line) => (/^[#!]/.test(line) ? line : ''))
 }

@@ -85,6 +85,6 @@ export function memberId(member: Member): bigint | null {
 }
 
 /** Returns a value for display, with secrets hidden. */
-export function shownValue(key: string, value: string): string {
+export function displaySettingValue(key: string, value: string): string {
   return isSecretName(key) ? '(hidden)' : value
 }

@@ -64,11 +64,13 @@ export function quorumMargin<Id>(groups: readonly VotingGroup<Id>[], acknowledge
       votesToWin.push(sum > half ? count : Infinity)
     }
   }
-  const more = failuresToLose.length - Math.floor(groups.length / 2)
-  return more > 0 ? cheapest(failuresToLose, more) - 1 : -Math.max(1, Math.min(missing, cheapest(votesToWin, 1 - more)))
+  const surplusGroups = failuresToLose.length - Math.floor(groups.length / 2)
+  return surplusGroups > 0
+    ? sumOfSmallest(failuresToLose, surplusGroups) - 1
+    : -Math.max(1, Math.min(missing, sumOfSmallest(votesToWin, 1 - surplusGroups)))
 }
 
-const cheapest = (costs: readonly number[], count: number): number =>
+const sumOfSmallest = (costs: readonly number[], count: number): number =>
   costs
     .toSorted((a, b) => a - b)
     .slice(0, count)

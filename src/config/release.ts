@@ -82,6 +82,6 @@ export function minimumJava(version: string): number {
  */
 export function isSince(release: Release, since: string): boolean {
   const firstReleases = since.split(' ').map((first) => first.split('.').map(Number) as [number, number, number?])
-  const [, minor, patch = 0] = firstReleases.find(([, of]) => of === release.minor) ?? firstReleases[0]!
+  const [, minor, patch = 0] = firstReleases.find(([, firstMinor]) => firstMinor === release.minor) ?? firstReleases[0]!
   return release.minor !== minor ? release.minor > minor : release.patch >= patch
 }

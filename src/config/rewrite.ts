@@ -17,9 +17,9 @@ export interface Renamed {
  */
 export function rewriteProperties(
   file: PropertiesFile,
-  wanted: ReadonlyMap<string, string | Renamed | null>,
+  edits: ReadonlyMap<string, string | Renamed | null>,
 ): Uint8Array {
-  const changes = new Map<string, string | Renamed | null>([...trailingContinuation(file), ...wanted])
+  const changes = new Map<string, string | Renamed | null>([...trailingContinuation(file), ...edits])
   const parts: Uint8Array[] = []
   const newline = file.bytes[file.bytes.indexOf(0x0a) - 1] === 0x0d ? '\r\n' : '\n'
   const keep = (from: number, to: number) => parts.push(file.bytes.subarray(from, to))

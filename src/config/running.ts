@@ -1,7 +1,7 @@
 /* Compares a member's files with the settings that the running member reports. */
 import type { Difference, Side } from './compare.ts'
 import { canonicalServer, type Ensemble, type ServerLine } from './ensemble.ts'
-import { meaningOf } from './keys/meaning.ts'
+import { normalizeSettingValue } from './keys/meaning.ts'
 import { effectiveOf, type Member, memberId, numberOf, type Setting, settingOf } from './member.ts'
 import type { Release } from './release.ts'
 
@@ -27,7 +27,11 @@ export function compareRunning(member: Member, running: RunningValues, release: 
     const reported = runningValue(key, raw)
     const configured = reported === undefined ? undefined : configuredValue(key, member, own, release)
     if (reported === undefined || configured === undefined) return []
-    if (configured.value !== null && meaningOf(key, configured.value) === meaningOf(key, reported)) return []
+    if (
+      configured.value !== null &&
+      normalizeSettingValue(key, configured.value) === normalizeSettingValue(key, reported)
+    )
+      return []
     return [{ key, a: sideOf(configured), b: { value: reported, file: running.name, line: null } }]
   })
   return [...settings, ...(running.membership === null ? [] : membershipDifferences(member, running))]

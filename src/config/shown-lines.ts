@@ -5,7 +5,7 @@ import { splitEntry } from './java/properties.ts'
 
 const SECRET_FLAG = new RegExp(String.raw`(-D[\w.]*${SECRET_WORD}=)[^\s"']+`, 'gi')
 
-export function shownLines(lines: readonly string[]): readonly string[] {
+export function redactConfigLines(lines: readonly string[]): readonly string[] {
   let secretContinues = false
   return lines.map((line) => {
     const valueStart = secretContinues ? 0 : secretStart(line)

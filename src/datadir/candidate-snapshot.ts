@@ -8,7 +8,7 @@ import { systemErrorCode } from '../support/errors.ts'
 import type { SnapshotFile } from './snapshot-files.ts'
 
 /** Why a server skips a snapshot without reading it: the check fails, or the file cannot be opened. */
-export interface NoCandidate {
+export interface SkipReason {
   readonly how: 'skips' | 'unreadable'
   readonly why: string
   /** The server logs "Invalid snapshot". */
@@ -23,11 +23,11 @@ const END_MARKER_HEX = '000000012f'
 const MAGICS = { gzip: '1f8b', snappy: '82534e4150505900' } as const
 
 /** Returns undefined if a server would read the snapshot. */
-export function notACandidate({ file, namedForm }: SnapshotFile): NoCandidate | undefined {
+export function snapshotSkipReason({ file, namedForm }: SnapshotFile): SkipReason | undefined {
   try {
     return withQuietFile(file, (descriptor) => {
       const stat = fstatSync(descriptor)
-      const skipped = (why: string, isLogged = false): NoCandidate => ({ how: 'skips', why, isLogged })
+      const skipped = (why: string, isLogged = false): SkipReason => ({ how: 'skips', why, isLogged })
       if (stat.isDirectory()) return skipped('the path is a directory')
       const hasBytes = (hex: string, position: number) => {
         const into = Buffer.alloc(hex.length / 2)

@@ -36,7 +36,7 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
   }
   try {
     const { size } = await handle.stat()
-    const head = await piece(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + 8)
+    const head = await readRange(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + 8)
     if (head.length < LOG_HEADER_BYTES || readLogHeader(head).magic !== LOG_MAGIC) return undefined
     const end = await endOfNonZero(handle, size)
     const tail = end < size ? 'padding' : 'end-of-file'
@@ -55,7 +55,7 @@ export async function logEnds(file: string, limit: number): Promise<LogEnds | un
 async function endOfNonZero(handle: FileHandle, size: number): Promise<number> {
   for (let end = size; end > 0; ) {
     const from = Math.max(0, end - ZEROS.length)
-    const bytes = await piece(handle, from, end - from)
+    const bytes = await readRange(handle, from, end - from)
     if (!bytes.equals(ZEROS.subarray(0, bytes.length))) {
       let last = bytes.length
       while (bytes[last - 1] === 0) last--
@@ -70,7 +70,7 @@ async function lastRecord(handle: FileHandle, end: number, limit: number): Promi
   // Try a small window first, because most records are short.
   for (const windowSize of [64 << 10, limit + MIN_RECORD_BYTES]) {
     const from = Math.max(LOG_HEADER_BYTES, end - windowSize)
-    const bytes = await piece(handle, from, end - from)
+    const bytes = await readRange(handle, from, end - from)
     if (bytes.at(-1) !== END_MARK) return undefined
     for (let at = bytes.length - MIN_RECORD_BYTES; at >= 0; at--) {
       const length = bytes.length - at - 13
@@ -83,7 +83,7 @@ async function lastRecord(handle: FileHandle, end: number, limit: number): Promi
   return undefined
 }
 
-async function piece(handle: FileHandle, from: number, length: number): Promise<Buffer> {
+async function readRange(handle: FileHandle, from: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(length), 0, length, from)
   return buffer.subarray(0, bytesRead)
 }

@@ -52,9 +52,9 @@ export async function findLogs(inputPaths: readonly string[]): Promise<FoundLogs
   }
   if (inputPaths.length > 0 && logs.length + logNamedDirectories.length === 0) throw noLogs(inputPaths[0]!)
   const unnamed = logs.filter(({ nameZxid }) => nameZxid === undefined)
-  const firsts = new Map<LogFile, bigint>()
-  for (const log of logs.length > 1 ? unnamed : []) firsts.set(log, (await firstZxidIn(log.file)) ?? -1n)
-  return { logs: sorted(logs, firsts), snapshots, logNamedDirectories }
+  const firstZxids = new Map<LogFile, bigint>()
+  for (const log of logs.length > 1 ? unnamed : []) firstZxids.set(log, (await firstZxidIn(log.file)) ?? -1n)
+  return { logs: sorted(logs, firstZxids), snapshots, logNamedDirectories }
 }
 
 function noLogs(path: string): ZkopsError {
@@ -83,8 +83,8 @@ export async function listLogs(directory: string): Promise<FoundLogs> {
   }
 }
 
-function sorted(logs: readonly LogFile[], firsts: ReadonlyMap<LogFile, bigint> = new Map()): readonly LogFile[] {
-  const zxidOf = (log: LogFile) => log.nameZxid ?? firsts.get(log) ?? -1n
+function sorted(logs: readonly LogFile[], firstZxids: ReadonlyMap<LogFile, bigint> = new Map()): readonly LogFile[] {
+  const zxidOf = (log: LogFile) => log.nameZxid ?? firstZxids.get(log) ?? -1n
   // The sort is stable, so logs with equal zxids keep their order.
   return [...logs].sort((a, b) => ascending(zxidOf(a), zxidOf(b)))
 }

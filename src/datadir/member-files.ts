@@ -17,15 +17,15 @@ const NONE: MemberFiles = { myid: null, acceptedEpoch: null, currentEpoch: null 
 export async function readMemberFiles(path: string): Promise<MemberFiles> {
   if (path === '-' || !(await isDirectory(path))) return NONE
   const directory = resolve(await versionDirectoryIn(path))
-  const myid = await numberIn(join(rootOf(directory), 'myid'))
+  const myid = await readNumberFile(join(rootOf(directory), 'myid'))
   return {
     myid: myid === null ? null : Number(myid),
-    acceptedEpoch: await numberIn(join(directory, 'acceptedEpoch')),
-    currentEpoch: await numberIn(join(directory, 'currentEpoch')),
+    acceptedEpoch: await readNumberFile(join(directory, 'acceptedEpoch')),
+    currentEpoch: await readNumberFile(join(directory, 'currentEpoch')),
   }
 }
 
-async function numberIn(file: string): Promise<bigint | null> {
+async function readNumberFile(file: string): Promise<bigint | null> {
   const text = (await textOrEmpty(file)).trim()
   return /^\d{1,18}$/.test(text) ? BigInt(text) : null
 }

@@ -64,7 +64,7 @@ export async function newDirectory(directory: string, access?: Access): Promise<
   if (blocked !== undefined) throw new ZkopsError(blocked.code, blocked.why, { file: directory })
   const target = await resolveRealPath(directory)
   const parent = dirname(target)
-  const temporary = await writing(target, async () => {
+  const temporary = await withOutputErrors(target, async () => {
     await mkdir(parent, { recursive: true })
     const created = join(parent, `.${basename(target)}.partial-${randomBytes(4).toString('hex')}`)
     await mkdir(created, access?.directory)
@@ -77,23 +77,23 @@ export async function newDirectory(directory: string, access?: Access): Promise<
   return {
     temporary,
     write: (name, fill, mode) =>
-      writing(join(directory, name), async () => {
+      withOutputErrors(join(directory, name), async () => {
         const file = join(temporary, name)
         await mkdir(dirname(file), { recursive: true, mode: access?.directory })
         directories.add(dirname(file))
         const handle = await open(file, 'wx', mode ?? access?.file)
-        const early = earlySync(handle)
+        const backgroundSync = startBackgroundSync(handle)
         try {
           await fill(async (bytes) => {
             for (let at = 0; at < bytes.length; ) at += writeSync(handle.fd, bytes, at)
-            early.wrote(bytes.length)
+            backgroundSync.wrote(bytes.length)
           })
         } catch (error) {
-          await early.end().catch(() => {})
+          await backgroundSync.end().catch(() => {})
           await handle.close()
           throw error
         }
-        const synced = early
+        const synced = backgroundSync
           .end()
           .then(() => handle.sync())
           .finally(() => handle.close())
@@ -103,7 +103,7 @@ export async function newDirectory(directory: string, access?: Access): Promise<
         if (syncing.length > MAX_SYNCING) await syncing.shift()
       }),
     commit: (signal) =>
-      writing(target, async () => {
+      withOutputErrors(target, async () => {
         await Promise.all(syncing)
         for (const dirPath of directories) await syncDirectory(dirPath)
         signal.throwIfAborted()
@@ -132,15 +132,15 @@ export async function newDirectory(directory: string, access?: Access): Promise<
 }
 
 /** Flushes in the background during a write. `end` throws any flush error, since the OS reports it only once. */
-function earlySync(handle: FileHandle): { wrote(bytes: number): void; end(): Promise<void> } {
-  let waiting = 0
+function startBackgroundSync(handle: FileHandle): { wrote(bytes: number): void; end(): Promise<void> } {
+  let unsyncedBytes = 0
   let syncing: Promise<void> | undefined
   let failure: unknown
   return {
     wrote(bytes) {
-      waiting += bytes
-      if (waiting < SYNC_EVERY_BYTES || syncing !== undefined) return
-      waiting = 0
+      unsyncedBytes += bytes
+      if (unsyncedBytes < SYNC_EVERY_BYTES || syncing !== undefined) return
+      unsyncedBytes = 0
       syncing = handle.datasync().then(
         () => void (syncing = undefined),
         (error) => void (failure = error),
@@ -154,7 +154,7 @@ function earlySync(handle: FileHandle): { wrote(bytes: number): void; end(): Pro
 }
 
 /** Converts file errors to `stopped.output`. No partial output remains, so a retry is safe. */
-async function writing<T>(file: string, work: () => Promise<T>): Promise<T> {
+async function withOutputErrors<T>(file: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {

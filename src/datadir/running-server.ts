@@ -17,7 +17,7 @@ import { findOpenFile, type OpenFile, processIds } from '../io/open-files.ts'
 import { systemErrorCode } from '../support/errors.ts'
 import { hasEnded, procStat } from '../support/process-identity.ts'
 import { textOrEmpty, textOrEmptySync } from '../support/text-or-empty.ts'
-import { embeddedCandidates, holderOf, isServerMain, listeningSockets, serverCommand } from './server-process.ts'
+import { embeddedCandidates, isServerMain, listeningSockets, serverCommand, socketOwnerPid } from './server-process.ts'
 
 export interface RunningServer {
   readonly evidence: 'pid-file' | 'open-files' | 'process' | 'port'
@@ -72,9 +72,10 @@ function isAlive(pid: number): boolean {
 const ACCESS_MODE = constants.O_RDONLY | constants.O_WRONLY | constants.O_RDWR
 
 /** Any file in version-2 counts, whatever its real path. Elsewhere, only files named like logs or snapshots do. */
-function byOpenFiles([directoryPath, versions]: readonly string[]): RunningServer | undefined {
+function byOpenFiles([directoryPath, versionDirectory]: readonly string[]): RunningServer | undefined {
   const isInside = (file: string) =>
-    file.startsWith(versions + sep) || (dirname(file) === directoryPath && /^(log|snapshot)\./.test(basename(file)))
+    file.startsWith(versionDirectory + sep) ||
+    (dirname(file) === directoryPath && /^(log|snapshot)\./.test(basename(file)))
   const { found } = findOpenFile((one) => isInside(one.file) && couldBeServer(one))
   if (found === undefined) return undefined
   const { pid, file } = found
@@ -148,7 +149,7 @@ function properties(config: string): Map<string, string> {
 
 /** Whether the socket's process is visible and is a server that was started with other directories. */
 export async function isAnotherServer(socket: string, root: string): Promise<boolean> {
-  const pid = holderOf(socket)
+  const pid = socketOwnerPid(socket)
   const argv = pid === undefined ? undefined : await serverCommand(pid)
   if (argv === undefined) return false
   const named = await directoriesIn(pid!, argv)

@@ -8,7 +8,7 @@ import { FormatError } from '../formats/errors.ts'
 import { SNAPSHOT_MAGIC } from '../formats/snapshot/header.ts'
 import { type ByteSource, openAt, openSource } from '../io/byte-source.ts'
 import type { Compression } from '../io/decompress.ts'
-import { fromPieces } from '../io/pieces.ts'
+import { fromChunks } from '../io/pieces.ts'
 import { isCode } from '../support/errors.ts'
 
 export interface CompressionDamage extends CompressedLoss {
@@ -36,7 +36,7 @@ interface Damages {
   readonly damages: CompressionDamage[]
 }
 
-const PIECE = 1 << 20
+const CHUNK_BYTES = 1 << 20
 /** The magic number at the start of every snapshot. */
 const SNAPSHOT_START = Buffer.from('ZKSN')
 /** The header as servers write it. None of its fields affects the data. */
@@ -51,31 +51,31 @@ export async function openSalvage(
   const source = await openSource(file, signal)
   const { sizeBytes } = source
   const found: Damages = { breaks: [], damages: [] }
-  const known = { ...found, sizeBytes }
-  const magic = source.compression !== 'none'
-  if (!magic && (named === null || named === 'none' || (await isSnapshot(source.read)))) {
+  const common = { ...found, sizeBytes }
+  const hasMagic = source.compression !== 'none'
+  if (!hasMagic && (named === null || named === 'none' || (await isSnapshot(source.read)))) {
     await source.close()
     const plainSource = await openSource(file, signal)
     return {
-      ...known,
+      ...common,
       compression: 'none',
       read: plainSource.read,
       readAt: plainSource.readAt,
       close: () => plainSource.close(),
     }
   }
-  const compression = magic ? source.compression : named!
-  if (magic && compression === 'gzip') {
-    const read = upToDamage(source.read, found, sizeBytes ?? 0)
-    return { ...known, compression, read, close: () => source.close() }
+  const compression = hasMagic ? source.compression : named!
+  if (hasMagic && compression === 'gzip') {
+    const read = readUntilDamage(source.read, found, sizeBytes ?? 0)
+    return { ...common, compression, read, close: () => source.close() }
   }
   await source.close()
   const compressedSource = await openAt(file, 0, signal)
-  const pieces = raw(compressedSource.read)
-  const decompressedChunks = compression === 'gzip' ? withoutHeader(pieces) : decompressSnappy(pieces, found)
-  const read = fromPieces(decompressedChunks)
-  const reading = compression === 'gzip' ? upToDamage(read, found, sizeBytes ?? 0) : read
-  return { ...known, compression, read: reading, close: () => compressedSource.close() }
+  const pieces = readChunks(compressedSource.read)
+  const decompressedChunks = compression === 'gzip' ? gunzipIgnoringHeader(pieces) : decompressSnappy(pieces, found)
+  const read = fromChunks(decompressedChunks)
+  const readDecompressed = compression === 'gzip' ? readUntilDamage(read, found, sizeBytes ?? 0) : read
+  return { ...common, compression, read: readDecompressed, close: () => compressedSource.close() }
 }
 
 async function isSnapshot(read: Read): Promise<boolean> {
@@ -84,7 +84,7 @@ async function isSnapshot(read: Read): Promise<boolean> {
   return new DataView(first.buffer).getInt32(0) === SNAPSHOT_MAGIC
 }
 
-function upToDamage(read: Read, { damages }: Damages, size: number): Read {
+function readUntilDamage(read: Read, { damages }: Damages, size: number): Read {
   return async (into) => {
     if (damages.length > 0) return 0
     try {
@@ -99,16 +99,16 @@ function upToDamage(read: Read, { damages }: Damages, size: number): Read {
   }
 }
 
-async function* raw(read: Read): AsyncGenerator<Uint8Array> {
+async function* readChunks(read: Read): AsyncGenerator<Uint8Array> {
   for (;;) {
-    const piece = new Uint8Array(PIECE)
+    const piece = new Uint8Array(CHUNK_BYTES)
     const count = await read(piece)
     if (count === 0) return
     yield piece.subarray(0, count)
   }
 }
 
-async function* withoutHeader(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* gunzipIgnoringHeader(pieces: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { gunzip } = await import('../formats/compression/gunzip.ts')
   const decompressor = gunzip()
   let first = true

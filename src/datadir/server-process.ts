@@ -47,12 +47,12 @@ export function isServerMain(argument: string): boolean {
 /** Finds the local server that listens on a port; undefined if there is none or it is not visible. */
 export async function serverListening(port: number): Promise<ProcessIdentity | undefined> {
   const socket = (await listeningSockets()).get(port)
-  const pid = socket === undefined ? undefined : holderOf(socket)
+  const pid = socket === undefined ? undefined : socketOwnerPid(socket)
   return pid !== undefined && (await serverCommand(pid)) !== undefined ? processIdentity(pid) : undefined
 }
 
 /** Finds the process that owns the socket with this inode. */
-export function holderOf(socket: string): number | undefined {
+export function socketOwnerPid(socket: string): number | undefined {
   return findOpenFile(({ file }) => file === `socket:[${socket}]`).found?.pid
 }
 

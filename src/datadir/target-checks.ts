@@ -20,19 +20,19 @@ export async function obstacle(directory: string): Promise<Obstacle | undefined>
   if (entries === 'file' || (entries !== undefined && entries.length > 0)) {
     return { code: 'refused.target-exists', why: `${directory} already exists` }
   }
-  for (let above = dirname(path), name = basename(path); ; name = basename(above), above = dirname(above)) {
-    const siblings = await entriesOf(above)
-    if (siblings === 'file') return { code: 'refused.target-exists', why: `${above} is not a directory` }
-    if (isServerDirectory(above, name, siblings ?? [])) {
-      const why = `${directory} would be inside ${above}, which contains a server's data files`
+  for (let ancestor = dirname(path), name = basename(path); ; name = basename(ancestor), ancestor = dirname(ancestor)) {
+    const siblings = await entriesOf(ancestor)
+    if (siblings === 'file') return { code: 'refused.target-exists', why: `${ancestor} is not a directory` }
+    if (isServerDirectory(ancestor, name, siblings ?? [])) {
+      const why = `${directory} would be inside ${ancestor}, which contains a server's data files`
       return { code: 'refused.server-directory', why }
     }
-    const server = siblings?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(above) : undefined
+    const server = siblings?.some((entry) => SERVER_ENTRIES.has(entry)) ? await runningServer(ancestor) : undefined
     if (server !== undefined) {
-      const why = `${directory} would be inside ${above}, which a running server is using: ${server.why}`
+      const why = `${directory} would be inside ${ancestor}, which a running server is using: ${server.why}`
       return { code: 'refused.running-server', why }
     }
-    if (above === dirname(above)) return undefined
+    if (ancestor === dirname(ancestor)) return undefined
   }
 }
 

@@ -37,7 +37,7 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
   const rules = quorumRules(observed.overview, target)
   const distinct = polling
     ? observed.overview.members
-    : await identifyTwins(await dropAliases(observed.overview.members, access), access)
+    : await identifyDuplicates(await dropAliases(observed.overview.members, access), access)
   const sampled = markUnreachable(await markTlsProblems(distinct, access), rules, false)
   const witness = server === undefined ? quorumWitness(sampled, rules) : undefined
   const checked =
@@ -119,11 +119,11 @@ async function dropAliases(
 }
 
 /** Two names may refer to one server that does not report its id. A session id then identifies the server. */
-async function identifyTwins(
+async function identifyDuplicates(
   members: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const isTwin = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
+  const isSameServer = async (a: ObservedMember, b: ObservedMember): Promise<boolean> =>
     a !== b &&
     b.answer !== null &&
     clientEndpoint({ address: a.address, tls: null })?.port ===
@@ -134,7 +134,7 @@ async function identifyTwins(
       const { address, answer } = member
       if (answer?.id !== null || address.id === null || address.id > 255 || isKeeper(member)) return member
       if (!['leading', 'following', 'observing'].includes(answer.state)) return member
-      if (!(await Promise.all(members.map((other) => isTwin(member, other)))).includes(true)) return member
+      if (!(await Promise.all(members.map((other) => isSameServer(member, other)))).includes(true)) return member
       const id = await openSession(member, options)
       return typeof id === 'number' ? { ...member, answer: { ...answer, id } } : member
     }),

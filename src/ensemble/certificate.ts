@@ -63,7 +63,7 @@ export function isValidForRole(certificate: X509Certificate, role: keyof typeof 
 export function isTrusted(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
   return chain.some((one) =>
     trusted.some(
-      (anchor) => anchor.fingerprint256 === one.fingerprint256 || (one.checkIssued(anchor) && signed(one, anchor)),
+      (anchor) => anchor.fingerprint256 === one.fingerprint256 || (one.checkIssued(anchor) && isSignedBy(one, anchor)),
     ),
   )
 }
@@ -76,10 +76,10 @@ export function certificationPath(
   chain: readonly X509Certificate[],
   trusted: readonly X509Certificate[] | null,
 ): readonly X509Certificate[] {
-  const [own] = chain
-  if (own === undefined) return []
-  if (trusted === null) return own.subject === own.issuer ? [] : [own]
-  if (trusted.some((anchor) => anchor.fingerprint256 === own.fingerprint256)) return []
+  const [leaf] = chain
+  if (leaf === undefined) return []
+  if (trusted === null) return leaf.subject === leaf.issuer ? [] : [leaf]
+  if (trusted.some((anchor) => anchor.fingerprint256 === leaf.fingerprint256)) return []
   return chain.slice(0, chain.findIndex((one) => isTrusted([one], trusted)) + 1)
 }
 
@@ -90,9 +90,9 @@ export function dateProblem(certificate: X509Certificate, now: number): string |
   return now > to ? `expired on ${new Date(to).toISOString()}` : undefined
 }
 
-function signed(one: X509Certificate, by: X509Certificate): boolean {
+function isSignedBy(one: X509Certificate, signer: X509Certificate): boolean {
   try {
-    return one.verify(by.publicKey)
+    return one.verify(signer.publicKey)
   } catch {
     return false
   }

@@ -16,19 +16,19 @@ export function holdSession(options: SessionOptions, ephemeral?: string): Promis
     const released = new Promise<void>((done) => {
       release = done
     })
-    const over = withSession(options, async (session) => {
+    const finished = withSession(options, async (session) => {
       resolve({
         session,
         close: async () => {
           const connected = session.isConnected()
           release()
-          await over.catch(() => {})
+          await finished.catch(() => {})
           if (!connected && ephemeral !== undefined) await deleteOwned(options, ephemeral, session.id).catch(() => {})
         },
       })
       await released
     })
-    over.catch(reject)
+    finished.catch(reject)
   })
 }
 

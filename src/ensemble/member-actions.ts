@@ -10,7 +10,7 @@ import type { ServerCommand } from '../config/inventory/inventory.ts'
 import { podOf } from '../config/inventory/pod.ts'
 import { type CommandValues, type MemberCommand, memberCommand } from '../net/remote/command.ts'
 import { runCommand } from '../net/remote/run.ts'
-import { refuseWrittenSecret } from '../net/remote/written-secret.ts'
+import { refuseLiteralSecret } from '../net/remote/written-secret.ts'
 import type { SandboxSpec } from '../sandbox/state.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
@@ -78,12 +78,12 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
   const { target, members, exec } = options
   const supplied = exec !== undefined || target.servers.some(({ restart, start }) => restart !== null || start !== null)
   const sandbox = supplied ? null : await findSandbox(members)
-  const known = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
+  const inventoryServer = (member: ActionMember) => target.servers.find(({ id }) => id === member.id)
   const actionFor = (verb: MemberAction['verb'], member: ActionMember, command: ServerCommand): MemberAction => {
     const resolved = (text: string): MemberCommand =>
-      memberCommand({ ...command, command: text }, known(member)?.exec ?? null, valuesOf(member, options))
+      memberCommand({ ...command, command: text }, inventoryServer(member)?.exec ?? null, valuesOf(member, options))
     const resolvedCommand = resolved(command.command)
-    refuseWrittenSecret(resolvedCommand.text)
+    refuseLiteralSecret(resolvedCommand.text)
     const reset = resetFailedCommand(command.command)
     return commandAction(verb, resolvedCommand, reset === undefined ? undefined : resolved(reset), options.timeoutMs)
   }
@@ -91,28 +91,28 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     sandbox,
     restart(member) {
       if (exec !== undefined) return [actionFor('restart', member, { command: exec, where: 'here' })]
-      if (sandbox !== null) return [stopOf(sandbox, member.id), startOf(sandbox, member.id)]
-      const { restart = null, stop = null, start = null } = known(member) ?? {}
+      if (sandbox !== null) return [sandboxStopAction(sandbox, member.id), sandboxStartAction(sandbox, member.id)]
+      const { restart = null, stop = null, start = null } = inventoryServer(member) ?? {}
       if (restart !== null) return [actionFor('restart', member, restart)]
       if (stop === null || start === null) throw noCommandError(member, RESTART)
       return [actionFor('stop', member, stop), actionFor('start', member, start)]
     },
     stop(member) {
-      const { stop = null } = known(member) ?? {}
+      const { stop = null } = inventoryServer(member) ?? {}
       if (stop !== null) return actionFor('stop', member, stop)
-      if (sandbox !== null) return stopOf(sandbox, member.id)
+      if (sandbox !== null) return sandboxStopAction(sandbox, member.id)
       throw noCommandError(member, STOP)
     },
     disable(member) {
-      const { disable = null } = known(member) ?? {}
+      const { disable = null } = inventoryServer(member) ?? {}
       return disable === null ? null : actionFor('disable', member, disable)
     },
     start(member) {
-      const { start = null } = known(member) ?? {}
+      const { start = null } = inventoryServer(member) ?? {}
       return start === null || exec !== undefined ? null : actionFor('start', member, start)
     },
     executor(member, purpose) {
-      const server = known(member)
+      const server = inventoryServer(member)
       const restart: ServerCommand | null =
         exec === undefined ? (server?.restart ?? null) : { command: exec, where: 'here' }
       const restarting = restart === null ? (['stop', 'start'] as const) : (['restart'] as const)
@@ -121,7 +121,7 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
         return command == null ? [] : [{ ...command, verb }]
       })
       for (const { command, where } of commands) {
-        refuseWrittenSecret(where === 'here' ? command : `${server?.exec ?? ''} ${command}`)
+        refuseLiteralSecret(where === 'here' ? command : `${server?.exec ?? ''} ${command}`)
       }
       return { exec: server?.exec ?? null, values: valuesOf(member, options), commands, overridden: exec !== undefined }
     },
@@ -158,12 +158,12 @@ async function findSandbox(members: readonly ActionMember[]): Promise<SandboxSpe
   return (await listSandboxes()).find(containsMembers) ?? null
 }
 
-function stopOf(spec: SandboxSpec, id: number): MemberAction {
+function sandboxStopAction(spec: SandboxSpec, id: number): MemberAction {
   const run = async () => (await import('../sandbox/ensemble.ts')).stop(spec, [id])
   return { verb: 'stop', text: `zkops sandbox stop ${spec.name} ${id}`, run }
 }
 
-function startOf(spec: SandboxSpec, id: number): MemberAction {
+function sandboxStartAction(spec: SandboxSpec, id: number): MemberAction {
   const run = async () => (await import('../sandbox/ensemble.ts')).startInBackground(spec, id)
   return { verb: 'start', text: `zkops sandbox start ${spec.name} ${id}`, run }
 }

@@ -28,13 +28,13 @@ export const isUnreached = ({ answer, failures }: Pick<ObservedMember, 'answer' 
 /** Returns the voters that cannot be reached, if they could be part of a quorum that is not visible from here. */
 export function unreachedVoters({ members, membership }: Observed): readonly ObservedMember[] {
   const voting = votingMembers(members, membership)
-  const possible = voting.filter((member) => isUnreached(member) || isServingVoter(member))
-  const ids = possible.flatMap((member) => idOf(member) ?? [])
+  const possiblyServing = voting.filter((member) => isUnreached(member) || isServingVoter(member))
+  const ids = possiblyServing.flatMap((member) => idOf(member) ?? [])
   const mayFormQuorum =
-    membership === null || ids.length < possible.length
-      ? possible.length * 2 > voting.length
+    membership === null || ids.length < possiblyServing.length
+      ? possiblyServing.length * 2 > voting.length
       : isQuorum(membership, new Set(ids.map(BigInt)))
-  return mayFormQuorum ? possible.filter(isUnreached) : []
+  return mayFormQuorum ? possiblyServing.filter(isUnreached) : []
 }
 
 /** No member responds, but there is no evidence that the ensemble is down. */
@@ -50,8 +50,8 @@ export function isCutOff(observed: Observed): boolean {
 export const isSingleServerUnresponsive = ({ members: [first, ...others] }: Observed): boolean =>
   first?.answer === null && others.length === 0 && first.address.role === null
 
-export function cutOffError(code: ErrorCode, before: string = ''): ZkopsError {
-  return new ZkopsError(code, `${before}${CUT_OFF}`, { hint: CUT_OFF_HINT })
+export function cutOffError(code: ErrorCode, prefix: string = ''): ZkopsError {
+  return new ZkopsError(code, `${prefix}${CUT_OFF}`, { hint: CUT_OFF_HINT })
 }
 
 /** Returns advice for an ensemble in which no quorum is visible. */

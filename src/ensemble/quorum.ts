@@ -98,25 +98,26 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
   // From 3.6 on, the leader reports the number of voters. Some specified members that are down may be observers.
   const voters = membership === null ? (leader?.get('quorum_size') ?? voting.length) : votersOf(membership).length
   const isAlone = members.length === 1 && voters === 1 && stateOf(members[0]!) === 'standalone'
-  const serves = isAlone ? voting : voting.filter(isServingVoter).slice(0, keeperLimit(members))
+  const servingVoters = isAlone ? voting : voting.filter(isServingVoter).slice(0, keeperLimit(members))
   const sid = (member: ObservedMember) => BigInt(voterId(member) ?? -1)
   const weight = (member: ObservedMember) => Number(membership?.weights.get(sid(member)) ?? 1)
   // The leader does not report which voters are synced, so those with the lowest weights are assumed.
   const hidden = voting.filter((member) => stateOf(member) === 'unknown').sort((a, b) => weight(a) - weight(b))
-  const [seen, unseen] = [serves.length, hidden.length + unlisted]
-  const counted = syncedVoters(members, membership)
+  const [seen, unseen] = [servingVoters.length, hidden.length + unlisted]
+  const syncedCount = syncedVoters(members, membership)
   // The members' own responses are more recent than the leader's count of them.
-  const serving = unseen === 0 || counted === null ? seen : Math.min(Math.max(seen, counted), seen + unseen)
-  const acting = [...serves, ...hidden.slice(0, serving - seen)]
+  const serving = unseen === 0 || syncedCount === null ? seen : Math.min(Math.max(seen, syncedCount), seen + unseen)
+  const activeVoters = [...servingVoters, ...hidden.slice(0, serving - seen)]
   const required =
     membership === null || membership.groups.size === 0
       ? Math.floor(voters / 2) + 1
-      : serving - spareVoters(membership, new Set(acting.map(sid)))
+      : serving - spareVoters(membership, new Set(activeVoters.map(sid)))
   // Each member uses its own server list in elections, so a failure is tolerated only if every list tolerates it.
-  const groups = listGroups(serves)
-  const spares = groups.length < 2 ? [] : groups.map(({ list }) => spareVoters(list, new Set(acting.map(sid))))
-  const needed = Math.max(required, ...spares.map((spare) => serving - Math.max(0, spare)))
-  const weightless = membership?.groups.size ? acting.filter((member) => weight(member) === 0).length : 0
+  const groups = listGroups(servingVoters)
+  const spareCounts =
+    groups.length < 2 ? [] : groups.map(({ list }) => spareVoters(list, new Set(activeVoters.map(sid))))
+  const needed = Math.max(required, ...spareCounts.map((spare) => serving - Math.max(0, spare)))
+  const weightless = membership?.groups.size ? activeVoters.filter((member) => weight(member) === 0).length : 0
   return {
     quorum: {
       voters,
@@ -125,7 +126,7 @@ export function votesOf(members: readonly ObservedMember[], membership: Ensemble
       canLose: Math.max(0, serving - needed),
       ...(weightless === 0 ? {} : { weightless }),
     },
-    unseenVoters: counted === null ? unseen : 0,
+    unseenVoters: syncedCount === null ? unseen : 0,
     moreVoters: membership === null && leader?.get('quorum_size') === undefined && isIncomplete(members),
   }
 }
@@ -143,6 +144,6 @@ function isIncomplete(members: readonly ObservedMember[]): boolean {
   const leader = members[states.indexOf('leading')]
   const learners = leader?.answer?.metrics.get('learners')
   if (learners !== undefined) return learners >= members.length
-  const led = states.every((state) => ['following', 'observing', 'looking'].includes(state))
-  return alone || (led && states.some((state) => state !== 'looking'))
+  const hasOnlyLearners = states.every((state) => ['following', 'observing', 'looking'].includes(state))
+  return alone || (hasOnlyLearners && states.some((state) => state !== 'looking'))
 }

@@ -25,21 +25,21 @@ const FALLBACK_WARNING =
 
 /** The pools are shared by all targets of a command that run the same `exec`. */
 const pools = new Map<string, RelayPool>()
-const known = new WeakMap<RoutedTarget['servers'], Routes>()
+const routesCache = new WeakMap<RoutedTarget['servers'], Routes>()
 
 /** Null if no member can be reached through an `exec`. */
 export function routesOf(target: RoutedTarget): Routes | null {
   const { servers, executor } = target
   if (executor === undefined && !servers.some(mayRelay)) return null
-  const routes = known.get(servers) ?? createRoutes(target)
-  known.set(servers, routes)
+  const routes = routesCache.get(servers) ?? createRoutes(target)
+  routesCache.set(servers, routes)
   return routes
 }
 
 const mayRelay = ({ exec, via }: RoutedServer): boolean => exec !== null && via !== 'direct'
 
 function createRoutes(target: RoutedTarget): Routes {
-  const learned = new Map<string, RoutedServer>()
+  const discoveredServers = new Map<string, RoutedServer>()
   const unresolvedUntil = new Map<string, number>()
   const isUnresolved = async (host: string): Promise<boolean> => {
     if (isIP(unbracketed(host)) !== 0) return false
@@ -51,9 +51,10 @@ function createRoutes(target: RoutedTarget): Routes {
   return {
     async to(address, id = null) {
       const { host } = address
-      const server = listedServer(target.servers, address) ?? learned.get(host) ?? unlistedServer(target, host, id)
+      const server =
+        listedServer(target.servers, address) ?? discoveredServers.get(host) ?? unlistedServer(target, host, id)
       if (server === undefined || !mayRelay(server)) return null
-      if (!target.servers.includes(server as InventoryServer)) learned.set(host, server)
+      if (!target.servers.includes(server as InventoryServer)) discoveredServers.set(host, server)
       const key = JSON.stringify([server, host])
       const isFallback = server.via !== 'exec'
       if (isFallback && !pools.get(key)?.isRunning && !(await isUnresolved(host))) return null
@@ -66,7 +67,7 @@ function createRoutes(target: RoutedTarget): Routes {
 }
 
 function routeOver(pool: RelayPool, port: number, isFallback: boolean, warns: boolean): Route {
-  const used = <T>(result: T): T => {
+  const warnIfFallback = <T>(result: T): T => {
     if (isFallback && warns) warn(FALLBACK_WARNING)
     return result
   }
@@ -75,8 +76,8 @@ function routeOver(pool: RelayPool, port: number, isFallback: boolean, warns: bo
     get delayMs() {
       return pool.delayMs
     },
-    ready: (signal) => pool.ready(port, signal).then(used),
-    connect: (to, use, signal) => pool.connect(to, use, signal).then(used),
+    ready: (signal) => pool.ready(port, signal).then(warnIfFallback),
+    connect: (to, use, signal) => pool.connect(to, use, signal).then(warnIfFallback),
   }
 }
 
@@ -102,8 +103,8 @@ export function unlistedServer(target: RoutedTarget, host: string, id: number | 
   const { exec = null, via } = target.executor ?? commonExecutor(servers) ?? {}
   const guessed = id ?? (servers.length === 0 ? idInName(host) : null)
   if (exec === null || guessed === null) return undefined
-  const follows = listed === undefined ? /\{(host|id|pod|ordinal)\}/ : /\{host\}/
-  if (!follows.test(exec) && (id !== null || servers.length > 0)) return undefined
+  const placeholderPattern = listed === undefined ? /\{(host|id|pod|ordinal)\}/ : /\{host\}/
+  if (!placeholderPattern.test(exec) && (id !== null || servers.length > 0)) return undefined
   const own = { id: guessed, host }
   const pod = podOf(own, [...servers, own], ensemble)
   return { ...own, ...pod, exec, via, zone: null, dataDir: null, dataLogDir: null, config: null }

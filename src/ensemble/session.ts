@@ -84,7 +84,7 @@ async function missingChroot(error: unknown, session: Session, target: Target): 
   const { chroot, connect, source, flags } = target
   if (chroot === null || !isCode(error, 'input.no-znode', 'server.no-node')) return null
   if ((await session.exists(chroot).catch(() => undefined)) !== null) return null
-  const unrooted = flags.replace(
+  const flagsWithoutChroot = flags.replace(
     / --connect ('[^']*'|\S+)/,
     () => ` --connect ${quoted(connect.map(hostPort).join(','))}`,
   )
@@ -92,7 +92,7 @@ async function missingChroot(error: unknown, session: Session, target: Target): 
     hint:
       source.kind === 'inventory'
         ? `Correct the path at the end of connect in ${source.file}.`
-        : `Correct the path at the end of --connect. To list the top-level znodes, run: zkops znode ls /${unrooted}`,
+        : `Correct the path at the end of --connect. To list the top-level znodes, run: zkops znode ls /${flagsWithoutChroot}`,
   })
 }
 

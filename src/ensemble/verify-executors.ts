@@ -107,31 +107,31 @@ const namesOwnPod = (template: string, { id, ordinal }: CommandValues): boolean 
 
 async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judgement> {
   const { member, subject, required, plausible, template } = route
-  const own = await route.probe()
+  const result = await route.probe()
   const kubernetes = /\b(kubectl|oc)\s/.test(template)
   const advice = kubernetes && template.includes('{id}') ? ` ${POD_HINT}` : ''
   const refuse = (code: CodeName<'refused'>, why: string): Judgement => ({
     refused: { code: `refused.${code}`, why, counterexample: { server: member.id } },
     findings: [],
   })
-  if (own.state === 'broken') return refuse('executor', own.detail)
+  if (result.state === 'broken') return refuse('executor', result.detail)
   // A stopped container cannot be entered, so the same command is also tried on the members that are up.
-  const peers = !member.up && (kubernetes || own.state === 'unreachable') ? await probePeers(route, options) : []
-  const wrong = [{ subject, ...own }, ...peers].find(({ state }) => state === 'wrong')
+  const peers = !member.up && (kubernetes || result.state === 'unreachable') ? await probePeers(route, options) : []
+  const wrong = [{ subject, ...result }, ...peers].find(({ state }) => state === 'wrong')
   if (wrong !== undefined) {
     const fix = advice || " Correct the command, that server's config and dataDir in zkops.yaml, or an edited myid."
     return refuse('wrong-member', `${wrong.subject} reaches ${wrong.detail}.${fix}`)
   }
-  if (own.state === 'unreachable' && required) {
+  if (result.state === 'unreachable' && required) {
     return refuse(
       'executor',
-      `${own.detail}. Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}`,
+      `${result.detail}. Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}`,
     )
   }
   const unverified = peers.find(({ state }) => state !== 'verified' && state !== 'inferred')
-  if (own.state === 'verified' && unverified === undefined) return { refused: null, findings: [] }
-  const message = `cannot verify that ${subject} reaches that server: ${(unverified ?? own).detail}`
-  const inferred = unverified === undefined && (own.state === 'inferred' || peers.length > 0)
+  if (result.state === 'verified' && unverified === undefined) return { refused: null, findings: [] }
+  const message = `cannot verify that ${subject} reaches that server: ${(unverified ?? result).detail}`
+  const inferred = unverified === undefined && (result.state === 'inferred' || peers.length > 0)
   if (plausible || inferred || options.accept?.includes(RISK)) {
     return {
       refused: null,
@@ -144,8 +144,8 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
 
 function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Probe & Pick<Route, 'subject'>)[]> {
   const routes = options.members.filter(({ up }) => up).flatMap((member) => routesOf(member, options))
-  const same = routes.filter((route) => route.template === template)
-  return Promise.all(same.map(async ({ subject, probe }) => ({ subject, ...(await probe()) })))
+  const matchingRoutes = routes.filter((route) => route.template === template)
+  return Promise.all(matchingRoutes.map(async ({ subject, probe }) => ({ subject, ...(await probe()) })))
 }
 
 /** The target of an arbitrary local command cannot be determined before it runs. */

@@ -56,7 +56,7 @@ export function serverLayout(options: LayoutOptions): Layout {
 
 /** Throws `input.repository` for a backup repository and for any path inside one. */
 export function refuseRepository(path: string): void {
-  const file = path.startsWith('s3://') ? path : repositoryAround(path)
+  const file = path.startsWith('s3://') ? path : enclosingRepository(path)
   if (file === undefined) return
   const what =
     file === path || file === canonical(path) ? 'a backup repository' : `inside the backup repository ${file}`
@@ -66,14 +66,17 @@ export function refuseRepository(path: string): void {
   })
 }
 
-function repositoryAround(path: string): string | undefined {
+function enclosingRepository(path: string): string | undefined {
   return ancestors(canonical(path), 255).find(isRepository)
 }
 
-/** `own` is a directory that the user specified and that contains logs. */
-export async function logDirectories(options: LayoutOptions, own: string | undefined): Promise<readonly string[]> {
+/** `explicitLogDir` is a directory that the user specified and that contains logs. */
+export async function logDirectories(
+  options: LayoutOptions,
+  explicitLogDir: string | undefined,
+): Promise<readonly string[]> {
   const { location: dataPath, logDir, layout } = treeDirectories(options)
-  const logs = own ?? logDir ?? dataPath
+  const logs = explicitLogDir ?? logDir ?? dataPath
   const { snapshots, error } = storeAt(layout.snapshots)
   if (error !== undefined && logs !== dataPath) warn(`${error.message}. Gaps that a snapshot covers are reported too.`)
   return snapshots.length > 0 ? [logs, dataPath] : [logs]
@@ -87,7 +90,7 @@ export function treeDirectories(
   const layout = singleLayout(resolveLayout(options))
   const { dataDir, dataLogDir, snapshots, logs } = layout
   warnOfOtherLogs(layout)
-  const repository = repositoryAround(snapshots)
+  const repository = enclosingRepository(snapshots)
   if (repository !== undefined) {
     warn(`${dataDir.value} is inside a backup repository and may contain uncommitted transactions. Pass ${repository}.`)
   }

@@ -82,7 +82,7 @@ async function logInput(request: LogOptions): Promise<LogInput> {
 /** The snapshots are included because they show which gaps are harmless. */
 async function logsOf(server: LayoutOptions): Promise<readonly string[]> {
   const { directory: path, config, logDir } = server
-  let own: string | undefined
+  let explicitLogDir: string | undefined
   if (path !== undefined && (config ?? logDir) === undefined && !isConfigName(path)) {
     if (await isFile(path)) return [path]
     const { logs, snapshots } = await listLogs(await versionDirectoryIn(path))
@@ -91,9 +91,9 @@ async function logsOf(server: LayoutOptions): Promise<readonly string[]> {
       checkForOtherLogs(path)
       return [path]
     }
-    if (logs.length > 0) own = path
+    if (logs.length > 0) explicitLogDir = path
   }
-  return (await directories()).logDirectories(server, own)
+  return (await directories()).logDirectories(server, explicitLogDir)
 }
 
 async function treeInput(request: TreeOptions): Promise<DataInput> {

@@ -3,8 +3,8 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { SNAPPY_MAGIC } from '../formats/compression/snappy.ts'
 import { fileError, interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { type Compression, compressionOf, decompressed } from './decompress.ts'
-import { fromPieces, type Read } from './pieces.ts'
+import { type Compression, compressionOf, createDecompressor } from './decompress.ts'
+import { fromChunks, type Read } from './pieces.ts'
 import { openQuietly } from './quiet-open.ts'
 
 /** Sequential input from a file, a pipe or standard input. Gzip and snappy are decompressed transparently. */
@@ -35,7 +35,7 @@ export function readStdinFrom(file: string): void {
 let standardInput: string | undefined
 
 /** Resolves `-` to the substitute file, if there is one. */
-export function keptFile(file: string): string {
+export function resolveStdinPath(file: string): string {
   return file === '-' && standardInput !== undefined ? standardInput : file
 }
 
@@ -46,7 +46,7 @@ export function keptFile(file: string): string {
 export async function openSource(file: string, signal?: AbortSignal, keepCompressed = false): Promise<ByteSource> {
   let handle: FileHandle | undefined
   try {
-    const path = keptFile(file)
+    const path = resolveStdinPath(file)
     handle = path === '-' ? undefined : await openQuietly(path)
     const stat = handle === undefined ? fstatSync(STDIN) : await handle.stat()
     if (stat.isDirectory()) throw new ZkopsError('input.unreadable', `${file} is a directory`, { file })
@@ -72,7 +72,7 @@ export async function openSource(file: string, signal?: AbortSignal, keepCompres
     const replayed = replay(first.subarray(0, filled), plain)
     const compression = keepCompressed ? 'none' : compressionOf(first.subarray(0, filled))
     const reopen = seekable && path !== '-' ? () => openAt(path, 0, signal) : undefined
-    const decompressor = compression === 'none' ? undefined : decompressed(file, compression, replayed, reopen)
+    const decompressor = compression === 'none' ? undefined : createDecompressor(file, compression, replayed, reopen)
     const reader = decompressor?.read ?? replayed
     const withFileErrors = async <T>(reading: () => Promise<T>): Promise<T> => {
       try {
@@ -111,7 +111,7 @@ export async function openAt(
 ): Promise<Pick<ByteSource, 'read' | 'close'>> {
   let position = offset
   try {
-    const handle = await openQuietly(keptFile(file))
+    const handle = await openQuietly(resolveStdinPath(file))
     return {
       read: async (into) => {
         if (signal?.aborted) throw interrupted()
@@ -127,12 +127,12 @@ export async function openAt(
 }
 
 /** Presents generated chunks as an uncompressed source. */
-export function piecesSource(pieces: AsyncGenerator<Uint8Array>): ByteSource {
+export function chunkSource(chunks: AsyncGenerator<Uint8Array>): ByteSource {
   return {
     compression: 'none',
     sizeBytes: undefined,
-    read: fromPieces(pieces),
-    close: async () => void (await pieces.return(undefined)),
+    read: fromChunks(chunks),
+    close: async () => void (await chunks.return(undefined)),
   }
 }
 
@@ -186,7 +186,7 @@ function stdinReader(signal: AbortSignal | undefined): Read {
   // The stream stays paused, so unread data is not consumed.
   const onAbort = () => stream.destroy(interrupted())
   signal?.addEventListener('abort', onAbort, { once: true })
-  return fromPieces(stream[Symbol.asyncIterator]() as AsyncIterableIterator<Uint8Array>)
+  return fromChunks(stream[Symbol.asyncIterator]() as AsyncIterableIterator<Uint8Array>)
 }
 
 function replay(first: Uint8Array, rest: Read): Read {

@@ -2,7 +2,7 @@ import type { Writable } from 'node:stream'
 import { SNAPPY_MAGIC, snappyDecoder } from '../formats/compression/snappy.ts'
 import { FormatError, type FormatProblem } from '../formats/errors.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { fromPieces, PIECE_BYTES, piecesOf, type Read } from './pieces.ts'
+import { CHUNK_BYTES, fromChunks, type Read, readChunks } from './pieces.ts'
 
 export type Compression = 'none' | 'gzip' | 'snappy'
 
@@ -16,14 +16,14 @@ export function compressionOf(first: Uint8Array): Compression {
 export type Reopen = () => Promise<{ readonly read: Read; close(): Promise<void> }>
 
 /** `reopen` is undefined for input that can be read only once. `end` stops reading at any position. */
-export function decompressed(
+export function createDecompressor(
   file: string,
   compression: 'gzip' | 'snappy',
   read: Read,
   reopen: Reopen | undefined,
 ): { readonly read: Read; end(): Promise<unknown> } {
-  const pieces = compression === 'gzip' ? gunzipped(read, reopen) : undefined
-  const readDecompressed = pieces === undefined ? snappyReader(read) : fromPieces(pieces)
+  const pieces = compression === 'gzip' ? gunzipWithRecovery(read, reopen) : undefined
+  const readDecompressed = pieces === undefined ? snappyReader(read) : fromChunks(pieces)
   let offset = 0
   const readChecked: Read = async (into) => {
     try {
@@ -57,10 +57,10 @@ function isZlibError(error: unknown): boolean {
  * Decompresses with zlib, which discards its pending output on an error. A file is then reread with the decoder in
  * gunzip.ts, which yields every byte before the damage.
  */
-async function* gunzipped(read: Read, reopen: Reopen | undefined): AsyncGenerator<Uint8Array> {
+async function* gunzipWithRecovery(read: Read, reopen: Reopen | undefined): AsyncGenerator<Uint8Array> {
   let yieldedBytes = 0
   try {
-    for await (const piece of zlibGunzipped(read)) {
+    for await (const piece of gunzipWithZlib(read)) {
       yieldedBytes += piece.length
       yield piece
     }
@@ -68,7 +68,7 @@ async function* gunzipped(read: Read, reopen: Reopen | undefined): AsyncGenerato
     if (!isZlibError(error) || reopen === undefined) throw error
     const reopened = await reopen()
     try {
-      yield* skipBytes(yieldedBytes, exactlyGunzipped(reopened.read))
+      yield* skipBytes(yieldedBytes, gunzipUntilError(reopened.read))
     } finally {
       await reopened.close()
     }
@@ -83,9 +83,9 @@ async function* skipBytes(skip: number, pieces: AsyncGenerator<Uint8Array>): Asy
   }
 }
 
-async function* exactlyGunzipped(read: Read): AsyncGenerator<Uint8Array> {
+async function* gunzipUntilError(read: Read): AsyncGenerator<Uint8Array> {
   const { gunzip } = await import('../formats/compression/gunzip.ts')
-  const pieces = piecesOf(read)
+  const pieces = readChunks(read)
   const decompressor = gunzip()
   let step = decompressor.next(null)
   while (!step.done) {
@@ -96,12 +96,12 @@ async function* exactlyGunzipped(read: Read): AsyncGenerator<Uint8Array> {
 }
 
 /** zlib limits its chunk size regardless of the compression ratio. */
-async function* zlibGunzipped(read: Read): AsyncGenerator<Uint8Array> {
+async function* gunzipWithZlib(read: Read): AsyncGenerator<Uint8Array> {
   // Imported lazily, because plain logs do not need it.
   const { createGunzip } = await import('node:zlib')
-  const gunzip = createGunzip({ chunkSize: PIECE_BYTES })
+  const gunzip = createGunzip({ chunkSize: CHUNK_BYTES })
   feed(gunzip, read).catch((error) => gunzip.destroy(error))
-  yield* released(gunzip)
+  yield* releaseAfterUse(gunzip)
 }
 
 /**
@@ -109,7 +109,7 @@ async function* zlibGunzipped(read: Read): AsyncGenerator<Uint8Array> {
  * besides its output, so the garbage collector would let 32 MiB of buffers accumulate. Transferring a buffer to a
  * closed port frees it immediately.
  */
-export function releasing(): (piece: Uint8Array) => void {
+export function createBufferReleaser(): (piece: Uint8Array) => void {
   const { port1: closedPort } = new MessageChannel()
   closedPort.close()
   return ({ buffer, byteOffset, length }) => {
@@ -126,8 +126,8 @@ export function releasing(): (piece: Uint8Array) => void {
 }
 
 /** Frees each chunk when the next one is requested. */
-export async function* released(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const release = releasing()
+export async function* releaseAfterUse(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const release = createBufferReleaser()
   for await (const piece of pieces) {
     yield piece
     release(piece)
@@ -136,7 +136,7 @@ export async function* released(pieces: AsyncIterable<Uint8Array>): AsyncGenerat
 
 /** The chunks share a buffer, so each one must be consumed before the next is read. */
 async function feed(decompressor: Writable, read: Read): Promise<void> {
-  for await (const piece of piecesOf(read)) {
+  for await (const piece of readChunks(read)) {
     await new Promise<void>((resolve, reject) => {
       decompressor.write(piece, (error) => (error ? reject(error) : resolve()))
     })
@@ -147,8 +147,8 @@ async function feed(decompressor: Writable, read: Read): Promise<void> {
 /** Blocks are small, so each read returns as many as fit. Data before damage is returned before the error is thrown. */
 function snappyReader(read: Read): Read {
   const decoder = snappyDecoder()
-  const release = releasing()
-  const piece = new Uint8Array(PIECE_BYTES)
+  const release = createBufferReleaser()
+  const piece = new Uint8Array(CHUNK_BYTES)
   let blocks: Iterator<Uint8Array> = decoder.push(piece.subarray(0, 0))
   let block: Uint8Array = new Uint8Array()
   let used = 0

@@ -29,8 +29,8 @@ export function openGrowing(file: string): GrowingFile {
     read: (into, position) => withFileErrors(() => readSync(fd, into, 0, into.length, position)),
     size: () => withFileErrors(() => fstatSync(fd).size),
     named() {
-      const now = fileIdentity(file)
-      return now === undefined ? 'removed' : now === identity ? 'same' : 'replaced'
+      const currentIdentity = fileIdentity(file)
+      return currentIdentity === undefined ? 'removed' : currentIdentity === identity ? 'same' : 'replaced'
     },
     close: () => closeSync(fd),
   }

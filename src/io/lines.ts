@@ -1,6 +1,6 @@
 import { openSource } from './byte-source.ts'
 
-const PIECE = 1 << 20
+const CHUNK_BYTES = 1 << 20
 /** Longer lines are truncated. */
 const MAX_LINE_LENGTH = 1 << 20
 
@@ -8,7 +8,7 @@ const MAX_LINE_LENGTH = 1 << 20
 export async function* readLines(file: string, signal: AbortSignal): AsyncGenerator<string> {
   const source = await openSource(file, signal)
   const decoder = new TextDecoder()
-  const piece = new Uint8Array(PIECE)
+  const piece = new Uint8Array(CHUNK_BYTES)
   let rest = ''
   try {
     for (;;) {

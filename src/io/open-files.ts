@@ -19,24 +19,24 @@ export interface OpenFiles {
  * Searches all other processes for an open file that `matches`. Sockets are named `socket:[INODE]`. Takes a few
  * milliseconds.
  */
-export function findOpenFile(matches: (one: OpenFile) => boolean): OpenFiles {
+export function findOpenFile(matches: (openFile: OpenFile) => boolean): OpenFiles {
   let complete = true
   /** A process or descriptor that has disappeared does not make the search incomplete. */
-  const quietly = <T>(read: () => T, otherwise: T): T => {
+  const tryRead = <T>(read: () => T, fallback: T): T => {
     try {
       return read()
     } catch (error) {
       if (systemErrorCode(error) !== 'ENOENT') complete = false
-      return otherwise
+      return fallback
     }
   }
   const pids = processIds()
   for (const pid of pids) {
     const descriptors = join('/proc', String(pid), 'fd')
-    for (const fd of quietly(() => readdirSync(descriptors), [])) {
-      const file = quietly(() => readlinkSync(join(descriptors, fd)), '')
-      const one = { pid, file, descriptor: Number(fd) }
-      if (matches(one)) return { found: one, complete }
+    for (const fd of tryRead(() => readdirSync(descriptors), [])) {
+      const file = tryRead(() => readlinkSync(join(descriptors, fd)), '')
+      const openFile = { pid, file, descriptor: Number(fd) }
+      if (matches(openFile)) return { found: openFile, complete }
     }
   }
   return { found: undefined, complete: complete && pids.length > 0 }

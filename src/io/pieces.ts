@@ -1,10 +1,10 @@
 /** Fills the start of `into` and returns the byte count, or 0 at the end. */
 export type Read = (into: Uint8Array) => Promise<number>
 
-export const PIECE_BYTES = 256 << 10
+export const CHUNK_BYTES = 256 << 10
 
 /** Adapts an iterator of chunks to `Read`. */
-export function fromPieces(pieces: AsyncIterator<Uint8Array>): Read {
+export function fromChunks(pieces: AsyncIterator<Uint8Array>): Read {
   let piece: Uint8Array = new Uint8Array()
   return async (into) => {
     while (piece.length === 0) {
@@ -20,7 +20,7 @@ export function fromPieces(pieces: AsyncIterator<Uint8Array>): Read {
 }
 
 /** Each chunk is valid until the next one is requested. */
-export async function* piecesOf(read: Read): AsyncGenerator<Uint8Array> {
-  const piece = new Uint8Array(PIECE_BYTES)
+export async function* readChunks(read: Read): AsyncGenerator<Uint8Array> {
+  const piece = new Uint8Array(CHUNK_BYTES)
   for (let count = await read(piece); count > 0; count = await read(piece)) yield piece.subarray(0, count)
 }

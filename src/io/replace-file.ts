@@ -8,21 +8,21 @@ import { basename, dirname, join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 
 /**
- * `keep` is the old file's new name in the same directory. A file of that name is replaced if it has the same content.
+ * `backupName` is the old file's new name in the same directory. A file of that name is replaced if it has the same content.
  * Throws `stopped.*`, `refused.target-exists`.
  */
-export async function replaceFile(file: string, bytes: Uint8Array, keep: string): Promise<void> {
+export async function replaceFile(file: string, bytes: Uint8Array, backupName: string): Promise<void> {
   // Replace the target of a symbolic link, not the link.
   const target = await realpath(file)
-  const kept = join(dirname(target), keep)
+  const backupPath = join(dirname(target), backupName)
   await putFile(target, bytes, await stat(target), async () => {
-    const earlier = await readFile(kept).catch(() => null)
-    if (earlier?.equals(await readFile(target))) await rm(kept)
+    const earlier = await readFile(backupPath).catch(() => null)
+    if (earlier?.equals(await readFile(target))) await rm(backupPath)
     try {
-      await link(target, kept)
+      await link(target, backupPath)
     } catch (error) {
       if (systemErrorCode(error) !== 'EEXIST') throw error
-      throw new ZkopsError('refused.target-exists', `${kept} already exists`, { file })
+      throw new ZkopsError('refused.target-exists', `${backupPath} already exists`, { file })
     }
   })
 }

@@ -3,16 +3,16 @@ import { mkdtemp, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileError } from '../support/errors.ts'
-import { keptFile, openSource, readStdinFrom } from './byte-source.ts'
+import { openSource, readStdinFrom, resolveStdinPath } from './byte-source.ts'
 
-const PIECE = 1 << 20
+const CHUNK_BYTES = 1 << 20
 
 /**
  * Allows standard input to be read repeatedly. If `paths` contains `-`, the raw input is copied to a temporary file,
  * which replaces it from then on and is removed at exit.
  */
-export async function keepStdin(paths: readonly string[], signal: AbortSignal): Promise<void> {
-  if (!paths.includes('-') || keptFile('-') !== '-') return
+export async function spoolStdin(paths: readonly string[], signal: AbortSignal): Promise<void> {
+  if (!paths.includes('-') || resolveStdinPath('-') !== '-') return
   const directory = await mkdtemp(join(tmpdir(), 'zkops-stdin-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
   const file = join(directory, 'stdin')
@@ -20,7 +20,7 @@ export async function keepStdin(paths: readonly string[], signal: AbortSignal): 
   try {
     const copy = await open(file, 'wx', 0o600)
     try {
-      const piece = new Uint8Array(PIECE)
+      const piece = new Uint8Array(CHUNK_BYTES)
       for (let count = await source.read(piece); count > 0; count = await source.read(piece)) {
         for (let at = 0; at < count; ) at += (await copy.write(piece, at, count - at)).bytesWritten
       }

@@ -56,25 +56,25 @@ export interface ExchangeOptions extends TransportOptions {
 }
 
 /** The time remaining until `deadline`, which is a `performance.now()` timestamp. */
-export const restMs = ({ deadline }: { readonly deadline: number }): number =>
+export const remainingTimeoutMs = ({ deadline }: { readonly deadline: number }): number =>
   Math.max(1, Math.round(deadline - performance.now()))
 
 /** A timeout after the TCP connection was established. */
 export class StalledError extends ZkopsError {}
 
 /**
- * Sends `question` and reads until the peer closes. `what` describes the request in error messages.
+ * Sends `request` and reads until the peer closes. `what` describes the request in error messages.
  * Throws `server.refused`, `server.tls`, `server.timeout` or `server.answer`, naming host and port.
  */
 export async function exchange(
   endpoint: Endpoint,
-  question: string | Uint8Array,
+  request: string | Uint8Array,
   what: string,
   options: ExchangeOptions,
 ): Promise<Buffer> {
   const chunks: Buffer[] = []
   await converse(endpoint, what, options, (socket) => {
-    socket.on('data', (chunk: Buffer) => chunks.push(chunk)).write(question)
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk)).write(request)
   })
   return Buffer.concat(chunks)
 }

@@ -28,19 +28,19 @@ export function allowLookupTime(timeoutMs: number): void {
 const SLOW_LOOKUP_MS = 250
 const SLOW_LOOKUP_TTL_MS = 10_000
 
-const open = new Map<string, Promise<readonly LookupAddress[]>>()
+const lookups = new Map<string, Promise<readonly LookupAddress[]>>()
 
 /** Returns the addresses in the resolver's order, and throws its errors. */
 export function addressesOf(host: string): Promise<readonly LookupAddress[]> {
-  const pending = open.get(host) ?? startLookup(host)
-  open.set(host, pending)
+  const pending = lookups.get(host) ?? startLookup(host)
+  lookups.set(host, pending)
   return pending
 }
 
 /** A slow result is cached briefly, because one check opens several connections to each member. */
 function startLookup(host: string): Promise<readonly LookupAddress[]> {
   const started = performance.now()
-  const forget = () => open.delete(host)
+  const forget = () => lookups.delete(host)
   const result = lookup(host, { all: true })
   result.then(
     () => (performance.now() - started < SLOW_LOOKUP_MS ? forget() : setTimeout(forget, SLOW_LOOKUP_TTL_MS).unref()),

@@ -16,15 +16,15 @@ export async function acceptsPlaintext(endpoint: Endpoint, options: ExchangeOpti
   if (socket instanceof RelayError) return null
   return new Promise((resolve, reject) => {
     let connected = false
-    const silence = setTimeout(() => end(connected ? true : null), timeoutMs)
+    const timer = setTimeout(() => end(connected ? true : null), timeoutMs)
     const end = (accepts: boolean | null) => {
-      clearTimeout(silence)
+      clearTimeout(timer)
       socket.destroy()
       signal?.removeEventListener('abort', abort)
       resolve(accepts)
     }
     const abort = () => {
-      clearTimeout(silence)
+      clearTimeout(timer)
       socket.destroy()
       reject(interrupted())
     }
@@ -32,7 +32,7 @@ export async function acceptsPlaintext(endpoint: Endpoint, options: ExchangeOpti
     signal?.addEventListener('abort', abort)
     socket.once('connect', () => {
       connected = true
-      silence.refresh()
+      timer.refresh()
       socket.write(PROBE_BYTES)
     })
     // Any response would be a TLS alert.

@@ -79,14 +79,14 @@ const OUTCOMES: Readonly<Record<string, ReachOutcome>> = {
 /** Returns all addresses with IPv4 first, which is Java's order. The list is empty for an unknown name. */
 export async function resolveName(host: string, timeoutMs: number): Promise<readonly string[] | 'timeout'> {
   let timer: NodeJS.Timeout | undefined
-  const late = new Promise<'timeout'>((resolve) => {
+  const timeout = new Promise<'timeout'>((resolve) => {
     timer = setTimeout(() => resolve('timeout'), timeoutMs)
   })
   const found = addressesOf(unbracketed(host)).then(
     (all) => all.toSorted((a, b) => a.family - b.family).map(({ address }) => address),
     () => [],
   )
-  const addresses = await Promise.race([found, late])
+  const addresses = await Promise.race([found, timeout])
   clearTimeout(timer)
   return addresses
 }

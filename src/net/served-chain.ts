@@ -67,26 +67,26 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
       ...(options.wire === undefined ? {} : { ecdhCurve: CURVES }),
       ...(name === undefined ? {} : { servername: name }),
     })
-    let seen: readonly X509Certificate[] = []
+    let certificates: readonly X509Certificate[] = []
     let protocol: string | null = null
     let problem: Error | null = null
     const captureChain = () => {
-      if (seen.length > 0) return
+      if (certificates.length > 0) return
       try {
-        seen = chainOf(socket)
+        certificates = chainOf(socket)
       } catch (error) {
         failed(error as Error)
       }
       protocol = socket.getProtocol()
-      if (options.closeAfterChain && seen.length > 0) abort()
+      if (options.closeAfterChain && certificates.length > 0) abort()
     }
     const abort = () => {
       socket.destroy()
       wire.destroy()
     }
-    let late = false
+    let timedOut = false
     const deadline = setTimeout(() => {
-      late = true
+      timedOut = true
       abort()
     }, options.timeoutMs)
     onAbort(options.signal, abort)
@@ -107,16 +107,17 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
       options.signal?.removeEventListener('abort', abort)
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
-      if (seen.length > 0) return resolve({ state: 'tls', chain: seen, protocol, refusedUs: problem !== null })
-      resolve(failedHandshake(problem, late, options.timeoutMs))
+      if (certificates.length > 0)
+        return resolve({ state: 'tls', chain: certificates, protocol, refusedUs: problem !== null })
+      resolve(failedHandshake(problem, timedOut, options.timeoutMs))
     })
   })
 }
 
-function failedHandshake(problem: Error | null, late: boolean, timeoutMs: number): ServedChain {
+function failedHandshake(problem: Error | null, timedOut: boolean, timeoutMs: number): ServedChain {
   const code = systemErrorCode(problem)
   if (problem instanceof RelayError) return { state: 'unreachable', why: problem.message }
-  if (late) return { state: 'silent', why: `no answer to a TLS handshake within ${timeoutMs} ms` }
+  if (timedOut) return { state: 'silent', why: `no answer to a TLS handshake within ${timeoutMs} ms` }
   if (code === 'ECONNREFUSED') return { state: 'closed', why: 'connection refused' }
   if (code !== undefined && CLOSED.test(code)) return { state: 'unreachable', why: code }
   return { state: 'plain', why: code ?? problem?.message.split('\n')[0] ?? 'the connection was closed' }

@@ -99,13 +99,14 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const wiped = running & membersOf(universe, plan.empty)
   const current = running & ~wiped & ~membersOf(universe, plan.behind)
   let state: State = { membership: from, running, current, wipedMembers: wiped }
-  const survived = (of: State) => toleratedFailures([systemOf(of.membership)], of.current)
-  const failures = plan.failures ?? Math.max(0, Math.min(1, survived(state)))
+  const toleranceOf = (ensembleState: State) =>
+    toleratedFailures([systemOf(ensembleState.membership)], ensembleState.current)
+  const failures = plan.failures ?? Math.max(0, Math.min(1, toleranceOf(state)))
   const outcomeAfter = (step: number): StepOutcome => ({
     step,
     membership: state.membership,
     down: idsOf(universe, all & ~state.running),
-    survives: survived(state),
+    survives: toleranceOf(state),
   })
   const checkState = (step: number, stepState: StepState): Counterexample | undefined => {
     const found = violationIn(stepState, systemOf, plan.emptyReturns)

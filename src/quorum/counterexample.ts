@@ -7,26 +7,26 @@ export type Names = (id: number) => string
 /** Returns one sentence, without a trailing period. */
 export function counterexampleText(example: Counterexample, names: Names): string {
   const { kind, step, phase, lost, membership, quorums, old } = example
-  const when = whenText(step, phase, all(example.away, names))
+  const when = whenText(step, phase, nameList(example.away, names))
   const [first, second] = quorums
   if (kind === 'two-leaders') {
-    const elected = `${all(first!, names)} (${sharesOf(first!, old!)})`
-    const others = `${all(second!, names)} (${sharesOf(second!, membership)})`
+    const elected = `${nameList(first!, names)} (${sharesOf(first!, old!)})`
+    const others = `${nameList(second!, names)} (${sharesOf(second!, membership)})`
     return `in step ${step}, ${elected} can form a quorum with the old files while ${others} form one with the new files: the quorums do not overlap, so there can be two leaders, or a leader that lacks acknowledged writes`
   }
   if (kind === 'lost-writes') {
     const wiped = [...example.empty, ...lost]
     const condition =
-      lost.length === 0 ? '' : `, if ${all(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
-    const writes = `writes that ${all(first!, names)} acknowledged`
-    return `${when}${condition}, ${all(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${all(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
+      lost.length === 0 ? '' : `, if ${nameList(lost, names)} ${lost.length === 1 ? 'comes' : 'come'} back empty`
+    const writes = `writes that ${nameList(first!, names)} acknowledged`
+    return `${when}${condition}, ${nameList(second!, names)} (${sharesOf(second!, membership)}) can elect a leader without ${writes}: ${nameList(wiped, names)} ${wiped.length === 1 ? 'has' : 'have'} lost them`
   }
-  const short = [neededText(membership), ...absences(example, names)].join(', ')
+  const shortfall = [neededText(membership), ...absences(example, names)].join(', ')
   if (kind === 'undecided') {
-    return `step ${step} cannot be committed: ${short} (the server returns NewConfigNoQuorum)`
+    return `step ${step} cannot be committed: ${shortfall} (the server returns NewConfigNoQuorum)`
   }
-  if (lost.length > 0) return `${when}, losing ${all(lost, names)} stops the ensemble: ${short}`
-  return `${when}, the ensemble has no quorum: ${short}`
+  if (lost.length > 0) return `${when}, losing ${nameList(lost, names)} stops the ensemble: ${shortfall}`
+  return `${when}, the ensemble has no quorum: ${shortfall}`
 }
 
 function whenText(step: number, phase: Phase, unavailable: string): string {
@@ -51,14 +51,14 @@ function whenText(step: number, phase: Phase, unavailable: string): string {
 /** Describes what a quorum requires. */
 export function neededText(membership: Membership): string {
   if (membership.groups.size > 0) {
-    const heavy = heavyGroups(membership).length
-    return `a majority of weight in ${Math.floor(heavy / 2) + 1} of ${heavy} groups needed`
+    const groupCount = weightedGroups(membership).length
+    return `a majority of weight in ${Math.floor(groupCount / 2) + 1} of ${groupCount} groups needed`
   }
   const voters = votersOf(membership).length
   return `${Math.floor(voters / 2) + 1} of ${voters} ${voters === 1 ? 'voter' : 'voters'} needed`
 }
 
-function heavyGroups({ groups, weights }: Membership): readonly (readonly number[])[] {
+function weightedGroups({ groups, weights }: Membership): readonly (readonly number[])[] {
   return [...groups.values()].filter((ids) => ids.some((id) => (weights.get(id) ?? 1) > 0))
 }
 
@@ -70,7 +70,7 @@ function sharesOf(quorum: readonly number[], membership: Membership): string {
 function absences({ down, behind, empty, observing, lost }: Counterexample, names: Names): string[] {
   const phrase = (ids: readonly number[], one: string, several: string) => {
     const left = ids.filter((id) => !lost.includes(id))
-    return left.length === 0 ? [] : [`${all(left, names)} ${left.length === 1 ? one : several}`]
+    return left.length === 0 ? [] : [`${nameList(left, names)} ${left.length === 1 ? one : several}`]
   }
   return [
     ...phrase(down, 'is down', 'are down'),
@@ -81,7 +81,7 @@ function absences({ down, behind, empty, observing, lost }: Counterexample, name
 }
 
 /** Formats a list such as `zk1, zk2 and zk3`. */
-function all(ids: readonly number[], names: Names): string {
-  const texts = ids.map(names)
-  return texts.length < 2 ? texts.join('') : `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`
+function nameList(ids: readonly number[], names: Names): string {
+  const labels = ids.map(names)
+  return labels.length < 2 ? labels.join('') : `${labels.slice(0, -1).join(', ')} and ${labels.at(-1)}`
 }

@@ -41,10 +41,10 @@ export type RollingVerdict =
 /** Checks a rolling change for safety. Addresses are not compared. Throws `usage` if there are too many voters. */
 export function judgeRollingChange(change: RollingChange): RollingVerdict {
   const { from, to, alsoRunning = [], down = [] } = change
-  const counterexample = [from, ...alsoRunning].map((list) => split(list, to)).find((found) => found !== null)
+  const counterexample = [from, ...alsoRunning].map((list) => findSplitBrain(list, to)).find((found) => found !== null)
   if (counterexample !== undefined) {
     const lists = safeLists(from, to)
-    const isMixed = alsoRunning.some((list) => split(list, lists?.[0] ?? to) !== null)
+    const isMixed = alsoRunning.some((list) => findSplitBrain(list, lists?.[0] ?? to) !== null)
     return { safe: false, counterexample, lists: lists !== null && isMixed ? [from, ...lists] : lists }
   }
   const order = rolloutOrder(change)
@@ -57,7 +57,7 @@ function firstFault(from: Membership, steps: readonly Step[], down: readonly num
 }
 
 /** Finds two disjoint quorums while both lists are in use, or returns null. Throws `usage` for too many voters. */
-export function split(from: Membership, to: Membership): Counterexample | null {
+export function findSplitBrain(from: Membership, to: Membership): Counterexample | null {
   const fault = firstFault(from, [{ kind: 'files', to }])
   return fault?.kind === 'two-leaders' ? fault : null
 }
@@ -91,7 +91,7 @@ function safeLists(from: Membership, to: Membership): Membership[] | null {
     if (![lists.at(-1) ?? from, to].some((other) => voters(other) === voters(list))) lists.push(list)
   }
   lists.push(to)
-  return lists.every((list, i) => split(lists[i - 1] ?? from, list) === null) ? lists : null
+  return lists.every((list, i) => findSplitBrain(lists[i - 1] ?? from, list) === null) ? lists : null
 }
 
 /** Each voter keeps its old group and weight, and a new voter takes its new ones. */

@@ -61,7 +61,7 @@ export async function up(options: UpOptions): Promise<SandboxStatus> {
       for (const server of spec.servers) await cp(seed, serverFiles(spec, server).dataDir, { recursive: true })
     }
     for (const server of spec.servers) launch(java, spec, server)
-    return await untilServing(spec, options)
+    return await waitUntilServing(spec, options)
   } catch (error) {
     await down(spec, { keepData: false })
     throw error
@@ -118,7 +118,7 @@ function freeName(taken: readonly string[]): string {
 }
 
 /** Polls until all servers serve. Throws `server.start-failed` with the reason from the failing server's log. */
-export async function untilServing(
+export async function waitUntilServing(
   spec: SandboxSpec,
   { timeoutMs, progress, signal }: Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>,
 ): Promise<SandboxStatus> {
@@ -133,15 +133,16 @@ export async function untilServing(
     }
     const timedOut = performance.now() > deadline
     // A missing pid file does not mean that the server has exited, because it may not be written yet.
-    const ended = status.servers.find(({ state }, i) => {
+    const exitedServer = status.servers.find(({ state }, i) => {
       const identity = identityOf(spec, spec.servers[i]!)
       return state === 'down' && identity !== undefined && !isRunning(identity)
     })
     const failedServer =
-      ended ?? (timedOut ? status.servers.find(({ state }) => state === 'starting' || state === 'looking') : undefined)
+      exitedServer ??
+      (timedOut ? status.servers.find(({ state }) => state === 'starting' || state === 'looking') : undefined)
     if (failedServer !== undefined || timedOut) {
       const server = failedServer ?? status.servers[0]!
-      const failureText = ended
+      const failureText = exitedServer
         ? 'exited during startup'
         : `is not serving after ${timeoutMs / 1000} s (${server.state})`
       throw new ZkopsError('server.start-failed', `server ${server.id} of ${spec.name} ${failureText}`, {
@@ -190,7 +191,7 @@ export async function start(
   const voters = spec.servers.filter(({ role }) => role !== 'observer').length
   // No server can serve without a quorum, so wait only if a majority is running.
   if (awaited.servers.filter(({ role }) => role !== 'observer').length * 2 > voters) {
-    await untilServing(awaited, options)
+    await waitUntilServing(awaited, options)
   }
   return observe(spec, options.signal)
 }

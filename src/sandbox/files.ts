@@ -79,8 +79,8 @@ export function restoreMembership(spec: SandboxSpec, server: ServerSpec): void {
   const { config } = serverFiles(spec, server)
   const bytes = readFileSync(config)
   const dynamicFile = lastEntries(parseProperties(bytes)).get('dynamicConfigFile')?.value
-  const own = new RegExp(`^server\\.${server.id}=`, 'm')
-  if (dynamicFile === undefined || !existsSync(dynamicFile) || own.test(readFileSync(dynamicFile, 'utf8'))) return
+  const ownEntry = new RegExp(`^server\\.${server.id}=`, 'm')
+  if (dynamicFile === undefined || !existsSync(dynamicFile) || ownEntry.test(readFileSync(dynamicFile, 'utf8'))) return
   // A static server has no initial dynamic file: ZooKeeper created its first one.
   if (isStatic(spec, server)) writeFileSync(`${config}.dynamic`, memberLines(spec))
   const line = `dynamicConfigFile=${ascii(config)}.dynamic`

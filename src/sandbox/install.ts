@@ -48,23 +48,23 @@ export async function installRelease(
   await sweep(parent)
   const { pid, startedAt } = processIdentity(process.pid)!
   // One process may install a release twice at the same time.
-  const work = join(parent, `.installing-${pid}-${startedAt}-${randomUUID()}`)
-  await mkdir(work)
+  const workDirectory = join(parent, `.installing-${pid}-${startedAt}-${randomUUID()}`)
+  await mkdir(workDirectory)
   try {
     progress.step(`installing ZooKeeper ${version} with Maven …`)
-    await writeFile(join(work, 'pom.xml'), await renderPom(version))
-    const args = ['-B', '-q', COPY_GOAL, '-DincludeScope=runtime', `-DoutputDirectory=${join(work, 'lib')}`]
-    const { exitCode, output } = await runProgram(maven, args, { cwd: work, signal })
+    await writeFile(join(workDirectory, 'pom.xml'), await renderPom(version))
+    const args = ['-B', '-q', COPY_GOAL, '-DincludeScope=runtime', `-DoutputDirectory=${join(workDirectory, 'lib')}`]
+    const { exitCode, output } = await runProgram(maven, args, { cwd: workDirectory, signal })
     if (signal?.aborted) throw interrupted()
     if (exitCode !== 0) throw mavenFailed(version, output)
-    await rename(work, directory).catch((error: unknown) => {
+    await rename(workDirectory, directory).catch((error: unknown) => {
       // Another process may have finished the same installation first.
       if (!['ENOTEMPTY', 'EEXIST'].includes(systemErrorCode(error) ?? '')) throw error
     })
     progress.step(`installed ZooKeeper ${version}`)
     return directory
   } finally {
-    await rm(work, { recursive: true, force: true })
+    await rm(workDirectory, { recursive: true, force: true })
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import { rm } from 'node:fs/promises'
 import { ZkopsError } from '../support/errors.ts'
-import { kill, serversToAwait, startInBackground, type UpOptions, untilServing } from './ensemble.ts'
+import { kill, serversToAwait, startInBackground, type UpOptions, waitUntilServing } from './ensemble.ts'
 import { currentSetting, serverFiles, writeServerFiles } from './files.ts'
 import { newServers } from './new-servers.ts'
 import { observe, type SandboxStatus } from './observe.ts'
@@ -26,7 +26,7 @@ export async function join(
     await writeServerFiles(spec, server, isAtLeast(spec.zookeeper, '3.6') ? ['db.autocreate=false'] : [])
     const awaited = serversToAwait(spec, [server.id], await observe(spec, options.signal))
     startInBackground(spec, server.id)
-    await untilServing(awaited, options)
+    await waitUntilServing(awaited, options)
     return await observe(spec, options.signal)
   } catch (error) {
     await removeServer(spec, server)
@@ -49,9 +49,9 @@ async function reserve(name: string, role: 'participant' | 'observer') {
     }
     const id = Math.max(...spec.servers.map((one) => one.id)) + 1
     const [server] = await newServers([role], id, spec.zookeeper, await listSandboxes())
-    const wider = { ...spec, servers: [...spec.servers, server!] }
-    await writeState(wider)
-    return { spec: wider, server: server! }
+    const updatedSpec = { ...spec, servers: [...spec.servers, server!] }
+    await writeState(updatedSpec)
+    return { spec: updatedSpec, server: server! }
   })
 }
 
@@ -59,7 +59,7 @@ async function removeServer(spec: SandboxSpec, server: ServerSpec): Promise<void
   await kill(spec, [server.id])
   await rm(serverFiles(spec, server).directory, { recursive: true, force: true })
   await withLock(async () => {
-    const now = await findSandbox(spec.name)
-    await writeState({ ...now, servers: now.servers.filter(({ id }) => id !== server.id) })
+    const currentSpec = await findSandbox(spec.name)
+    await writeState({ ...currentSpec, servers: currentSpec.servers.filter(({ id }) => id !== server.id) })
   })
 }

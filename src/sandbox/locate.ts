@@ -84,7 +84,7 @@ async function fromHome(home: string): Promise<Installation> {
 
 const DEBIAN_JARS = '/usr/share/java'
 /** The jars on the class path of Debian's start script, and the others that its server needs. */
-const DEBIAN_NEEDS =
+const DEBIAN_CLASS_PATH_JARS =
   /^(zookeeper|zookeeper-jute|slf4j-api|slf4j-log4j12|slf4j-reload4j|reload4j|log4j-1\.2|logback-classic|logback-core|netty|netty-.*|metrics-core|metrics-core3|snappy-java|commons-cli|commons-io|jetty9?-.*|jackson-(core|databind|annotations)|servlet-api(-3\.1)?|jakarta-servlet-api|javax.servlet-api|jline2?|spotbugs-annotations|audience-annotations)\.jar$/
 
 /** Debian's libzookeeper-java, if it is installed. */
@@ -93,6 +93,6 @@ async function fromDebian(): Promise<Installation | undefined> {
   const version = names.map((name) => /^zookeeper-(\d+\.\d+\.\d+)\.jar$/.exec(name)?.[1]).find((found) => found)
   if (version === undefined || !(await stat(join(DEBIAN_JARS, 'zookeeper.jar')).catch(() => undefined)))
     return undefined
-  const classPath = names.filter((name) => DEBIAN_NEEDS.test(name)).map((name) => join(DEBIAN_JARS, name))
+  const classPath = names.filter((name) => DEBIAN_CLASS_PATH_JARS.test(name)).map((name) => join(DEBIAN_JARS, name))
   return { version, source: 'debian', location: DEBIAN_JARS, classPath }
 }

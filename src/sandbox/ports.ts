@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { ZkopsError } from '../support/errors.ts'
 
-const LOWEST = 10_000
+const MIN_PORT = 10_000
 
 /** Returns the start of the system's ephemeral port range. Sandbox ports are chosen below it. */
 function ephemeralStart(): number {
@@ -18,11 +18,11 @@ function ephemeralStart(): number {
  * rarely pick the same ones. Throws `environment.ports`.
  */
 export async function freePorts(count: number, taken: ReadonlySet<number>): Promise<readonly number[]> {
-  const highest = Math.max(ephemeralStart(), LOWEST + 2000)
+  const highest = Math.max(ephemeralStart(), MIN_PORT + 2000)
   const ports: number[] = []
   for (let tries = 0; ports.length < count; tries++) {
     if (tries > 5000) throw new ZkopsError('environment.ports', `cannot find ${count} free ports below ${highest}`)
-    const port = LOWEST + Math.floor(Math.random() * (highest - LOWEST))
+    const port = MIN_PORT + Math.floor(Math.random() * (highest - MIN_PORT))
     if (!taken.has(port) && !ports.includes(port) && (await isFree(port))) ports.push(port)
   }
   return ports

@@ -89,8 +89,8 @@ export async function upgradeServer(
     const spec = await findSandbox(name)
     const servers = spec.servers.map((server) => (server.id === id ? { ...server, upgraded } : server))
     const allUpgraded = servers.every((server) => server.upgraded?.zookeeper === upgraded.zookeeper)
-    const plain = servers.map(({ upgraded: _, ...server }) => server)
-    const changed = allUpgraded ? { ...spec, ...upgraded, servers: plain } : { ...spec, servers }
+    const withoutOverrides = servers.map(({ upgraded: _, ...server }) => server)
+    const changed = allUpgraded ? { ...spec, ...upgraded, servers: withoutOverrides } : { ...spec, servers }
     await writeState(changed)
     return changed
   })

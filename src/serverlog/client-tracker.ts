@@ -2,7 +2,7 @@
 
 import { addressText } from './address.ts'
 import { type EventStore, newEvent, newRun, type Run, type Series, type Stream } from './events.ts'
-import { type Match, ownCopy, textsOf } from './evidence.ts'
+import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { foreignBytes } from './foreign-bytes.ts'
 import { type ClientFault, dialedIn, PACKET_LENGTH } from './rules/client.ts'
 
@@ -26,14 +26,14 @@ export class ClientTracker {
   accept(match: Match, fault: ClientFault | undefined): boolean {
     const { run, store } = this
     const { header, time } = match
-    const address = dialedIn(header.text) ?? (fault && dialedIn(textsOf(match).join('\n')))
-    if (address !== undefined && address !== this.dialed) this.dialed = ownCopy(address)
+    const address = dialedIn(header.text) ?? (fault && dialedIn(recordLines(match).join('\n')))
+    if (address !== undefined && address !== this.dialed) this.dialed = detachedCopy(address)
     if (fault === undefined && !CONNECTED.test(match.rule.literal)) return false
     const series = this.seriesOf(fault)
     // The value shows whether the application treated the fault as an error.
     const value = Number(FATAL.test(header.text))
     if (store.merge(series, time, value)) return true
-    const length = fault?.code === 'client.wrong-protocol' ? PACKET_LENGTH.exec(textsOf(match).join('\n')) : null
+    const length = fault?.code === 'client.wrong-protocol' ? PACKET_LENGTH.exec(recordLines(match).join('\n')) : null
     const event = newEvent(run, fault === undefined ? 'client-connected' : 'client-error', match, {
       code: fault?.code,
       clientFault: fault,

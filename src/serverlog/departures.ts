@@ -3,7 +3,7 @@
  * records are the only sign in a serving quorum's logs that a follower has stopped.
  */
 import { type LogEvent, newEvent, type Run } from './events.ts'
-import { type Match, ownCopy } from './evidence.ts'
+import { detachedCopy, type Match } from './evidence.ts'
 import { MAX_MEMBERS } from './runs.ts'
 
 /** When a process exits, its election and quorum connections close within this time of each other. */
@@ -48,15 +48,15 @@ export class Departures {
     } else if (learner !== undefined && this.followers.size < MAX_MEMBERS) {
       this.outsiders.delete(Number(subject))
       // Observers are not tracked, because they also disconnect from the leader to switch to an observer master.
-      if (observer === undefined) this.followers.set(Number(subject), ownCopy(learner))
+      if (observer === undefined) this.followers.set(Number(subject), detachedCopy(learner))
     }
   }
 
   private add(run: Run, match: Match, peer: number, isConfirmed: boolean): LogEvent | undefined {
     const key = `${run.id} ${peer}`
-    const known = this.latest.get(key)
-    if (this.outsiders.has(peer) || (known === undefined && this.latest.size >= MAX_MEMBERS)) return undefined
-    if (known?.value === LEFT_LEADER && Math.abs(match.time - known.time) <= SAME_EXIT_MS) return known
+    const previous = this.latest.get(key)
+    if (this.outsiders.has(peer) || (previous === undefined && this.latest.size >= MAX_MEMBERS)) return undefined
+    if (previous?.value === LEFT_LEADER && Math.abs(match.time - previous.time) <= SAME_EXIT_MS) return previous
     const details = { code: 'diagnose.peer-unreachable', peer, value: isConfirmed ? LEFT_LEADER : 0 }
     const event = newEvent(run, 'peer-unreachable', match, details)
     this.latest.set(key, event)

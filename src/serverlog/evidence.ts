@@ -6,7 +6,7 @@ import type { Rule } from './rules/rule.ts'
 import type { TextWindow } from './window.ts'
 
 /** A line in its window, and the first line of its record. */
-interface Located {
+interface LocatedLine {
   readonly window: TextWindow
   readonly header: LogLine
   /** The end of `header` in the window, or -1 if it is in an earlier window. */
@@ -17,7 +17,7 @@ interface Located {
 }
 
 /** A record, and the rule that applies to it. */
-export interface Match extends Located {
+export interface Match extends LocatedLine {
   readonly rule: Rule
   /** The index of the rule in the table. */
   readonly precedence: number
@@ -27,12 +27,12 @@ export interface Match extends Located {
 }
 
 /** The lines of the whole record. A JSON line can contain several. */
-export function textsOf({ window, header, headerEnd, line, lineEnd }: Located): readonly string[] {
-  const texts = header.text.includes('\n') ? header.text.trimEnd().split('\n') : [header.text]
-  if (headerEnd === -1) texts.push(line.text)
+export function recordLines({ window, header, headerEnd, line, lineEnd }: LocatedLine): readonly string[] {
+  const lines = header.text.includes('\n') ? header.text.trimEnd().split('\n') : [header.text]
+  if (headerEnd === -1) lines.push(line.text)
   const rest = headerEnd === -1 ? window.restOfRecord(line, lineEnd) : window.restOfRecord(header, headerEnd)
-  for (const { text } of rest) texts.push(text)
-  return texts
+  for (const { text } of rest) lines.push(text)
+  return lines
 }
 
 const MAX_PART_CHARACTERS = 240
@@ -56,22 +56,22 @@ const QUIET_KINDS: ReadonlySet<string> = new Set([
 /** The message of the record and the exception that explains it. */
 export function evidenceText(match: Match): string {
   const { rule, header, line } = match
-  const texts = QUIET_KINDS.has(rule.kind) ? [header.text] : textsOf(match)
+  const lines = QUIET_KINDS.has(rule.kind) ? [header.text] : recordLines(match)
   const wantsDeepest = line === header || rule.code === 'data.config' || rule.code === undefined
-  const deepest = texts[deepestCause(texts)] ?? texts.findLast((text) => !isFrame(text) && text.trim().length > 1)
+  const deepest = lines[deepestCause(lines)] ?? lines.findLast((text) => !isFrame(text) && text.trim().length > 1)
   const cause = QUIET_KINDS.has(rule.kind) ? undefined : wantsDeepest ? deepest : line.text
-  const isSingleLine = cause === undefined || cause === texts[0]
-  const parts = (isSingleLine ? [texts[0]!] : texts[0] === '#' ? [cause] : [texts[0]!, cause]).map((text) => {
+  const isSingleLine = cause === undefined || cause === lines[0]
+  const parts = (isSingleLine ? [lines[0]!] : lines[0] === '#' ? [cause] : [lines[0]!, cause]).map((text) => {
     const message = messageOf(text)
       .replace(/^(?:Caused by:|#) /, '')
       .replace(/^(?:[a-z]\w*\.)+(?:\w+\$)?(?=\w+(?:Exception|Error))/, '')
     const safe = message.replace(PACKET_DUMP, '$1').replace(SECRET, '$1[redacted]').replace(TRANSACTION, '$1')
     return safe.length > MAX_PART_CHARACTERS ? `${safe.slice(0, MAX_PART_CHARACTERS)}...` : safe
   })
-  return ownCopy(parts.map((part, i) => (i < parts.length - 1 ? part.replace(/[.:\s]+$/, '') : part)).join(': '))
+  return detachedCopy(parts.map((part, i) => (i < parts.length - 1 ? part.replace(/[.:\s]+$/, '') : part)).join(': '))
 }
 
 /** Decodes UTF-8. The result is a new string, whereas a slice would keep the whole window in memory. */
-export function ownCopy(text: string): string {
+export function detachedCopy(text: string): string {
   return Buffer.from(text, /[^\0-\xff]/.test(text) ? 'utf8' : 'latin1').toString()
 }

@@ -4,7 +4,7 @@ import { addressText } from './address.ts'
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
 import { type EventStore, type LogEvent, newEvent, type Run, type Series } from './events.ts'
-import { type Match, ownCopy, textsOf } from './evidence.ts'
+import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { foreignBytes } from './foreign-bytes.ts'
 import { levelOf } from './record.ts'
 import { MAIN_THREAD_DIED } from './rules/fatal.ts'
@@ -63,8 +63,8 @@ export class Faults {
     const size = / id$|version$/.test(rule.literal) ? 8 : 4
     const decoded = groups?.bytes === undefined ? undefined : foreignBytes(groups.bytes, size).description
     const subject = details.subject ?? (decoded !== undefined && size === 8 ? this.caller : undefined)
-    const own = kind === 'start-failed' ? 'data-error' : kind
-    this.store.add(series, newEvent(run, own, match, { ...details, subject, decoded, peer, value }))
+    const eventKind = kind === 'start-failed' ? 'data-error' : kind
+    this.store.add(series, newEvent(run, eventKind, match, { ...details, subject, decoded, peer, value }))
   }
 
   /** A failed start is logged up to three times: by the loader, by the main class and on standard error. */
@@ -112,7 +112,7 @@ export class Faults {
     if (MAIN_THREAD_DIED.test(header.text)) return true
     // A trace whose first line was cut off still shows that the main class threw it.
     const isBare = rule.code !== 'diagnose.admin-port-in-use' && levelOf(header.text) === undefined
-    if (isBare && textsOf(match).some((text) => STARTING_FRAME.test(text))) return true
+    if (isBare && recordLines(match).some((text) => STARTING_FRAME.test(text))) return true
     // A failed snapshot write logs the same message at startup and later.
     return LOAD_FAILED.test(header.text) || (state !== undefined && ABORT.test(header.text))
   }
@@ -129,9 +129,9 @@ export class Faults {
     let memberSeries = this.series.get(id ?? inheritedId)
     if (memberSeries === undefined) this.series.set(id ?? inheritedId, (memberSeries = new Map()))
     const isPeerKey = typeof key === 'string' && key !== 'state'
-    const bounded = !isPeerKey || memberSeries.size < 2 * MAX_MEMBERS || memberSeries.has(key) ? key : 'other'
-    let series = memberSeries.get(bounded)
-    if (series === undefined) memberSeries.set(bounded, (series = this.store.newSeries()))
+    const seriesKey = !isPeerKey || memberSeries.size < 2 * MAX_MEMBERS || memberSeries.has(key) ? key : 'other'
+    let series = memberSeries.get(seriesKey)
+    if (series === undefined) memberSeries.set(seriesKey, (series = this.store.newSeries()))
     return series
   }
 }
@@ -139,10 +139,10 @@ export class Faults {
 type Details = Pick<LogEvent, 'code' | 'advice' | 'subject'>
 
 function detailsOf(match: Match, code: string | undefined): Details {
-  const text = textsOf(match).join('\n')
+  const text = recordLines(match).join('\n')
   const advice = adviceFor(code, text)
   const subject = advice?.subject?.exec(text)?.[1] ?? match.groups?.address
-  return { code: advice?.code ?? code, advice, subject: subject && ownCopy(addressText(subject)) }
+  return { code: advice?.code ?? code, advice, subject: subject && detachedCopy(addressText(subject)) }
 }
 
 function isMoreSpecific({ code, advice }: Details, failure: LogEvent): boolean {

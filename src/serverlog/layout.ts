@@ -77,8 +77,8 @@ export function syslogYears(text: string, fallback: number): YearOf {
 export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): LogLine {
   const clock = prefixes?.startsWithTime || prefixes?.isSampling ? Number.NaN : log4jClock(raw)
   if (!Number.isNaN(clock)) return { tag: '', text: raw, clock, offset: Number.NaN, isStamped: true }
-  if (raw.charCodeAt(0) === 9) return inner('', raw, Number.NaN, Number.NaN)
-  if (raw.charCodeAt(0) === 0x7b) return parseJson(raw) ?? unwrapped('', raw, Number.NaN, Number.NaN, prefixes)
+  if (raw.charCodeAt(0) === 9) return parseServerLayout('', raw, Number.NaN, Number.NaN)
+  if (raw.charCodeAt(0) === 0x7b) return parseJson(raw) ?? stripCustomPrefix('', raw, Number.NaN, Number.NaN, prefixes)
   // A log that was rotated by truncation can start with a run of zero bytes.
   const plain = (raw.includes('\x1b') ? raw.replace(COLORS, '') : raw).replace(/^(?:\xef\xbb\xbf|\0+)/, '')
   const origin = ORIGIN.exec(plain)
@@ -86,23 +86,29 @@ export function parseLine(raw: string, yearOf: YearOf, prefixes?: Prefixes): Log
   const wrapper = ZONED.exec(rest) ?? SYSLOG.exec(rest) ?? FULL.exec(rest)
   const { time, zone, host = '', month, day } = wrapper?.groups ?? {}
   const tag = origin?.[1] ?? origin?.[2] ?? host
-  if (wrapper === null) return unwrapped(tag, rest, Number.NaN, Number.NaN, prefixes)
+  if (wrapper === null) return stripCustomPrefix(tag, rest, Number.NaN, Number.NaN, prefixes)
   const index = month === undefined ? undefined : MONTHS.indexOf(month) / 3
   const date = index === undefined ? '' : `${yearOf(index)}-${pad(index + 1)}-${pad(Number(day))} `
   const text = rest.slice(wrapper[0].length)
-  const line = unwrapped(tag, text, clockAt(`${date}${time}`, 0), offsetOf(zone), prefixes)
+  const line = stripCustomPrefix(tag, text, clockAt(`${date}${time}`, 0), offsetOf(zone), prefixes)
   // A time directly before a level belongs to the layout itself, as in Spring Boot, which pads the level on the left.
   const isOwnTime = !line.isStamped && wrapper[0] === `${time}${zone} ` && LEADING_LEVEL.test(text)
   return isOwnTime ? { ...line, text: line.text.trimStart(), isStamped: true } : line
 }
 
 /** Strips a custom prefix that follows the wrapper or replaces it. */
-function unwrapped(tag: string, text: string, clock: number, offset: number, prefixes: Prefixes | undefined): LogLine {
+function stripCustomPrefix(
+  tag: string,
+  text: string,
+  clock: number,
+  offset: number,
+  prefixes: Prefixes | undefined,
+): LogLine {
   const found = text.charCodeAt(0) === 9 ? undefined : prefixes?.split(text)
-  if (found === undefined) return inner(tag, text, clock, offset)
+  if (found === undefined) return parseServerLayout(tag, text, clock, offset)
   const time = Number.isNaN(clock) ? PREFIX_TIME.exec(found.prefix) : null
   const origin = tag === '' || found.tag === '' ? tag + found.tag : `${found.tag} ${tag}`
-  return inner(origin, found.text, time ? clockAt(time[1]!, 0) : clock, time ? offsetOf(time[2]) : offset)
+  return parseServerLayout(origin, found.text, time ? clockAt(time[1]!, 0) : clock, time ? offsetOf(time[2]) : offset)
 }
 
 /** Whether a line belongs to the record above it, as the lines of a stack trace do. */
@@ -133,7 +139,7 @@ export function messageOf(text: string): string {
 }
 
 /** Prefers the server's timestamp, and infers its UTC offset from the wrapper's timestamp if that has one. */
-function inner(tag: string, text: string, outerClock: number, outerOffset: number): LogLine {
+function parseServerLayout(tag: string, text: string, outerClock: number, outerOffset: number): LogLine {
   let clock = log4jClock(text)
   let offset = Number.NaN
   if (Number.isNaN(clock) && text.charCodeAt(0) !== 9) {
@@ -170,7 +176,7 @@ function parseJson(raw: string): LogLine | undefined {
   const message = level && logger ? `${level.toUpperCase()} ${text} (${logger})` : text.trimEnd()
   const trace = field('stack_trace', 'stacktrace', 'error.stack_trace', 'exception', 'throwable')
   const fullText = trace === undefined ? message : `${message}\n${trace}`
-  return inner(tag, fullText, Math.abs(time) < 1e14 ? Math.floor(time) : Number.NaN, 0)
+  return parseServerLayout(tag, fullText, Math.abs(time) < 1e14 ? Math.floor(time) : Number.NaN, 0)
 }
 
 /** Reads `%d{ISO8601}` at the start of a line, with or without brackets. NaN for anything else. */

@@ -6,7 +6,7 @@
  */
 import type { History, Member, MemberEvent } from './members.ts'
 
-export interface Leaderless {
+export interface LeaderlessPeriod {
   readonly from: number
   /** NaN if the logs end first. */
   readonly to: number
@@ -26,15 +26,15 @@ const SAME_LOSS_MS = 10_000
 const STILL_RUNNING_MS = 1000
 
 /** Events before `since` are ignored. */
-export function leaderlessPeriods({ events }: History, since: number): readonly Leaderless[] {
-  const periods: Leaderless[] = []
+export function leaderlessPeriods({ events }: History, since: number): readonly LeaderlessPeriod[] {
+  const periods: LeaderlessPeriod[] = []
   const absent = new Map<Member, Absence>()
   const states = new Map<Member, MemberEvent>()
   let leader: Member | undefined
   let lastEnd = since
   const serving = (): Member[] =>
     [...states.values()].flatMap(({ kind, member }) => (kind === 'serving' ? [member] : []))
-  const period = (to: number): Leaderless | undefined => {
+  const period = (to: number): LeaderlessPeriod | undefined => {
     const recent = [...absent.values()].filter(({ event }) => event.time >= lastEnd)
     const drops = recent.filter(({ hasDropped }) => hasDropped).map(({ event }) => event.time)
     const starts =
@@ -54,8 +54,8 @@ export function leaderlessPeriods({ events }: History, since: number): readonly 
     else if (kind === 'serving') {
       const isNewLeader = before === 'leading'
       if (isNewLeader || (leader === undefined && serving().length === 0)) {
-        const ended = period(time)
-        if (ended !== undefined) periods.push(ended)
+        const endedPeriod = period(time)
+        if (endedPeriod !== undefined) periods.push(endedPeriod)
         lastEnd = time + 1
       }
       if (isNewLeader) leader = member

@@ -61,16 +61,16 @@ function familyOf({ file, tag }: Stream): string {
 /** Maps each stream to the default owner of its lines without an id: a server id, or else the log family. */
 function ownersOf(streams: readonly Stream[], isNamed: (file: string) => boolean): Map<Stream, number | string> {
   const owners = new Map<Stream, number | string>()
-  for (const [family, relatives] of groupBy(streams, familyOf)) {
-    const ids = new Set(relatives.flatMap(idsOf))
-    const isServer = relatives.some((stream) => stream.isServer)
-    for (const stream of relatives) {
+  for (const [family, familyStreams] of groupBy(streams, familyOf)) {
+    const ids = new Set(familyStreams.flatMap(idsOf))
+    const isServer = familyStreams.some((stream) => stream.isServer)
+    for (const stream of familyStreams) {
       // Notes and documentation in a directory can quote messages too.
       if (!stream.isStamped && stream.tag === '' && !isNamed(stream.file)) continue
       // A bare stack trace is attributed to a server, but a log in the layout of another program is not.
       if (!isServer && (stream.isClient || stream.isStamped || stream.tag !== '' || !stream.hasMatch)) continue
-      const own = idsOf(stream)
-      owners.set(stream, own.length === 1 ? own[0]! : ids.size === 1 ? [...ids][0]! : family)
+      const streamIds = idsOf(stream)
+      owners.set(stream, streamIds.length === 1 ? streamIds[0]! : ids.size === 1 ? [...ids][0]! : family)
     }
   }
   return owners
@@ -92,7 +92,7 @@ function supervisedBy(streams: readonly Stream[], servers: readonly Stream[]): M
 /** `isNamed` returns whether the user passed a file, rather than a directory that contains it. */
 export function historyOf(
   streams: readonly Stream[],
-  found: readonly LogEvent[],
+  logEvents: readonly LogEvent[],
   isNamed: (file: string) => boolean,
 ): History {
   const owners = ownersOf(streams, isNamed)
@@ -108,25 +108,26 @@ export function historyOf(
   }
   const logOf = (stream: Stream, segment: number): string => `${segment} ${families.get(stream)}`
   // Maps each duplicate id to the logs of each server that uses it.
-  const twins = new Map<number | string, readonly (readonly string[])[]>()
+  const duplicateIds = new Map<number | string, readonly (readonly string[])[]>()
   for (const [owner, events] of groupBy(
-    found.filter(({ run }) => !supervised.has(run.stream)),
+    logEvents.filter(({ run }) => !supervised.has(run.stream)),
     ownerOf,
   )) {
     const servers = serversOf(groupBy(events, ({ run }) => logOf(run.stream, run.segment)))
-    if (servers.length > 1) twins.set(owner, servers)
+    if (servers.length > 1) duplicateIds.set(owner, servers)
   }
   const members = new Map<string, Member>()
   /** If `owner` is undefined, returns the member that represents the stream's client. */
   const memberOf = (stream: Stream, owner: number | string | undefined, event?: LogEvent): Member => {
     const family = families.get(stream)!
-    const servers = owner === undefined ? undefined : twins.get(owner)
+    const servers = owner === undefined ? undefined : duplicateIds.get(owner)
     const isOwn = (log: string): boolean =>
       event && !supervised.has(stream) ? log === logOf(stream, event.run.segment) : log.endsWith(` ${family}`)
-    const twin = servers?.findIndex((logs) => logs.some(isOwn))
-    const key = owner === undefined ? `client ${family}` : `server ${owner} ${Math.max(0, twin ?? 0)}`
+    const duplicateIndex = servers?.findIndex((logs) => logs.some(isOwn))
+    const key = owner === undefined ? `client ${family}` : `server ${owner} ${Math.max(0, duplicateIndex ?? 0)}`
     let member = members.get(key)
-    if (member === undefined) members.set(key, (member = newMember(stream, owner, twin !== undefined, event?.line)))
+    if (member === undefined)
+      members.set(key, (member = newMember(stream, owner, duplicateIndex !== undefined, event?.line)))
     if (!member.files.includes(stream.file)) member.files.push(stream.file)
     return member
   }
@@ -146,10 +147,10 @@ export function historyOf(
   for (const stream of clientStreams) if (!owners.has(stream)) memberOf(stream, undefined)
   const events: MemberEvent[] = []
   // Standard error repeats the last message of a failed start, without a time, and is often a separate file.
-  const hasTimedFailure = found.some(({ kind, time }) => kind === 'start-failed' && !Number.isNaN(time))
+  const hasTimedFailure = logEvents.some(({ kind, time }) => kind === 'start-failed' && !Number.isNaN(time))
   const isEcho = ({ time, text }: LogEvent): boolean =>
     hasTimedFailure && Number.isNaN(time) && text.endsWith('exiting abnormally')
-  for (const event of found.filter((one) => !isEcho(one)).sort(compareEvents)) {
+  for (const event of logEvents.filter((one) => !isEcho(one)).sort(compareEvents)) {
     const { stream } = event.run
     const owner = ownerOf(event)
     if (owner === undefined && !(clientStreams.has(stream) && adoptByClient(event))) continue
@@ -157,7 +158,7 @@ export function historyOf(
     const member = memberOf(stream, owner, event)
     if (isCopy(event, member.events)) continue
     const before = member.states.at(-1)
-    if (isSplit(event, before)) {
+    if (continuesPrevious(event, before)) {
       // systemd reports the OOM killer and the exit on separate lines.
       if (event.advice?.variant === 'oom-killer' && before!.kind === 'exited') before!.advice = event.advice
       continue
@@ -189,15 +190,22 @@ export function historyOf(
   return { members: servers, clients: all.filter(({ isClient }) => isClient), events, departures, end }
 }
 
-function newMember({ tag, file }: Stream, owner: number | string | undefined, isTwin: boolean, line?: number): Member {
+function newMember(
+  { tag, file }: Stream,
+  owner: number | string | undefined,
+  hasDuplicateId: boolean,
+  line?: number,
+): Member {
   const log = withoutPid(tag) || (file === '-' ? 'standard input' : file)
-  const origin = isTwin && line !== undefined ? `${log}:${line}` : log
+  const origin = hasDuplicateId && line !== undefined ? `${log}:${line}` : log
   const id = typeof owner === 'number' ? owner : null
   const isClient = owner === undefined
   const [, host, program] = HOST_AND_PROCESS.exec(tag) ?? []
   const location = host === undefined ? `of ${origin}` : `on ${host} (${program})`
   const name =
-    id === null ? `the ${isClient ? 'client' : 'server'} ${location}` : `server ${id}${isTwin ? ` (${origin})` : ''}`
+    id === null
+      ? `the ${isClient ? 'client' : 'server'} ${location}`
+      : `server ${id}${hasDuplicateId ? ` (${origin})` : ''}`
   return { id, name, origin, isClient, files: [], votes: new Map(), events: [], states: [], lastTime: Number.NaN }
 }
 
@@ -227,7 +235,7 @@ function isCopy(event: LogEvent, earlier: readonly LogEvent[]): boolean {
 }
 
 /** Whether an event continues the previous start, start failure or exit, whose lines can span several logs. */
-function isSplit({ kind, code, time, run }: LogEvent, before: LogEvent | undefined): boolean {
+function continuesPrevious({ kind, code, time, run }: LogEvent, before: LogEvent | undefined): boolean {
   // A start that systemd did not attempt is not part of the preceding exit.
   if (kind === 'exited' && code === 'diagnose.start-failed') return false
   if (kind === 'exited') return before?.kind === 'exited' || before?.kind === 'start-failed'

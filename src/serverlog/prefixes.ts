@@ -5,7 +5,7 @@
  * is a prefix. Its pattern is stored, and used to strip the prefix from lines that are not recognizable on their own.
  */
 
-export interface Prefixed {
+export interface PrefixedLine {
   readonly prefix: string
   /** The pod, host or file named in the prefix. Empty if there is none. */
   readonly tag: string
@@ -22,14 +22,14 @@ const MAX_SHAPES = 64
 const MAX_PREFIX_LENGTH = 400
 const TIME = String.raw`\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?`
 const LEVEL = String.raw`(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\b`
-const FAMILIAR_RECORD = new RegExp(String.raw`${TIME} (?:\[myid:[^\]]*\] )?- ${LEVEL}|\[${TIME}\] ${LEVEL}`)
+const KNOWN_LAYOUT_RECORD = new RegExp(String.raw`${TIME} (?:\[myid:[^\]]*\] )?- ${LEVEL}|\[${TIME}\] ${LEVEL}`)
 const OTHER_RECORD = new RegExp(
   String.raw`\[?${TIME}(?:(?!${TIME}).){0,80}?\b${LEVEL}|\d\d:\d\d:\d\d[.,]\d{3} \[.{1,120}?\] ${LEVEL}`,
 )
 const FRAME = /(?:\s|#011|\\t)at [\w$.<>/@]+\([\w$]+\.(?:java|scala):\d+\)|(?:ZooKeeper )?JMX enabled by default/
 const NOT_A_PREFIX = /Exception|Error|\bat |#011|\\t/
 /** Words that vary from line to line and do not identify an origin. */
-const VARYING =
+const VARIABLE_WORD =
   /^(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun|[ap]m|std(?:out|err)|out|err|[FP]|info|warn(?:ing)?|error)$/i
 
 export class Prefixes {
@@ -39,12 +39,13 @@ export class Prefixes {
   startsWithTime = false
   private readonly shapes: Shape[] = []
 
-  split(line: string): Prefixed | undefined {
-    const familiar = line.search(FAMILIAR_RECORD)
-    if (familiar === 0) return undefined
-    const known = this.longestKnown(line)
-    if (familiar > 0) return known?.prefix.length === familiar ? known : this.registerPrefix(line, familiar, true)
-    if (known !== undefined) return known
+  split(line: string): PrefixedLine | undefined {
+    const recordStart = line.search(KNOWN_LAYOUT_RECORD)
+    if (recordStart === 0) return undefined
+    const knownPrefix = this.longestKnown(line)
+    if (recordStart > 0)
+      return knownPrefix?.prefix.length === recordStart ? knownPrefix : this.registerPrefix(line, recordStart, true)
+    if (knownPrefix !== undefined) return knownPrefix
     const other = line.search(OTHER_RECORD)
     if (other > 0)
       return this.registerPrefix(line, other, /org\.apache\.zookeeper\.server/.test(line) && line[0] !== '[')
@@ -54,27 +55,27 @@ export class Prefixes {
     return this.registerPrefix(line, before.length + (/\s/.test(line[before.length]!) ? 1 : 0), true)
   }
 
-  private longestKnown(line: string): Prefixed | undefined {
+  private longestKnown(line: string): PrefixedLine | undefined {
     let [prefix, namesOrigin] = ['', false]
     for (const shape of this.shapes) {
       const found = shape.pattern.exec(line)?.[0]
       if (found !== undefined && found.length > prefix.length) [prefix, namesOrigin] = [found, shape.namesOrigin]
     }
-    return prefix === '' ? undefined : prefixed(line, prefix.length, namesOrigin)
+    return prefix === '' ? undefined : splitPrefix(line, prefix.length, namesOrigin)
   }
 
-  private registerPrefix(line: string, length: number, namesOrigin: boolean): Prefixed | undefined {
+  private registerPrefix(line: string, length: number, namesOrigin: boolean): PrefixedLine | undefined {
     if (length > MAX_PREFIX_LENGTH) return undefined
     const prefix = line.slice(0, length)
     const pattern = patternOf(prefix)
     if (this.shapes.length < MAX_SHAPES && !this.shapes.some((shape) => shape.pattern.source === pattern.source))
       this.shapes.push({ pattern, namesOrigin })
     this.startsWithTime ||= /^\[?\d{4}-/.test(prefix)
-    return prefixed(line, length, namesOrigin)
+    return splitPrefix(line, length, namesOrigin)
   }
 }
 
-function prefixed(line: string, length: number, namesOrigin: boolean): Prefixed {
+function splitPrefix(line: string, length: number, namesOrigin: boolean): PrefixedLine {
   const prefix = line.slice(0, length)
   return { prefix, tag: namesOrigin ? tagOf(prefix) : '', text: line.slice(length) }
 }
@@ -83,7 +84,7 @@ function patternOf(prefix: string): RegExp {
   if (prefix.trim() === '') return /^\s+/
   const body = prefix.trim().replace(/[A-Za-z\d]+|\s+|\S/g, (token) => {
     if (/\d/.test(token)) return String.raw`[A-Za-z]*\d[A-Za-z\d]*`
-    if (VARYING.test(token)) return '[A-Za-z]+'
+    if (VARIABLE_WORD.test(token)) return '[A-Za-z]+'
     if (/^\s/.test(token)) return String.raw`\s+`
     // Grep marks context lines with "-" instead of ":".
     return token === ':' || token === '-' ? '[:-]' : token.replace(/[^A-Za-z]/, (sign) => `\\${sign}`)
@@ -95,6 +96,6 @@ function patternOf(prefix: string): RegExp {
 function tagOf(prefix: string): string {
   const words = prefix.replace(/([:-])\d+\1$/, '').match(/\b[A-Za-z][\w.-]*\w|\b(?:\d{1,3}\.){3}\d{1,3}\b|\w[\w.-]*/g)
   const isName = (word: string): boolean =>
-    /^(?:[A-Za-z]|[\d.]{7,15}$)/.test(word) && !/^(?:[\da-f-]{8,}|\d+\.?\d*)$/.test(word) && !VARYING.test(word)
+    /^(?:[A-Za-z]|[\d.]{7,15}$)/.test(word) && !/^(?:[\da-f-]{8,}|\d+\.?\d*)$/.test(word) && !VARIABLE_WORD.test(word)
   return (words ?? []).filter(isName).join(' ')
 }

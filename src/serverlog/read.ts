@@ -45,7 +45,7 @@ export async function scanLog(
   for (let base = 0, from = 0, filled = 0; ; ) {
     let count = 1
     while (count > 0 && filled < WINDOW_BYTES) filled += count = await read(buffer.subarray(filled))
-    endLinesAtBareReturns(buffer.subarray(0, filled))
+    normalizeBareCarriageReturns(buffer.subarray(0, filled))
     const window = new TextWindow(buffer.toString('latin1', 0, filled), base, year, prefixes)
     hasInfo ||= base < LEVEL_SAMPLE_BYTES && window.text.includes('INFO')
     const to = count === 0 ? filled : filled - CONTEXT_BYTES
@@ -63,7 +63,7 @@ export async function scanLog(
 }
 
 /** Replaces each bare CR with LF. Trailing CRs are handled in the next window, which includes them as context. */
-function endLinesAtBareReturns(bytes: Buffer): void {
+function normalizeBareCarriageReturns(bytes: Buffer): void {
   for (let at = bytes.indexOf(13); at !== -1; ) {
     let end = at
     while (bytes[end] === 13) end++
@@ -90,14 +90,14 @@ export async function asUtf8(read: Read): Promise<Read> {
   const decoded = (bytes: Uint8Array): Read =>
     readerOf(decoder ? Buffer.from(decoder.decode(bytes, { stream: true })) : bytes)
   let pending = decoded(first)
-  let isOver = first.length === 0
+  let isEof = first.length === 0
   return async (into: Uint8Array): Promise<number> => {
     for (;;) {
       const count = await pending(into)
-      if (count > 0 || isOver) return count
+      if (count > 0 || isEof) return count
       if (decoder === undefined) return read(into)
       const next = raw.subarray(0, await read(raw))
-      isOver = next.length === 0
+      isEof = next.length === 0
       pending = decoded(next)
     }
   }

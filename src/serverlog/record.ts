@@ -23,13 +23,13 @@ export function isFrame(text: string): boolean {
 }
 
 /** The index of the line with the deepest cause, or -1 if the record has no exception. */
-export function deepestCause(texts: readonly string[]): number {
-  const last = texts.findLastIndex((text) => CAUSED_BY.test(text))
+export function deepestCause(lines: readonly string[]): number {
+  const last = lines.findLastIndex((text) => CAUSED_BY.test(text))
   if (last !== -1) return last
-  const below = texts.findIndex((text, i) => i > 0 && !isFrame(text) && EXCEPTION.test(text))
+  const below = lines.findIndex((text, i) => i > 0 && !isFrame(text) && EXCEPTION.test(text))
   if (below !== -1) return below
-  const firstFrame = texts.findIndex(isFrame)
-  return firstFrame > 0 ? firstFrame - 1 : firstFrame === -1 && EXCEPTION.test(texts[0]!) ? 0 : -1
+  const firstFrame = lines.findIndex(isFrame)
+  return firstFrame > 0 ? firstFrame - 1 : firstFrame === -1 && EXCEPTION.test(lines[0]!) ? 0 : -1
 }
 
 /** Whether the text names a class, thread or id that only a server has. */
@@ -56,9 +56,9 @@ const STAMP_LENGTH = 23
  * A hash that is equal for records that differ only in their numbers and ids. Numbers are classified only as short,
  * medium or long, because the message tables make no finer distinction.
  */
-export function shapeOf(texts: readonly string[], seed: number): number {
+export function shapeOf(lines: readonly string[], seed: number): number {
   let hash = seed
-  for (const text of texts) {
+  for (const text of lines) {
     // The line lengths of the frames are enough to identify a stack trace.
     if (text.startsWith('\tat ')) hash = mix(mix(hash, text.length), text.charCodeAt(text.length >> 1))
     else hash = mixWords(hash, text.charCodeAt(19) === 0x2c ? STAMP_LENGTH : 0, scratch.write(text, 'latin1'))

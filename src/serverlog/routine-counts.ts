@@ -14,7 +14,7 @@ export interface RoutineCount {
 export type RoutineCounts = Map<Routine | Rule, RoutineCount>
 
 export function countRoutine(counts: RoutineCounts, entry: Routine | Rule, match: Match): void {
-  const known = counts.get(entry)
-  if (known !== undefined) known.count++
+  const existing = counts.get(entry)
+  if (existing !== undefined) existing.count++
   else counts.set(entry, { text: evidenceText(match), line: match.lineNumber, count: 1 })
 }

@@ -11,7 +11,7 @@ import type { Match } from './evidence.ts'
 export const MAX_MEMBERS = 256
 const MAX_ID_DIGITS = 15
 /** A larger backward jump of the timestamps marks the start of another member's log. */
-const RESTART_OF_CLOCK_MS = 2000
+const MAX_BACKWARD_JUMP_MS = 2000
 
 export class Runs {
   /** A standalone server reads its configuration a second time, which is not another start. */
@@ -48,7 +48,7 @@ export class Runs {
 
   of({ rule, header, groups, time }: Match): Run {
     const id = groups?.id === undefined ? idIn(header.text) : Number(groups.id.slice(0, MAX_ID_DIGITS))
-    const isNewLog = time < this.lastTime - RESTART_OF_CLOCK_MS
+    const isNewLog = time < this.lastTime - MAX_BACKWARD_JUMP_MS
     if (!Number.isNaN(time)) this.lastTime = time
     if (isNewLog && (id === undefined || id !== this.current.id)) {
       this.segment++
@@ -67,7 +67,7 @@ export class Runs {
     const isKnown = id !== undefined && this.runs.has(id)
     if (this.starting.length > 0 && (!isKnown || /start|standalone/.test(rule.kind))) {
       // If several members share the file, the oldest run continues first. Otherwise the earlier runs were killed.
-      const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < RESTART_OF_CLOCK_MS
+      const isShared = this.anonymous !== undefined || time - this.starting[0]!.startedAt < MAX_BACKWARD_JUMP_MS
       this.current = isShared ? this.starting.shift()! : this.starting.splice(0).at(-1)!
     } else if (id === undefined) return this.anonymous ?? this.current
     if (id === undefined || id === this.current.id || id === this.current.rejectedId) return this.current
@@ -83,13 +83,13 @@ export class Runs {
   }
 
   private identify(run: Run, id: number): void {
-    const early = this.stream.facts.get(undefined)
+    const earlyFacts = this.stream.facts.get(undefined)
     run.id = id
     this.runs.set(id, run)
-    if (early === undefined) return
+    if (earlyFacts === undefined) return
     this.stream.facts.delete(undefined)
-    const known = this.factsOf(run)
-    Object.assign(known, early, { votes: new Map([...known.votes, ...early.votes]) })
+    const runFacts = this.factsOf(run)
+    Object.assign(runFacts, earlyFacts, { votes: new Map([...runFacts.votes, ...earlyFacts.votes]) })
   }
 
   private newRun(inheritedId: number | undefined): Run {

@@ -6,7 +6,7 @@
  */
 import { instantsAt, type TimeZone } from '../support/time-zone.ts'
 import type { EventStore, Stream } from './events.ts'
-import { type Match, ownCopy, textsOf } from './evidence.ts'
+import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { isContinuation, type LogLine } from './layout.ts'
 import { LITERALS, RULES, RULES_OF_LITERAL } from './rules/index.ts'
 import { QUIET_SERVER } from './rules/routine.ts'
@@ -139,8 +139,8 @@ export class Scanner {
       const rule = RULES[precedence]!
       const result = rule.pattern?.exec(header === line ? line.text : `${header.text}\n${line.text}`)
       if (result === null || (rule.accepts !== undefined && !rule.accepts(Number(result?.groups?.value)))) continue
-      if (rule.trace?.test(textsOf(this.matchOf(precedence, line, undefined)).join('\n')) === false) continue
-      if (!isChosenByClient(line, rule.literal)) this.choose(precedence, line, result?.groups)
+      if (rule.trace?.test(recordLines(this.matchOf(precedence, line, undefined)).join('\n')) === false) continue
+      if (!isClientSupplied(line, rule.literal)) this.choose(precedence, line, result?.groups)
       return
     }
   }
@@ -166,12 +166,12 @@ export class Scanner {
     const header = window.headerOf(line, lineStart, origin.linePosition, origin.header)
     if (header.position !== origin.header?.position) {
       this.flush(origin)
-      const timed = Number.isNaN(header.line.clock)
+      const timestampedLine = Number.isNaN(header.line.clock)
         ? window.timedBefore(lineStart, line.tag, origin.linePosition - window.base)
         : header.line
-      const time = timed === undefined ? origin.time : this.timeOf(timed)
+      const time = timestampedLine === undefined ? origin.time : this.timeOf(timestampedLine)
       // A wrapper's timestamp may be truncated to seconds, and then appears to precede the previous record.
-      if (timed?.isStamped || !(time < origin.time && time > origin.time - 1000)) origin.time = time
+      if (timestampedLine?.isStamped || !(time < origin.time && time > origin.time - 1000)) origin.time = time
     }
     origin.header = header
     origin.linePosition = window.base + lineStart
@@ -179,14 +179,14 @@ export class Scanner {
   }
 
   private originOf(tag: string): Origin {
-    const known = this.origins.get(tag)
-    if (known !== undefined) return known
+    const existing = this.origins.get(tag)
+    if (existing !== undefined) return existing
     // A crash loop under systemd has a new process id for every start.
     const key = this.origins.size < MAX_ORIGINS ? tag : this.origins.size < 2 * MAX_ORIGINS ? withoutPid(tag) : ''
     let origin = this.origins.get(key)
     if (origin === undefined) {
-      const own = Buffer.from(key, 'latin1').toString('latin1')
-      const tracker = new Tracker(this.file, ownCopy(key), this.store)
+      const detachedKey = Buffer.from(key, 'latin1').toString('latin1')
+      const tracker = new Tracker(this.file, detachedCopy(key), this.store)
       origin = {
         tracker,
         linePosition: -1,
@@ -196,7 +196,7 @@ export class Scanner {
         precedence: RULES.length,
         isMarked: false,
       }
-      this.origins.set(own, origin)
+      this.origins.set(detachedKey, origin)
     }
     return origin
   }
@@ -229,7 +229,7 @@ export function withoutPid(tag: string): string {
   return tag.replace(/\[\d+\]$/, '')
 }
 
-function isChosenByClient({ text }: LogLine, literal: string): boolean {
+function isClientSupplied({ text }: LogLine, literal: string): boolean {
   if (text.startsWith(", '/")) return true
   const at = text.includes('h:') || text.includes('Invalid p') ? text.search(CLIENT_TEXT) : -1
   return at !== -1 && at < text.indexOf(literal)

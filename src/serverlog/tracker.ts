@@ -4,7 +4,7 @@ import { addressText, LOOPBACK } from './address.ts'
 import { ClientTracker } from './client-tracker.ts'
 import { Departures } from './departures.ts'
 import { type EventStore, type Facts, newEvent, type Run, type Stream } from './events.ts'
-import { type Match, ownCopy, textsOf } from './evidence.ts'
+import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { Faults } from './faults.ts'
 import { asImageError, errorAfter, hasStartupContinued } from './launch.ts'
 import { levelOf } from './record.ts'
@@ -119,7 +119,7 @@ export class Tracker {
         return
       case 'banner': {
         faults.isLaunching = true
-        if (groups?.config !== undefined) facts.config ??= ownCopy(groups.config)
+        if (groups?.config !== undefined) facts.config ??= detachedCopy(groups.config)
         const errorLine = errorAfter(match)
         if (errorLine !== undefined) faults.fail(run, errorLine, 'diagnose.start-failed')
         return
@@ -132,13 +132,13 @@ export class Tracker {
         if (run.state !== 'start') faults.enter(run, 'start', match)
         return
       case 'start':
-        facts.config = ownCopy(groups!.config!)
+        facts.config = detachedCopy(groups!.config!)
         if (run.state === undefined) faults.enter(run, 'start', match)
         return
       case 'session':
       case 'synced':
       case 'serving':
-        if (!this.runs.isAnonymous(run) && showsServing(run, match)) faults.enter(run, 'serving', match)
+        if (!this.runs.isAnonymous(run) && indicatesServing(run, match)) faults.enter(run, 'serving', match)
         return
       case 'looking':
       case 'leading':
@@ -164,18 +164,19 @@ export class Tracker {
 
   private updateFacts(run: Run, facts: Facts, groups: NonNullable<Match['groups']>): void {
     for (const key of ['version', 'dataDir', 'dataLogDir'] as const) {
-      if (groups[key] !== undefined) facts[key] = ownCopy(groups[key])
+      if (groups[key] !== undefined) facts[key] = detachedCopy(groups[key])
     }
     if (groups.version !== undefined) run.version = facts.version
     if (groups.readOnly !== undefined) run.isReadOnly = true
-    if (groups.caller !== undefined && groups.caller !== this.faults.caller) this.faults.caller = ownCopy(groups.caller)
-    if (groups.electionAddress !== undefined) facts.electionAddress = ownCopy(addressText(groups.electionAddress))
+    if (groups.caller !== undefined && groups.caller !== this.faults.caller)
+      this.faults.caller = detachedCopy(groups.caller)
+    if (groups.electionAddress !== undefined) facts.electionAddress = detachedCopy(addressText(groups.electionAddress))
     if (groups.clientPort !== undefined)
       facts.clientPorts = [...new Set([Number(groups.clientPort), ...(facts.clientPorts ?? [])])].slice(
         0,
         MAX_CLIENT_PORTS,
       )
-    if (groups.workingDirectory !== undefined) run.workingDirectory = ownCopy(groups.workingDirectory)
+    if (groups.workingDirectory !== undefined) run.workingDirectory = detachedCopy(groups.workingDirectory)
     if (run.workingDirectory !== undefined) resolvePaths(facts, run.workingDirectory)
   }
 
@@ -202,11 +203,11 @@ export class Tracker {
 /** Whether an uncaught exception has a stack trace with no ZooKeeper or JVM agent frames. */
 function isFromOtherProgram(match: Match): boolean {
   if (match.rule.literal !== 'Exception in thread') return false
-  const texts = textsOf(match)
+  const texts = recordLines(match)
   return texts.length > 1 && !texts.some((text) => /zookeeper|sun\.(?:instrument|management)/i.test(text))
 }
 
-function showsServing({ state, stateSince, isStandalone, isReadOnly, version }: Run, match: Match): boolean {
+function indicatesServing({ state, stateSince, isStandalone, isReadOnly, version }: Run, match: Match): boolean {
   const { rule, groups, time, header } = match
   if (state === 'serving') return false
   if (rule.kind === 'session') {

@@ -14,11 +14,13 @@ export function serversOf<Key>(logs: ReadonlyMap<Key, readonly LogEvent[]>): rea
   const servers: Key[][] = []
   for (const [key, log] of summaries) {
     const others = (server: readonly Key[]): readonly Summary[] => server.map((other) => summaries.get(other)!)
-    const possible = servers.filter(
+    const candidates = servers.filter(
       (server) => !others(server).some((other) => differ(log, other) || differ(other, log)),
     )
-    const copy = possible.find((server) => others(server).some((other) => log.marks.some((mark) => has(other, mark))))
-    const server = copy ?? possible[0]
+    const copy = candidates.find((server) =>
+      others(server).some((other) => log.marks.some((mark) => containsEvent(other, mark))),
+    )
+    const server = copy ?? candidates[0]
     if (server === undefined) servers.push([key])
     else server.push(key)
   }
@@ -37,9 +39,10 @@ interface Summary {
 
 function summaryOf(events: readonly LogEvent[]): Summary {
   // A second process on the same host fails to bind the first one's ports, and is not a separate server.
-  const blocked = new Set(events.filter(({ code }) => code === 'diagnose.port-in-use').map(({ run }) => run))
+  const portConflictRuns = new Set(events.filter(({ code }) => code === 'diagnose.port-in-use').map(({ run }) => run))
   const marks = events.filter(
-    ({ kind, time, run }) => (isState(kind) || kind === 'duplicate-id') && !Number.isNaN(time) && !blocked.has(run),
+    ({ kind, time, run }) =>
+      (isState(kind) || kind === 'duplicate-id') && !Number.isNaN(time) && !portConflictRuns.has(run),
   )
   return {
     marks,
@@ -54,7 +57,7 @@ function roughKey(kind: string, time: number): string {
   return `${kind} ${Math.floor((time % ZONE_STEP_MS) / 1000)}`
 }
 
-function has(log: Summary, { kind, time, run }: LogEvent): boolean {
+function containsEvent(log: Summary, { kind, time, run }: LogEvent): boolean {
   if (log.isStamped && run.stream.isStamped) return log.exact.has(`${kind} ${time % ZONE_STEP_MS}`)
   return [-1000, 0, 1000].some((shift) => log.rough.has(roughKey(kind, time + shift)))
 }
@@ -62,6 +65,6 @@ function has(log: Summary, { kind, time, run }: LogEvent): boolean {
 /** Whether `log` has events that are missing from `other`, within the time span that `other` covers. */
 function differ(log: Summary, other: Summary): boolean {
   const covered = log.marks.filter(({ time }) => other.runs.some((run) => run.firstTime < time && time < run.lastTime))
-  const missing = covered.filter((mark) => !has(other, mark))
+  const missing = covered.filter((mark) => !containsEvent(other, mark))
   return 2 * missing.length > covered.length || missing.some(({ kind }) => kind === 'duplicate-id')
 }

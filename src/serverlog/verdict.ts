@@ -2,7 +2,7 @@
 
 import type { Advice } from './advice/advice.ts'
 import { adviceFor } from './advice/index.ts'
-import { type Match, ownCopy, textsOf } from './evidence.ts'
+import { detachedCopy, type Match, recordLines } from './evidence.ts'
 import { messageOf } from './layout.ts'
 import { deepestCause, isClientText, isServerText, type Level, levelOf, shapeOf, signatureOf } from './record.ts'
 import { type ClientFault, clientFaultOf } from './rules/client.ts'
@@ -26,29 +26,31 @@ const UNLEVELLED_ERROR = /^\s*Error\b/
 const verdicts = new Map<number, Verdict>()
 
 export function verdictOf(match: Match): Verdict {
-  const texts = textsOf(match)
-  const shape = shapeOf(texts, match.precedence)
+  const lines = recordLines(match)
+  const shape = shapeOf(lines, match.precedence)
   let verdict = verdicts.get(shape)
   if (verdict === undefined) {
     if (verdicts.size === MAX_SHAPES) verdicts.clear()
-    verdicts.set(shape, (verdict = judge(texts, match)))
+    verdicts.set(shape, (verdict = classify(lines, match)))
   }
   return verdict
 }
 
-function judge(texts: readonly string[], { rule }: Match): Verdict {
-  const [header, text, cause] = [texts[0]!, texts.join('\n'), deepestCause(texts)]
+function classify(lines: readonly string[], { rule }: Match): Verdict {
+  const [header, text, cause] = [lines[0]!, lines.join('\n'), deepestCause(lines)]
   const isServer = isServerText(text)
-  const routine = routineOf(header, cause === -1 ? undefined : texts.slice(cause, cause + 3).join('\n'))
+  const routine = routineOf(header, cause === -1 ? undefined : lines.slice(cause, cause + 3).join('\n'))
   const isClient = !isServer && (rule.kind === 'client' || isClientText(text)) && routine?.writer !== 'server'
   const level = levelOf(header)
   return {
     writer: isServer ? 'server' : isClient ? 'client' : routine?.writer,
     level: cause !== -1 || (level === undefined && UNLEVELLED_ERROR.test(header)) ? 'error' : level,
-    isNotable: level !== 'debug' && (level !== 'info' || texts.length > 1),
+    isNotable: level !== 'debug' && (level !== 'info' || lines.length > 1),
     routine,
     clientFault: isClient ? clientFaultOf(text) : undefined,
     advice: adviceFor(rule.code, text),
-    signature: ownCopy(signatureOf(cause > 0 ? texts[cause]!.replace(/^\s*(?:Caused by: )?/, '') : messageOf(header))),
+    signature: detachedCopy(
+      signatureOf(cause > 0 ? lines[cause]!.replace(/^\s*(?:Caused by: )?/, '') : messageOf(header)),
+    ),
   }
 }

@@ -78,19 +78,19 @@ export class TextWindow {
 
   /**
    * Finds the first line of the record to which the line at `start` belongs. Lines of other origins are skipped. The
-   * search stops at `knownLine`, an earlier line of the same origin that belongs to the record `known`.
+   * search stops at `knownLine`, an earlier line of the same origin that belongs to the record `knownHeader`.
    */
-  headerOf(line: LogLine, start: number, knownLine: number, known: Header | undefined): Header {
+  headerOf(line: LogLine, start: number, knownLine: number, knownHeader: Header | undefined): Header {
     let header: Header = { line, position: this.base + start }
     if (!isContinuation(line)) return header
     for (let end = start - 1, count = 0; end > 0 && count < MAX_RECORD_LINES; count++) {
       const from = this.text.lastIndexOf('\n', end - 1) + 1
-      const isKnown = known !== undefined && this.base + from === knownLine
-      const above = isKnown && known.position === knownLine ? known.line : this.lineAt(from, end)
+      const isKnown = knownHeader !== undefined && this.base + from === knownLine
+      const above = isKnown && knownHeader.position === knownLine ? knownHeader.line : this.lineAt(from, end)
       end = from - 1
       if (!hasOrigin(above, line.tag)) continue
       if (startsRecord(header.line, above)) break
-      if (isKnown) return known
+      if (isKnown) return knownHeader
       header = { line: above, position: this.base + from }
       if (!isContinuation(above)) break
     }

@@ -36,10 +36,10 @@ export function durationMs(input: string): number | undefined {
 export function parseDurationMs(input: string): number {
   const ms = durationMs(input)
   if (ms !== undefined) return ms
-  throw new ZkopsError('usage', `invalid duration "${input}": ${causeOf(input.trim())}`)
+  throw new ZkopsError('usage', `invalid duration "${input}": ${invalidReason(input.trim())}`)
 }
 
-function causeOf(text: string): string {
+function invalidReason(text: string): string {
   if (/^\d+(\.\d+)?$/.test(text)) return `the unit is missing, as in ${text}ms or ${text}s`
   if (/\d\s*M\b/.test(text)) return '"M" can mean minutes or months; use m for minutes or d for days'
   return 'expected numbers with w, d, h, m, s or ms in that order, such as 5s or 1h30m'

@@ -87,7 +87,7 @@ export function systemErrorCode(error: unknown): string | undefined {
   return typeof code === 'string' ? code : undefined
 }
 
-const SYSTEM_SENTENCES: Readonly<Record<string, string>> = {
+const SYSTEM_ERROR_MESSAGES: Readonly<Record<string, string>> = {
   ENOENT: 'does not exist',
   ENOTDIR: 'is not a directory',
   EISDIR: 'is a directory',
@@ -106,10 +106,13 @@ const SYSTEM_SENTENCES: Readonly<Record<string, string>> = {
 export function fileError(error: unknown, file: string): unknown {
   const code = systemErrorCode(error)
   if (code === undefined || error instanceof ZkopsError) return error
-  const sentence = SYSTEM_SENTENCES[code]
-  if (sentence === undefined) return error
+  const description = SYSTEM_ERROR_MESSAGES[code]
+  if (description === undefined) return error
   const missing = code === 'ENOENT' || code === 'ENOTDIR'
-  return new ZkopsError(missing ? 'input.missing' : 'input.unreadable', `${file} ${sentence}`, { file, cause: error })
+  return new ZkopsError(missing ? 'input.missing' : 'input.unreadable', `${file} ${description}`, {
+    file,
+    cause: error,
+  })
 }
 
 /** The error that an operation throws when its AbortSignal fires. */

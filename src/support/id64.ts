@@ -37,7 +37,7 @@ export function hexHint(text: string): string | undefined {
  * Checks the decimal interpretation against the data. `exists` looks up an unsigned id. Throws `usage.ambiguous-id` if
  * only the hexadecimal interpretation exists, and warns if both or neither exist.
  */
-export function checkReading({ value, hexReading }: ParsedId, kind: IdKind, exists: (id: bigint) => boolean): void {
+export function checkAmbiguousId({ value, hexReading }: ParsedId, kind: IdKind, exists: (id: bigint) => boolean): void {
   if (hexReading === undefined) return
   const [hasDecimal, hasHex] = [exists(value), exists(hexReading)]
   if (hasDecimal && !hasHex) return

@@ -29,13 +29,13 @@ export function withoutInheritedDescriptors<S extends LeadingStdio, T>(
 /** Lists the descriptors without close-on-exec. The list is empty if /proc is unavailable. */
 function inheritableDescriptors(): readonly number[] {
   try {
-    return readdirSync(FDINFO_DIRECTORY).filter(staysOpen).map(Number)
+    return readdirSync(FDINFO_DIRECTORY).filter(isInheritable).map(Number)
   } catch {
     return []
   }
 }
 
-function staysOpen(number: string): boolean {
+function isInheritable(number: string): boolean {
   try {
     const flags = /^flags:\s*([0-7]+)$/m.exec(readFileSync(`${FDINFO_DIRECTORY}/${number}`, 'utf8'))?.[1]
     return flags !== undefined && (Number.parseInt(flags, 8) & CLOSED_ON_EXEC) === 0

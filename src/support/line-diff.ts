@@ -18,10 +18,10 @@ export function lineDiff(before: readonly string[], after: readonly string[]): D
   const left = before.slice(start, before.length - end)
   const right = after.slice(start, after.length - end)
   const changes = diffArrays(left, right, { maxEditLength: MAX_EDITS })
-  if (changes === undefined) return [...signed('-', left), ...signed('+', right)]
-  return changes.flatMap(({ added, removed, value }) => (added || removed ? signed(added ? '+' : '-', value) : []))
+  if (changes === undefined) return [...withSign('-', left), ...withSign('+', right)]
+  return changes.flatMap(({ added, removed, value }) => (added || removed ? withSign(added ? '+' : '-', value) : []))
 }
 
-function signed(sign: '-' | '+', lines: readonly string[]): DiffLine[] {
+function withSign(sign: '-' | '+', lines: readonly string[]): DiffLine[] {
   return lines.map((text) => ({ sign, text }))
 }

@@ -21,9 +21,9 @@ export async function withLock<T>(
   waitMs = Number.POSITIVE_INFINITY,
 ): Promise<T | 'busy'> {
   const self = ownerName(processIdentity(process.pid)!)
-  const until = clock.now() + waitMs
+  const deadline = clock.now() + waitMs
   while (!(await takeLock(lock, self))) {
-    if (clock.now() >= until) return 'busy'
+    if (clock.now() >= deadline) return 'busy'
     await clock.sleep(RETRY_MS)
   }
   try {
@@ -41,10 +41,10 @@ async function release(lock: string, owner: string): Promise<void> {
   await rm(releasedPath, { recursive: true, force: true })
 }
 
-function ownerRuns(owner: string): boolean {
+function isOwnerRunning(owner: string): boolean {
   const pid = Number(owner.split('-')[0])
-  const runs = processIdentity(pid)
-  return runs === undefined ? isHidden(pid) : ownerName(runs) === owner
+  const identity = processIdentity(pid)
+  return identity === undefined ? isHidden(pid) : ownerName(identity) === owner
 }
 
 /** The processes of other users may be invisible (the hidepid option of /proc). */
@@ -64,11 +64,11 @@ function ownerName({ pid, startedAt }: ProcessIdentity): string {
 /** Removes the leftovers of processes that were killed while acquiring the lock. */
 async function sweep(lock: string): Promise<void> {
   const prefix = `${basename(lock)}.`
-  const left = (await readdir(dirname(lock))).filter(
-    (name) => name.startsWith(prefix) && !ownerRuns(name.slice(prefix.length)),
+  const leftovers = (await readdir(dirname(lock))).filter(
+    (name) => name.startsWith(prefix) && !isOwnerRunning(name.slice(prefix.length)),
   )
   // Leftovers of another user cannot be removed, so errors are ignored.
-  for (const name of left) await rm(join(dirname(lock), name), { recursive: true, force: true }).catch(() => {})
+  for (const name of leftovers) await rm(join(dirname(lock), name), { recursive: true, force: true }).catch(() => {})
 }
 
 async function takeLock(lock: string, owner: string): Promise<boolean> {
@@ -83,7 +83,7 @@ async function takeLock(lock: string, owner: string): Promise<boolean> {
   }
   // Remove only an empty owner directory, because the lock may be a symbolic link that another user created.
   const holder = (await readdir(lock).catch(() => [])).find((name) => /^\d+-\w+$/.test(name))
-  if (holder === undefined || ownerRuns(holder)) return false
+  if (holder === undefined || isOwnerRunning(holder)) return false
   const isFree = await rmdir(join(lock, holder)).then(
     () => true,
     (error) => moveStaleLock(lock, holder, error),

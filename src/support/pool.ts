@@ -1,5 +1,5 @@
 /** Maps items with at most `concurrency` concurrent calls of `work`, and keeps their order. Stops at the first failure. */
-export async function pooled<T, R>(
+export async function mapConcurrent<T, R>(
   items: readonly T[],
   concurrency: number,
   work: (item: T, index: number) => Promise<R>,

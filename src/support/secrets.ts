@@ -7,7 +7,7 @@
 
 const PASSWORD = 'pass(?:word|wd|phrase)s?|secret|api[._-]?key'
 /** In application data, these can mean something else: a token may be a position or a lock. */
-const SHORT = 'token|_pwd|(?:(?<![a-z])|ssh)pass(?![a-z])'
+const AMBIGUOUS_WORDS = 'token|_pwd|(?:(?<![a-z])|ssh)pass(?![a-z])'
 /** In a command, these may be followed by a file name instead of a secret. */
 const KEY_MATERIAL = [
   'pwd|credentials?|jaas[._-]?config',
@@ -17,9 +17,9 @@ const KEY_MATERIAL = [
 const SETTINGS = 'superDigest|(?:access|license)[._-]?key|(?:store|key)pass|bind[._-]?pw'
 
 /** The words that indicate a password reliably enough to refuse a command. */
-export const PASSWORD_WORD = `(?:${PASSWORD}|${SHORT})`
+export const PASSWORD_WORD = `(?:${PASSWORD}|${AMBIGUOUS_WORDS})`
 
-export const SECRET_WORD = `(?:${PASSWORD}|${SHORT}|${KEY_MATERIAL}|${SETTINGS})`
+export const SECRET_WORD = `(?:${PASSWORD}|${AMBIGUOUS_WORDS}|${KEY_MATERIAL}|${SETTINGS})`
 
 /** A name with a secret word anywhere in it, unless it names a file, a switch or a Java class. */
 export const SUSPECT_NAME = String.raw`${SECRET_WORD}(?![\w.-]{0,40}(?:path|file|enabled|\.java|Exception)\b)[\w.-]{0,40}`

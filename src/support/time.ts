@@ -72,7 +72,7 @@ export function isoTime(timeMs: number): string {
 }
 
 function timestamp(input: string, fields: Fields, defaultZone: TimeZone | undefined): ParsedTime {
-  const clockMs = clockReading(input, fields)
+  const clockMs = wallClockMs(input, fields)
   const zone = zoneIn(input, fields, defaultZone)
   const isDate = fields.hour === undefined
   if (zone === undefined) {
@@ -106,7 +106,7 @@ function zoneIn(input: string, fields: Fields, defaultZone: TimeZone | undefined
 }
 
 /** Converts the date and time fields to milliseconds, as if they were UTC. */
-function clockReading(input: string, fields: Fields): number {
+function wallClockMs(input: string, fields: Fields): number {
   const number = (name: string): number => Number(fields[name] ?? 0)
   const month = /^\d/.test(fields.month!) ? number('month') - 1 : MONTHS.indexOf(fields.month!.toLowerCase())
   const date = new Date(0)

@@ -30,7 +30,7 @@ export const FRESH_DIGEST = 1_371_985_504n
  * Tests causes 1 to 3 for a tree that should have the signed digest `expected`, and adjusts the tree if one matches.
  * `before` is the zxid before the transaction that carries the digest.
  */
-export function explain(kernel: TreeKernel, expected: bigint, before: bigint): MismatchCause | undefined {
+export function explainMismatch(kernel: TreeKernel, expected: bigint, before: bigint): MismatchCause | undefined {
   if (adoptCharset(kernel, expected)) return 'charset'
   const wanted = BigInt.asUintN(64, expected)
   const dead = [...kernel.deadEphemerals().values()].flat()
@@ -41,7 +41,7 @@ export function explain(kernel: TreeKernel, expected: bigint, before: bigint): M
   ]
   for (const [cause, rows] of cleanups) {
     if (rows.length === 0) continue
-    if (BigInt.asUintN(64, kernel.digest() + change(kernel, rows, before)) !== wanted) continue
+    if (BigInt.asUintN(64, kernel.digest() + digestDelta(kernel, rows, before)) !== wanted) continue
     for (const row of rows) kernel.deleteRow(row, before)
     return cause
   }
@@ -52,9 +52,9 @@ export function explain(kernel: TreeKernel, expected: bigint, before: bigint): M
 export function adoptCharset(kernel: TreeKernel, expected: bigint): boolean {
   if (kernel.counts().notAscii === 0) return false
   const others = (Object.keys(CHARSET) as Charset[]).filter((charset) => charset !== kernel.charset())
-  const fitting = others.find((charset) => kernel.digestIn(charset, false) === expected)
-  if (fitting === undefined) return false
-  kernel.digestIn(fitting, true)
+  const matchingCharset = others.find((charset) => kernel.digestIn(charset, false) === expected)
+  if (matchingCharset === undefined) return false
+  kernel.digestIn(matchingCharset, true)
   return true
 }
 
@@ -64,7 +64,7 @@ function isTtl(owner: bigint): boolean {
 }
 
 /** The change in the tree digest if these rows are deleted at `zxid`. */
-function change(kernel: TreeKernel, rows: readonly number[], zxid: bigint): bigint {
+function digestDelta(kernel: TreeKernel, rows: readonly number[], zxid: bigint): bigint {
   let sum = 0n
   const parents = new Set<number>()
   for (const row of rows) {

@@ -71,7 +71,7 @@ export async function loadSnapshot(
   let adler = 1
   const view = () => new DataView(kernel.log.bytes().buffer)
   const currentOffset = () => window.base + window.head
-  const need = async (bytes: number): Promise<void> => {
+  const ensureBuffered = async (bytes: number): Promise<void> => {
     while (window.fill - window.head < bytes) {
       if (!(await window.more())) throw new FormatError('short', 'the snapshot is truncated', window.base + window.fill)
     }
@@ -81,20 +81,20 @@ export async function loadSnapshot(
     adler = kernel.log.adler32(window.head, bytes, adler)
     window.head += bytes
   }
-  const take = async <T>(bytes: number, get: (view: DataView, at: number) => T): Promise<T> => {
-    await need(bytes)
+  const readValue = async <T>(bytes: number, get: (view: DataView, at: number) => T): Promise<T> => {
+    await ensureBuffered(bytes)
     const value = get(view(), window.head)
     advance(bytes)
     return value
   }
-  const int = () => take(4, (view, at) => view.getInt32(at))
-  const long = () => take(8, (view, at) => view.getBigInt64(at))
+  const int = () => readValue(4, (view, at) => view.getInt32(at))
+  const long = () => readValue(8, (view, at) => view.getBigInt64(at))
 
   const verifyChecksum = async (): Promise<void> => {
     const expected = BigInt(adler)
     const at = currentOffset()
     if ((await long()) !== expected) throw new FormatError('value', 'a snapshot checksum does not match', at)
-    if ((await int()) !== 1 || (await take(1, (view, at) => view.getUint8(at))) !== 0x2f) {
+    if ((await int()) !== 1 || (await readValue(1, (view, at) => view.getUint8(at))) !== 0x2f) {
       throw new FormatError('value', 'a snapshot checksum is not followed by "/"', at)
     }
   }
@@ -107,7 +107,7 @@ export async function loadSnapshot(
   for (let sessions = await int(); sessions > 0; sessions--) kernel.addSession(await long(), await int())
   for (let aclCount = await int(); aclCount > 0; aclCount--) {
     const id = await long()
-    const bytes = await aclListBytes(limit, need, view, window)
+    const bytes = await aclListBytes(limit, ensureBuffered, view, window)
     kernel.addAcl(id, window.head, bytes)
     advance(bytes)
   }
@@ -120,7 +120,7 @@ export async function loadSnapshot(
     if (stop === LOAD.needMore)
       throw new FormatError('short', 'the snapshot ends inside its znodes', window.base + window.fill)
     if (stop === LOAD.badLength)
-      throw new FormatError('length', badLength(view().getInt32(window.head)), currentOffset())
+      throw new FormatError('length', badLengthMessage(view().getInt32(window.head)), currentOffset())
     throw new FormatError(
       'value',
       stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path',
@@ -158,7 +158,7 @@ export async function loadSnapshot(
 }
 
 /** A length above the limit is either damage or a znode from servers with a higher limit. */
-function badLength(bytes: number): string {
+function badLengthMessage(bytes: number): string {
   if (bytes < 0) return `a znode has an unreasonable length (${bytes})`
   return `a znode has ${bytes} bytes, more than this jute.maxbuffer allows; if the servers use a larger limit, pass --jute-maxbuffer ${bytes}`
 }
@@ -166,25 +166,25 @@ function badLength(bytes: number): string {
 /** Returns the size of the ACL at the window's head. Like the server, it rejects a null ACL. */
 async function aclListBytes(
   limit: number,
-  need: (bytes: number) => Promise<void>,
+  ensureBuffered: (bytes: number) => Promise<void>,
   view: () => DataView,
   window: Window,
 ): Promise<number> {
-  await need(4)
+  await ensureBuffered(4)
   const count = view().getInt32(window.head)
   if (count === -1) throw new FormatError('value', 'an ACL is missing', window.base + window.head)
   let size = 4
   for (let i = 0; i < count; i++) {
     size += 4
     for (let text = 0; text < 2; text++) {
-      await need(size + 4)
+      await ensureBuffered(size + 4)
       const length = view().getInt32(window.head + size)
       if (length < -1 || length > limit) {
         throw new FormatError('length', 'an ACL has an unreasonable length', window.base + window.head + size)
       }
       size += 4 + Math.max(0, length)
     }
-    await need(size)
+    await ensureBuffered(size)
   }
   return size
 }
@@ -221,7 +221,7 @@ export function loadFresh(tree: Tree, hasConfig = (tree.rules & RULE.containers)
 }
 
 /** Converts a tree that began with loadFresh to that of a server before 3.5, which has no /zookeeper/config. */
-export function withoutConfig({ kernel }: Tree): void {
+export function removeConfigZnode({ kernel }: Tree): void {
   const config = kernel.find(Buffer.from('/zookeeper/config'))
   const { containers, ttls } = kernel.counts()
   if (config !== 0 && kernel.stat(config).mzxid === 0n && containers + ttls === 0) kernel.deleteRow(config, 0n)

@@ -10,7 +10,7 @@ const HEAP_BYTES_PER_WATCH = 100
 
 export const SYNC_ASSUMPTIONS = '1 Gbit/s between members, 80 MB/s to disk, 300,000 znodes/s; plus a 50% margin'
 /** The safety factor for the estimated sync time. */
-export const SYNC_RESERVE = 1.5
+export const SYNC_SAFETY_FACTOR = 1.5
 /** The share of the heap available to the tree and watches. Requests, caches, sessions and garbage use the rest. */
 export const HEAP_SHARE = 0.65
 

@@ -10,7 +10,7 @@
 import { decodeTxn } from '../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
 import { type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
-import { adoptCharset, explain, type MismatchCause } from './digest.ts'
+import { adoptCharset, explainMismatch, type MismatchCause } from './digest.ts'
 import { type Ignored, REPLAY } from './kernel/tree-kernel.ts'
 import type { SnapshotDigest } from './load.ts'
 import type { Tree } from './tree.ts'
@@ -92,7 +92,7 @@ export function startReplay(tree: Tree, zxid: bigint, digest: SnapshotDigest | n
   let failures = 0
   let everMatched = isComparedAtStart && !mismatchesAtStart
 
-  const suspect = (at: bigint, highestBefore: bigint, undigested: number): MismatchCause | null => {
+  const suspectedCause = (at: bigint, highestBefore: bigint, undigested: number): MismatchCause | null => {
     if (at <= highestBefore) return 'repeated-record'
     if (everMatched) return null
     if (undigested > 0) return 'undigested-history'
@@ -113,12 +113,12 @@ export function startReplay(tree: Tree, zxid: bigint, digest: SnapshotDigest | n
         const compared = kernel.state().compared
         next = kernel.replay(next, end, batch.base, source)
         const state = kernel.state()
-        const now = refreshViews(batch)
+        const currentBatch = refreshViews(batch)
         // The digests before the one that stopped the call matched, unless a run of mismatches is still open.
-        const before = state.compared - compared - (state.stop === REPLAY.done ? 0 : 1)
-        if (before > 0 && pending === null) everMatched = true
+        const matchedCount = state.compared - compared - (state.stop === REPLAY.done ? 0 : 1)
+        if (matchedCount > 0 && pending === null) everMatched = true
         if (state.stop === REPLAY.done) continue
-        const at = zxidAt(now, next - 1)
+        const at = zxidAt(currentBatch, next - 1)
         if (state.stop === REPLAY.recovered) {
           everMatched = true
           if (pending?.suspected) explained.push({ cause: pending.suspected, zxid: pending.zxid })
@@ -127,7 +127,7 @@ export function startReplay(tree: Tree, zxid: bigint, digest: SnapshotDigest | n
           continue
         }
         const actual = kernel.digest()
-        const cause = failures < MAX_FAILURES ? explain(kernel, state.expected, state.highestBefore) : undefined
+        const cause = failures < MAX_FAILURES ? explainMismatch(kernel, state.expected, state.highestBefore) : undefined
         if (cause !== undefined) {
           kernel.setMatching()
           everMatched = true
@@ -137,13 +137,13 @@ export function startReplay(tree: Tree, zxid: bigint, digest: SnapshotDigest | n
         failures++
         pending = {
           zxid: at,
-          path: pathAt(now, next - 1),
+          path: pathAt(currentBatch, next - 1),
           source,
-          offset: batch.base + now.table[2 * (next - 1)]!,
+          offset: batch.base + currentBatch.table[2 * (next - 1)]!,
           expected: state.expected,
           actual,
           matchesAgainAt: null,
-          suspected: suspect(at, state.highestBefore, state.undigested),
+          suspected: suspectedCause(at, state.highestBefore, state.undigested),
         }
       }
     },

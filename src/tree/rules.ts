@@ -50,22 +50,22 @@ export const RULE = {
   ownListIds: 1024,
 } as const
 
-const EVERYTHING = Object.values(RULE).reduce((sum, bit) => sum | bit, 0) & ~RULE.closeByFlag
+const ALL_RULES = Object.values(RULE).reduce((sum, bit) => sum | bit, 0) & ~RULE.closeByFlag
 
 /**
  * The rules that reproduce the tree of running servers: the newest, plus the zkops-only ones. existsByPath is left
  * out, because it loses a child whose parent was deleted and recreated within the range of a fuzzy snapshot: the child
  * stays in the path map, but is in no child set.
  */
-export const FAITHFUL_RULES = EVERYTHING & ~RULE.existsByPath
+export const FAITHFUL_RULES = ALL_RULES & ~RULE.existsByPath
 
 /** The rules of a release `x.y.z`. */
 export function rulesOf(version: string): number {
   const [, minor = 0, patch = 0] = version.split('.').map(Number)
   const since = (...releases: readonly (readonly [minor: number, patch: number])[]): boolean => {
     // `releases` has the first release with the rule in each release line. Later release lines always have it.
-    const same = releases.find(([line]) => line === minor)
-    return same === undefined ? minor > releases.at(-1)![0] : patch >= same[1]
+    const firstInLine = releases.find(([line]) => line === minor)
+    return firstInLine === undefined ? minor > releases.at(-1)![0] : patch >= firstInLine[1]
   }
   const bit = (rule: number, ...releases: readonly (readonly [minor: number, patch: number])[]): number =>
     since(...releases) ? rule : 0

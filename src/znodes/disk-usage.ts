@@ -2,7 +2,7 @@
 import { textOf } from '../formats/txnlog/filter.ts'
 import type { Count } from '../support/json-types.ts'
 import { levelsOf, type SubtreeSizes } from './sizes.ts'
-import { required, type TreeSource } from './source.ts'
+import { requireFound, type TreeSource } from './source.ts'
 
 export interface Usage {
   readonly path: string
@@ -54,11 +54,11 @@ export const TOP = 10
 /** Throws the errors of `required`. */
 export async function diskUsage(source: TreeSource, options: DiskUsageOptions): Promise<DiskUsage> {
   const usage = await lazyDiskUsage(source, options)
-  return { ...usage, ...expanded(usage) }
+  return { ...usage, ...materialize(usage) }
 }
 
-function expanded(usage: LazyUsage): Usage {
-  return { ...usage, children: Array.from(usage.children, expanded) }
+function materialize(usage: LazyUsage): Usage {
+  return { ...usage, children: Array.from(usage.children, materialize) }
 }
 
 /** For results without `top`, which may list every znode. Throws the errors of `required`. */
@@ -66,8 +66,8 @@ export async function lazyDiskUsage(
   source: TreeSource,
   { path, depth, top }: DiskUsageOptions,
 ): Promise<LazyDiskUsage> {
-  const sizes = required(source, path, await source.sizes(path))
-  const largest = highest(sizes, top ?? TOP, sizes.dataBytes)
+  const sizes = requireFound(source, path, await source.sizes(path))
+  const largest = topZnodes(sizes, top ?? TOP, sizes.dataBytes)
   return {
     ...usageAt(sizes, sizes.root, depth, top ?? Number.POSITIVE_INFINITY),
     levels: [...levelsOf(sizes)].map(({ from, to }, depth) => {
@@ -86,20 +86,20 @@ function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number
   const { nodes, dataBytes } = sizes.totals()
   const children: number[] = []
   for (let i = firsts[number]!; depth > 0 && i < firsts[number + 1]!; i++) children.push(i)
-  const heavy = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
-  const left = heavy.splice(top)
+  const largestChildren = children.sort((a, b) => dataBytes[b]! - dataBytes[a]! || nodes[b]! - nodes[a]! || a - b)
+  const omittedChildren = largestChildren.splice(top)
   function* listed(): Generator<LazyUsage> {
-    for (const child of heavy) yield usageAt(sizes, child, depth - 1, top)
+    for (const child of largestChildren) yield usageAt(sizes, child, depth - 1, top)
   }
   return {
     path: sizes.path(number),
     nodes: nodes[number]!,
     dataBytes: dataBytes[number]!,
-    children: heavy.length === 0 ? [] : { [Symbol.iterator]: listed },
+    children: largestChildren.length === 0 ? [] : { [Symbol.iterator]: listed },
     omitted: {
-      children: left.length,
-      nodes: left.reduce((sum, child) => sum + nodes[child]!, 0),
-      dataBytes: left.reduce((sum, child) => sum + dataBytes[child]!, 0),
+      children: omittedChildren.length,
+      nodes: omittedChildren.reduce((sum, child) => sum + nodes[child]!, 0),
+      dataBytes: omittedChildren.reduce((sum, child) => sum + dataBytes[child]!, 0),
     },
   }
 }
@@ -107,8 +107,8 @@ function usageAt(sizes: SubtreeSizes, number: number, depth: number, top: number
 /** The znodes of the subtree that have the most children. */
 export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
   const { firsts } = sizes
-  const best = highest(sizes, top, (i) => firsts[i + 1]! - firsts[i]!)
-  return best.map(({ number: i, value }) => {
+  const topParents = topZnodes(sizes, top, (i) => firsts[i + 1]! - firsts[i]!)
+  return topParents.map(({ number: i, value }) => {
     let listBytes = 4
     for (let child = firsts[i]!; child < firsts[i + 1]!; child++) {
       listBytes += 4 + Buffer.byteLength(textOf(sizes.name(child)))
@@ -118,8 +118,8 @@ export function widestParents(sizes: SubtreeSizes, top: number): WideParent[] {
 }
 
 /** The `top` znodes of the subtree by a positive `measure`, highest first. Ties keep the earlier znode. */
-function highest(sizes: SubtreeSizes, top: number, measure: (number: number) => number) {
-  const found = best<{ readonly number: number; readonly value: number }>(top)
+function topZnodes(sizes: SubtreeSizes, top: number, measure: (number: number) => number) {
+  const found = topEntries<{ readonly number: number; readonly value: number }>(top)
   for (const { from, to } of levelsOf(sizes)) {
     for (let i = from; i < to; i++) {
       const value = measure(i)
@@ -130,7 +130,7 @@ function highest(sizes: SubtreeSizes, top: number, measure: (number: number) => 
 }
 
 /** Collects the `limit` entries with the highest positive values. Ties keep the earlier entry. */
-export function best<T>(limit: number) {
+export function topEntries<T>(limit: number) {
   const found: { readonly value: number; readonly entry: T }[] = []
   let minValue = 0
   return {

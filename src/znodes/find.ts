@@ -7,9 +7,9 @@ import { aclPattern } from '../formats/snapshot/filter.ts'
 import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/owner.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { checkReading } from '../support/id64.ts'
+import { checkAmbiguousId } from '../support/id64.ts'
 import { pathGlob } from '../support/path-glob.ts'
-import { required, type Scan, type TreeSource, type Znode } from './source.ts'
+import { requireFound, type Scan, type TreeSource, type Znode } from './source.ts'
 
 export type { NodeKind }
 export const KINDS = NODE_KINDS
@@ -45,18 +45,18 @@ export async function* findZnodes(source: TreeSource, criteria: FindCriteria): A
 
 /** Like `findZnodes`, without the cost of a promise per match. A live search ends as soon as it reaches the limit. */
 export async function* findInBatches(source: TreeSource, criteria: FindCriteria): AsyncGenerator<readonly Znode[]> {
-  const matches = criteria.data === undefined ? undefined : expression(criteria.data)
+  const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
   const scan = source.scan(criteria.below, { acl: criteria.acl !== undefined })
-  let left = criteria.limit ?? Number.POSITIVE_INFINITY
+  let remaining = criteria.limit ?? Number.POSITIVE_INFINITY
   for await (const { nodes, sorted } of candidates(source, scan, criteria)) {
-    const found = matches === undefined ? nodes : await withValue(scan, nodes, matches)
-    const ordered = sorted && matches === undefined ? found : byPath(scan, found)
-    const count = Math.min(left, ordered.length)
+    const found = matches === undefined ? nodes : await filterByValue(scan, nodes, matches)
+    const ordered = sorted && matches === undefined ? found : sortByPath(scan, found)
+    const count = Math.min(remaining, ordered.length)
     for (let from = 0; from < count; from += BATCH_VALUES) {
       yield ordered.slice(from, Math.min(count, from + BATCH_VALUES)).map((node) => scan.znode(node))
     }
-    left -= count
-    if (left === 0) return
+    remaining -= count
+    if (remaining === 0) return
   }
 }
 
@@ -74,14 +74,14 @@ async function* candidates(source: TreeSource, scan: Scan, criteria: FindCriteri
     if (!exists) throw source.error(below, 'missing')
     return
   }
-  const nodes = required(source, below, await scan.select(test))
+  const nodes = requireFound(source, below, await scan.select(test))
   if (owner !== undefined) {
-    checkReading({ value: owner, hexReading }, 'session id', (id) => scan.hasOwner(BigInt.asIntN(64, id)))
+    checkAmbiguousId({ value: owner, hexReading }, 'session id', (id) => scan.hasOwner(BigInt.asIntN(64, id)))
   }
   yield { nodes, sorted: false }
 }
 
-function byPath(scan: Scan, nodes: readonly unknown[]): readonly unknown[] {
+function sortByPath(scan: Scan, nodes: readonly unknown[]): readonly unknown[] {
   return nodes
     .map((node) => ({ node, path: scan.path(node) }))
     .sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0))
@@ -98,16 +98,16 @@ export function cheapTest<Handle>(
   const kinds = criteria.kind === undefined ? undefined : new Set(criteria.kind)
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
   const glob = criteria.path === undefined ? undefined : pathGlob(criteria.path)
-  const lists = criteria.acl === undefined ? undefined : cachedAclMatcher(source, criteria.acl)
-  const timed = olderThan !== undefined || newerThan !== undefined
+  const matchesAcl = criteria.acl === undefined ? undefined : cachedAclMatcher(source, criteria.acl)
+  const hasTimeFilter = olderThan !== undefined || newerThan !== undefined
   return (node) => {
     if (wantedOwner !== undefined && scan.owner(node) !== wantedOwner) return false
     if (kinds !== undefined && !kinds.has(nodeKind(scan.owner(node)))) return false
     const length = minBytes === undefined && maxBytes === undefined ? 0 : scan.dataBytes(node)
     if (minBytes !== undefined && length < minBytes) return false
     if (maxBytes !== undefined && length > maxBytes) return false
-    if (lists !== undefined && !lists(scan.aclRef(node))) return false
-    if (timed) {
+    if (matchesAcl !== undefined && !matchesAcl(scan.aclRef(node))) return false
+    if (hasTimeFilter) {
       const mtime = Number(scan.mtime(node))
       if (olderThan !== undefined && mtime > olderThan.getTime()) return false
       if (newerThan !== undefined && mtime < newerThan.getTime()) return false
@@ -119,15 +119,15 @@ export function cheapTest<Handle>(
 /** Caches the result for each ACL, because many znodes share few ACLs. */
 function cachedAclMatcher({ acls }: Pick<TreeSource, 'acls'>, pattern: string): (ref: bigint) => boolean {
   const passes = aclPattern(pattern)
-  const known = new Map<bigint, boolean>()
+  const cache = new Map<bigint, boolean>()
   return (ref) => {
-    let result = known.get(ref)
-    if (result === undefined) known.set(ref, (result = passes(acls.list(ref))))
+    let result = cache.get(ref)
+    if (result === undefined) cache.set(ref, (result = passes(acls.list(ref))))
     return result
   }
 }
 
-async function withValue(scan: Scan, nodes: readonly unknown[], matches: Matcher): Promise<readonly unknown[]> {
+async function filterByValue(scan: Scan, nodes: readonly unknown[], matches: Matcher): Promise<readonly unknown[]> {
   const found: unknown[] = []
   let batch: { readonly node: unknown; readonly text: string }[] = []
   let units = 0
@@ -153,7 +153,7 @@ async function withValue(scan: Scan, nodes: readonly unknown[], matches: Matcher
 type Matcher = (texts: readonly string[], path: (index: number) => string) => readonly boolean[]
 
 /** Compiles a regular expression with a time limit against backtracking. Timeouts are costly, so one covers a batch. */
-export function expression(source: string): Matcher {
+export function compileMatcher(source: string): Matcher {
   let pattern: RegExp
   try {
     pattern = new RegExp(source, 'su')

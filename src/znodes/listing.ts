@@ -1,7 +1,7 @@
 import { textOf } from '../formats/txnlog/filter.ts'
 import { packedZnodes } from './packed-znodes.ts'
 import { childrenOf, type SubtreeSizes } from './sizes.ts'
-import { type AclOption, isAbsent, required, type TreeSource, type Znode } from './source.ts'
+import { type AclOption, isAbsent, requireFound, type TreeSource, type Znode } from './source.ts'
 
 export interface Listing<Children extends Iterable<Znode> = readonly Znode[]> {
   readonly path: string
@@ -11,7 +11,7 @@ export interface Listing<Children extends Iterable<Znode> = readonly Znode[]> {
 
 /** One znode with its ACL. Throws the errors of `required`. */
 export async function znodeAt(source: TreeSource, path: string): Promise<Znode> {
-  return required(source, path, await source.stat(path, { acl: true }))
+  return requireFound(source, path, await source.stat(path, { acl: true }))
 }
 
 /** The readable children of a znode. Throws the errors of `required`. */
@@ -39,7 +39,7 @@ async function eachChild(
   visit: (child: Znode) => void,
 ): Promise<void> {
   for await (const { depth, znode } of source.walk(path, { ...options, depth: 1 })) {
-    if (depth === 0) required(source, path, znode)
+    if (depth === 0) requireFound(source, path, znode)
     else if (!isAbsent(znode)) visit(znode)
   }
 }
@@ -66,7 +66,7 @@ export interface TreeOptions {
 
 /** A znode and its descendants. Throws the errors of `required`. */
 export async function treeBelow(source: TreeSource, { path, depth, limit }: TreeOptions): Promise<TreeBranch> {
-  const sizes = required(source, path, await source.sizes(path))
+  const sizes = requireFound(source, path, await source.sizes(path))
   return branchAt(sizes, sizes.root, depth, limit)
 }
 
@@ -74,13 +74,16 @@ export async function treeBelow(source: TreeSource, { path, depth, limit }: Tree
 function branchAt(sizes: SubtreeSizes, number: number, depth: number, limit: number): TreeBranch {
   const { nodes, dataBytes } = sizes.totals()
   const all = depth === 0 ? [] : childrenOf(sizes, number)
-  const left = all.slice(limit)
+  const omittedChildren = all.slice(limit)
   return {
     path: sizes.path(number),
     name: textOf(sizes.name(number)) || '/',
     nodes: nodes[number]!,
     dataBytes: dataBytes[number]!,
     children: all.slice(0, limit).map((child) => branchAt(sizes, child, depth - 1, limit)),
-    omitted: { children: left.length, nodes: left.reduce((sum, child) => sum + nodes[child]!, 0) },
+    omitted: {
+      children: omittedChildren.length,
+      nodes: omittedChildren.reduce((sum, child) => sum + nodes[child]!, 0),
+    },
   }
 }

@@ -125,7 +125,7 @@ export function znodeOf(path: string, stat: Stat, dataBytes: number | null, chil
 }
 
 /** Clients see twice the number of creates minus the number of children as cversion. */
-export function createsOf({ stat, children }: Znode): number {
+export function childCreateCount({ stat, children }: Znode): number {
   return Math.floor(((stat.cversion + children) >>> 0) / 2)
 }
 
@@ -134,7 +134,7 @@ export function isAbsent(result: unknown): result is Absent {
 }
 
 /** Returns the result of a read of `path`. Throws `input.no-znode` or `input.not-readable` if there is none. */
-export function required<T>(source: TreeSource, path: string, result: T | Absent): T {
+export function requireFound<T>(source: TreeSource, path: string, result: T | Absent): T {
   if (isAbsent(result)) throw source.error(path, result)
   return result
 }

@@ -2,7 +2,7 @@ import { decodePayload } from '../formats/payload/decode.ts'
 import { publicFields, secretIn } from '../formats/payload/secrets.ts'
 import type { Decoded } from '../formats/payload/types.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { required, type TreeSource } from './source.ts'
+import { requireFound, type TreeSource } from './source.ts'
 
 export interface ValueAt {
   readonly path: string
@@ -18,7 +18,7 @@ export interface ValueAt {
 
 /** The value of a znode. Throws the errors of `required`, and `input.*` if its file cannot be read. */
 export async function valueAt(source: TreeSource, path: string, decode: boolean): Promise<ValueAt> {
-  const bytes = required(source, path, await source.data(path))
+  const bytes = requireFound(source, path, await source.data(path))
   const serverPath = Buffer.from(source.serverPath(path))
   const decoded = decode ? decodePayload(serverPath, bytes) : undefined
   return { path, bytes, decoded, secret: secretIn(serverPath, bytes) }

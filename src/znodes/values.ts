@@ -12,7 +12,7 @@ export async function readValue(
   if (location.length < 0) return null
   const file = sources[location.source]!
   if (location.length === 0) return new Uint8Array()
-  if (file === '-' || (await compressed(file))) {
+  if (file === '-' || (await isCompressed(file))) {
     let found: Uint8Array | null = null
     for await (const { bytes } of readValues(sources, [location], signal)) found = bytes
     return found
@@ -22,7 +22,7 @@ export async function readValue(
   try {
     for (let at = 0; at < value.length; ) {
       const count = await reader.read(value.subarray(at))
-      if (count === 0) throw changed(file, location.offset + at)
+      if (count === 0) throw fileChangedError(file, location.offset + at)
       at += count
     }
   } finally {
@@ -31,7 +31,7 @@ export async function readValue(
   return value
 }
 
-async function compressed(file: string): Promise<boolean> {
+async function isCompressed(file: string): Promise<boolean> {
   const source = await openSource(file)
   await source.close()
   return source.compression !== 'none'
@@ -82,7 +82,7 @@ export async function* readValues(
   }
 }
 
-function changed(file: string, offset: number): ZkopsError {
+function fileChangedError(file: string, offset: number): ZkopsError {
   return new ZkopsError(
     'input.changed',
     `cannot read byte ${offset} of ${file}: the file was truncated while being read`,

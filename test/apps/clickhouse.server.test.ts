@@ -1,7 +1,7 @@
 /* The live reading of ClickHouse tables, on a synthetic layout in a real server. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { NO_SESSIONS } from '../../src/apps/application.ts'
-import { findKind, skippedFor } from '../../src/apps/detect.ts'
+import { findKind, skipRuleFor } from '../../src/apps/detect.ts'
 import { createReport } from '../../src/apps/report.ts'
 import { surveyTree } from '../../src/apps/survey.ts'
 import { type Session, withSession } from '../../src/net/client/session.ts'
@@ -66,7 +66,7 @@ test('the walk skips the bulk of a table, and a concurrent insert is not reporte
   withClient(async (session) => {
     await createAll(session, table('/busy'))
     const source = liveTree({ session, real: (path) => path, findings: [] }, noProgress)
-    const survey = await surveyTree(source, '/busy', skippedFor('clickhouse'))
+    const survey = await surveyTree(source, '/busy', skipRuleFor('clickhouse'))
     if (survey === 'missing') throw new Error('the table is missing')
     expect(survey.root.child('blocks')).toMatchObject({ znode: null, childCount: 0, unreadable: false })
     expect([...survey.root.child('log')!.children()].map(({ znode }) => znode)).toEqual([null, null, null])

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { keysOf, readKeys } from '../../src/cli/terminal/keys.ts'
-import { changes } from '../../src/cli/terminal/screen.ts'
+import { decodeKeys, readKeys } from '../../src/cli/terminal/keys.ts'
+import { frameDiff } from '../../src/cli/terminal/screen.ts'
 
 test.each([
   ['q', ['q']],
@@ -17,7 +17,7 @@ test.each([
   ['é€😀', ['é', '€', '😀']],
   ['\x1b[\x1b[A', ['escape', '[', 'up']],
 ])('decodes the keys in %j', (text, keys) => {
-  expect(keysOf(text)).toEqual(keys)
+  expect(decodeKeys(text)).toEqual(keys)
 })
 
 function twice<T>(one: T): readonly T[] {
@@ -44,5 +44,5 @@ test.each<[string, readonly string[], readonly string[], string]>([
   ['fewer lines', ['a', 'b', 'c'], ['a'], '\x1b[2;1H\x1b[K\x1b[3;1H\x1b[K'],
   ['more lines', ['a'], ['a', 'b'], '\x1b[2;1Hb\x1b[K'],
 ])('drawing %s writes only the changed lines', (_what, before, after, text) => {
-  expect(changes(before, after)).toBe(text)
+  expect(frameDiff(before, after)).toBe(text)
 })

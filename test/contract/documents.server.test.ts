@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import type { MarkedToken } from 'marked'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
-import { known, markdownTokens } from '../../src/render/markdown/tokens.ts'
+import { contentTokens, markdownTokens } from '../../src/render/markdown/tokens.ts'
 import { ROOT, run } from '../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
 import { exampleStage, freshStage } from '../helpers/example-stage.ts'
@@ -130,7 +130,7 @@ function commandBlocks(blocks: readonly MarkedToken[]): { lines: readonly string
       if (name !== undefined) marks = { ...marks, [name]: value! }
       return []
     }
-    if (block.type === 'list') return block.items.flatMap((item) => commandBlocks(known(item.tokens)))
+    if (block.type === 'list') return block.items.flatMap((item) => commandBlocks(contentTokens(item.tokens)))
     if (block.type !== 'code') return []
     const found = { lines: commandsOf(block.text.split('\n')), marks }
     marks = {}

@@ -11,7 +11,7 @@ import { formatConfig } from '../../src/config/format.ts'
 import { readYaml } from '../../src/config/inventory/yaml.ts'
 import { parseProperties } from '../../src/config/java/properties.ts'
 import { parseJvmEnv } from '../../src/config/jvm-env.ts'
-import { shownLines } from '../../src/config/shown-lines.ts'
+import { redactConfigLines } from '../../src/config/shown-lines.ts'
 import { runningServer } from '../../src/datadir/running-server.ts'
 import { parseAuditLine } from '../../src/formats/audit/line.ts'
 import { parseJson } from '../../src/formats/payload/json.ts'
@@ -57,7 +57,7 @@ test('hides secrets in displayed lines, including very long ones', () => {
     ['tickTime=2000', 'tickTime=2000'],
     [`password${' '.repeat(100_000)}`, `password${' '.repeat(100_000)}`],
   ] as const
-  expect(shownLines(lines.map(([line]) => line))).toEqual(lines.map(([, shown]) => shown))
+  expect(redactConfigLines(lines.map(([line]) => line))).toEqual(lines.map(([, shown]) => shown))
 })
 
 test('parses an inventory with 40,000 fields', { tags: ['slow'] }, () => {

@@ -5,8 +5,8 @@ import type { MemberResponse, ObservedMember } from '../../src/net/observe/model
 import { judge } from '../../src/operations/health/judge.ts'
 import { chosenRules, limitsFrom } from '../../src/operations/health/limits.ts'
 import { healthView } from '../../src/operations/health/view.ts'
-import { inOrder } from '../../src/operations/roll/gates.ts'
-import { notCounted } from '../../src/operations/roll/view.ts'
+import { inRestartOrder } from '../../src/operations/roll/gates.ts'
+import { syncCountMismatch } from '../../src/operations/roll/view.ts'
 import { rollView } from '../helpers/roll-view.ts'
 
 /** Server 1 leads, those of `down` do not answer. */
@@ -73,7 +73,7 @@ test('an observer is counted by the leader or by its observer master', () => {
       4: { observer_master_id: 3 },
       5: { observer_master_id: 1 },
     }
-    return notCounted(rollView({ states: 'FFLOO', observers: [4, 5], metrics }))
+    return syncCountMismatch(rollView({ states: 'FFLOO', observers: [4, 5], metrics }))
   }
   expect(counted({ synced_observers: 1 })).toBeUndefined()
   expect(counted({})).toBeUndefined()
@@ -82,7 +82,7 @@ test('an observer is counted by the leader or by its observer master', () => {
 
 test('a member that every quorum needs is restarted after the leader', () => {
   const { members } = rollView({ states: 'FFL', more: ['group.1=1:2:3', 'weight.1=3'] })
-  expect(inOrder(members).map(({ id }) => id)).toEqual([2, 3, 1])
+  expect(inRestartOrder(members).map(({ id }) => id)).toEqual([2, 3, 1])
 })
 
 test('a zone that is a group may fail if the other groups form a quorum', () => {

@@ -21,7 +21,7 @@ import { lastEntries, parseProperties } from '../../src/config/java/properties.t
 import { javaTrim } from '../../src/config/java/values.ts'
 import { parseJvmEnv } from '../../src/config/jvm-env.ts'
 import { releaseOf } from '../../src/config/release.ts'
-import { shownLines } from '../../src/config/shown-lines.ts'
+import { redactConfigLines } from '../../src/config/shown-lines.ts'
 import { verdictInMemory } from '../../src/config/verdict/memory-view.ts'
 import { readHealthState } from '../../src/ensemble/state/state.ts'
 import { parseAuditLine } from '../../src/formats/audit/line.ts'
@@ -251,7 +251,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
       ),
     read(input) {
       const properties = parseProperties(input)
-      shownLines(text(input).split('\n'))
+      redactConfigLines(text(input).split('\n'))
       parseJvmEnv('java.env', text(input))
       const files = {
         path: 'zoo.cfg',

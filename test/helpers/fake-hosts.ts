@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { vi } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { configKind, wantedFiles } from '../../src/operations/roll/config.ts'
+import { configBuilder, configKind } from '../../src/operations/roll/config.ts'
 import { prepareRoll } from '../../src/operations/roll/prepare.ts'
 import type { RollKindOf, RollOptions } from '../../src/operations/roll/work.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { FakeEnsemble } from './fake-ensemble.ts'
 
-export const setting = (...set: string[]): RollKindOf => configKind(wantedFiles({ path: undefined, set }), () => {})
+export const setting = (...set: string[]): RollKindOf => configKind(configBuilder({ path: undefined, set }), () => {})
 
 const kubectl = (dir: string): string => `#!/bin/sh
 [ "$1" = exec ] || exit 2

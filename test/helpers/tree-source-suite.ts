@@ -5,7 +5,7 @@ import type { AclList } from '../../src/formats/txnlog/types.ts'
 import { diskUsage } from '../../src/znodes/disk-usage.ts'
 import { type FindCriteria, findZnodes } from '../../src/znodes/find.ts'
 import { listChildren, treeBelow, znodeAt } from '../../src/znodes/listing.ts'
-import { createsOf, required, type TreeSource, type WalkOptions } from '../../src/znodes/source.ts'
+import { childCreateCount, requireFound, type TreeSource, type WalkOptions } from '../../src/znodes/source.ts'
 
 /** More children than a live walk requests at once. */
 const WIDE = Array.from({ length: 250 }, (_, i) => `/s/wide/n${String(i).padStart(3, '0')}`)
@@ -46,11 +46,11 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
     expect(await source.children('/s/é')).toEqual([])
     expect(await source.children('/')).toContain('s')
     for (const [path, data] of SAMPLE) {
-      expect(Buffer.from(required(source, path, await source.data(path))!).toString()).toBe(data)
+      expect(Buffer.from(requireFound(source, path, await source.data(path))!).toString()).toBe(data)
       expect(await source.stat(path)).toMatchObject({ path, dataBytes: data.length })
     }
-    expect(aclText(required(source, '/s', await source.acl('/s')))).toBe('world:anyone:31')
-    expect(aclText(required(source, READ_ONLY, await source.acl(READ_ONLY)))).toBe('world:anyone:1')
+    expect(aclText(requireFound(source, '/s', await source.acl('/s')))).toBe('world:anyone:31')
+    expect(aclText(requireFound(source, READ_ONLY, await source.acl(READ_ONLY)))).toBe('world:anyone:1')
     expect(aclText(source.acls.list((await znodeAt(source, READ_ONLY)).aclRef))).toBe('world:anyone:1')
   })
 
@@ -75,7 +75,7 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
   })
 
   check('numbers the shape of a subtree level by level', async (source) => {
-    const shape = required(source, '/s', await source.shape('/s', () => false))
+    const shape = requireFound(source, '/s', await source.shape('/s', () => false))
     const below = (number: number): string[] => {
       const paths = [shape.path(number)]
       for (let child = shape.firsts[number]!; child < shape.firsts[number + 1]!; child++) {
@@ -86,7 +86,7 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
     }
     expect(below(shape.root).sort()).toEqual(SAMPLE.map(([path]) => path).sort())
     expect(shape.znode(shape.root)).toMatchObject({ dataBytes: 3, children: 4 })
-    expect(shape.creates(shape.root)).toBe(createsOf(shape.znode(shape.root)!))
+    expect(shape.creates(shape.root)).toBe(childCreateCount(shape.znode(shape.root)!))
     expect(await source.shape('/s/none', () => false)).toBe('missing')
   })
 
@@ -113,7 +113,7 @@ export function treeSourceSuite(withSource: (work: (source: TreeSource) => Promi
   check('walks with ACLs', async (source) => {
     for (const depth of [0, 1]) {
       const [visit] = await collect(source.walk(READ_ONLY, { depth, acl: true }))
-      expect(aclText(source.acls.list(required(source, READ_ONLY, visit!.znode).aclRef))).toBe('world:anyone:1')
+      expect(aclText(source.acls.list(requireFound(source, READ_ONLY, visit!.znode).aclRef))).toBe('world:anyone:1')
     }
   })
 

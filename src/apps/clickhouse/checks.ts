@@ -2,21 +2,21 @@
 import { spanText } from '../../support/duration.ts'
 import { plural } from '../../support/plural.ts'
 import { shell, sql } from '../quote.ts'
-import { firstOf, type Report } from '../report.ts'
+import { abbreviateList, type Report } from '../report.ts'
 import { MAX_DELAY_MS, MAX_LAG, MAX_MERGE_MS, MAX_QUEUE_SIZE, MUTATION_STALL_MS } from './limits.ts'
 import type { Replica, ReplicaFacts } from './replica.ts'
 import type { TableFacts } from './table.ts'
 import { entriesText } from './text.ts'
 
 type Table = TableFacts['table']
-type Add = Report['add']
+type AddFinding = Report['add']
 
 /** Returns the number of warnings and errors. */
 export function checkTable(facts: TableFacts, report: Report): number {
   const { table, replicas, drop, isCleanupOverdue } = facts
   const { path, missing } = table
   let problems = 0
-  const add: Add = (code, severity, message, details) => {
+  const add: AddFinding = (code, severity, message, details) => {
     if (severity !== 'info') problems++
     report.add(code, severity, message, { path, ...details })
   }
@@ -57,7 +57,7 @@ function label({ name, address }: Replica): string {
   return address === null ? name : `${name} (${address})`
 }
 
-function reportReadOnly({ table, replicas }: TableFacts, add: Add): void {
+function reportReadOnly({ table, replicas }: TableFacts, add: AddFinding): void {
   const { path } = table
   const [{ replica, neverActive }] = replicas as [ReplicaFacts]
   const evidence = { replicas: replicas.length, active: table.activeReplicas }
@@ -67,7 +67,7 @@ function reportReadOnly({ table, replicas }: TableFacts, add: Add): void {
     : undefined
   if (replicas.length > 1) {
     const state = recovery === undefined ? 'inactive or lost' : 'lost'
-    const message = `table ${path} is read-only or down: all replicas are ${state}: ${firstOf(table.replicas.map(label))}`
+    const message = `table ${path} is read-only or down: all replicas are ${state}: ${abbreviateList(table.replicas.map(label))}`
     add('clickhouse.read-only', 'error', message, { evidence, remedy: recovery })
     return
   }
@@ -79,7 +79,7 @@ function reportReadOnly({ table, replicas }: TableFacts, add: Add): void {
   add('clickhouse.read-only', 'error', message, { evidence: { ...evidence, replica: replica.name }, remedy })
 }
 
-function reportHalfDropped(table: Table, replica: Replica, add: Add): void {
+function reportHalfDropped(table: Table, replica: Replica, add: AddFinding): void {
   const { name, missing, active } = replica
   const blocks = missing.includes('host') || missing.includes('log_pointer')
   const effect = blocks ? `, which stops the cleanup of the log (${entriesText(table.logEntries ?? 0)})` : ''
@@ -96,7 +96,7 @@ function lagText({ logHeldBy, logEntries }: Table, { name, lag }: Replica): stri
   return `${entriesText(lag!)} behind${holds}`
 }
 
-function checkInactive(table: Table, { replica, neverActive }: ReplicaFacts, add: Add): void {
+function checkInactive(table: Table, { replica, neverActive }: ReplicaFacts, add: AddFinding): void {
   const { name, active, lost, lag, queueSize } = replica
   if (active === null && !lost) return
   const subject = `replica ${label(replica)} of table ${table.path}`
@@ -117,7 +117,7 @@ function checkInactive(table: Table, { replica, neverActive }: ReplicaFacts, add
   add(lost ? 'clickhouse.replica-lost' : 'clickhouse.replica-inactive', 'warning', message, { evidence, remedy })
 }
 
-function checkBacklog(table: Table, { replica, entries }: ReplicaFacts, add: Add): void {
+function checkBacklog(table: Table, { replica, entries }: ReplicaFacts, add: AddFinding): void {
   const { name, lag, lagMs, queueSize, queueAgeMs } = replica
   if ((lag ?? 0) > MAX_LAG || (lagMs ?? 0) > MAX_DELAY_MS) {
     const message = `replica ${name} of table ${table.path} is ${lagText(table, replica)}`
@@ -131,7 +131,7 @@ function checkBacklog(table: Table, { replica, entries }: ReplicaFacts, add: Add
   add('clickhouse.queue-backlog', 'warning', message, { evidence: { replica: name, queueSize, queueAgeMs } })
 }
 
-function checkCounters({ path, countersBehind }: Table, add: Add): void {
+function checkCounters({ path, countersBehind }: Table, add: AddFinding): void {
   const [first] = countersBehind
   if (first === undefined) return
   const { znode, next, highest } = first
@@ -139,19 +139,19 @@ function checkCounters({ path, countersBehind }: Table, add: Add): void {
     ? `its parts use block ${highest}: new inserts can be acknowledged and discarded`
     : `entry ${highest} is in use: replicas skip new entries`
   const others = countersBehind.slice(1).map((counter) => counter.znode)
-  const more = others.length === 0 ? '' : `; also behind: ${firstOf(others)}`
+  const more = others.length === 0 ? '' : `; also behind: ${abbreviateList(others)}`
   const message = `the counter ${znode} of table ${path} is at ${next}, but ${effect}${more}`
   add('clickhouse.counter-behind', 'error', message, { evidence: { ...first, counters: countersBehind.length } })
 }
 
-function checkMutations({ table, replicas, logTail }: TableFacts, add: Add): void {
+function checkMutations({ table, replicas, logTail }: TableFacts, add: AddFinding): void {
   const { path, unfinishedMutations, mutationAgeMs: ageMs } = table
   const [oldest] = unfinishedMutations
   if (oldest === undefined) return
   const later = unfinishedMutations.length - 1
   const age = ageMs === null ? '' : ` after ${spanText(ageMs)}`
   const more = later === 0 ? '' : ` (and ${plural(later, 'later one')})`
-  const message = `mutation ${oldest.id} of table ${path} is unfinished on ${firstOf(oldest.replicas)}${age}${more}`
+  const message = `mutation ${oldest.id} of table ${path} is unfinished on ${abbreviateList(oldest.replicas)}${age}${more}`
   const evidence = { mutation: oldest.id, unfinished: later + 1, ageMs }
   // An inactive replica has its own finding. If a queue is too long, only its oldest entries were read.
   const isStalled = ({ replica, entries }: ReplicaFacts): boolean =>

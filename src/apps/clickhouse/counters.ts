@@ -1,6 +1,6 @@
 /* Finds sequence counters that would reuse a number. Copying a tree by recreating its znodes resets the counters. */
 import type { Count } from '../../support/json-types.ts'
-import { createsOf } from '../../znodes/source.ts'
+import { childCreateCount } from '../../znodes/source.ts'
 import type { Context } from '../application.ts'
 import { compareText, type TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
@@ -17,7 +17,7 @@ export interface CounterBehind {
   readonly highest: Count
 }
 
-export interface Numbered {
+export interface UsedNumbers {
   readonly replicas: readonly ReplicaFacts[]
   readonly log: readonly number[]
   readonly mutations: readonly number[]
@@ -27,11 +27,18 @@ const PATCH_PREFIX = /^patch-[0-9a-f]{32}-/
 const KEEPER = '/keeper/api_version'
 
 /** Finds the counters that are not above the highest number in use in the survey, and maps each to that number. */
-export function suspectCounters(nodes: TableNodes, numbered: Numbered, report: Report): ReadonlyMap<string, number> {
-  const suspects = suspectBlocks(nodes.block_numbers, numbered, report)
+export function suspectCounters(
+  nodes: TableNodes,
+  usedNumbers: UsedNumbers,
+  report: Report,
+): ReadonlyMap<string, number> {
+  const suspects = suspectBlocks(nodes.block_numbers, usedNumbers, report)
   // A replica's log pointer remains after the entries that it has read are deleted.
-  const read = numbered.replicas.map(({ replica }) => (replica.logPointer ?? 0) - 1)
-  const used = { log: Math.max(numbered.log.at(-1) ?? -1, ...read), mutations: numbered.mutations.at(-1) ?? -1 }
+  const lastReadEntries = usedNumbers.replicas.map(({ replica }) => (replica.logPointer ?? 0) - 1)
+  const used = {
+    log: Math.max(usedNumbers.log.at(-1) ?? -1, ...lastReadEntries),
+    mutations: usedNumbers.mutations.at(-1) ?? -1,
+  }
   for (const name of ['log', 'mutations'] as const) {
     const [directory, highest] = [nodes[name], used[name]]
     if (directory === undefined) continue
@@ -58,7 +65,7 @@ export async function confirmCounters(
       context.report.unreadable(root.below(znode))
       continue
     }
-    const next = found === 'missing' ? 0 : createsOf(found)
+    const next = found === 'missing' ? 0 : childCreateCount(found)
     if (next > highest) continue
     // Keeper's converter preserves ZooKeeper's stored cversion, so the real counter can be twice the reported value.
     if (isKeeper && 2 * next + 1 > highest && next > 0) undecided.push(znode)
@@ -72,14 +79,14 @@ export async function confirmCounters(
   return behind
 }
 
-function suspectBlocks(counters: TreeNode | undefined, numbered: Numbered, report: Report): Map<string, number> {
+function suspectBlocks(counters: TreeNode | undefined, usedNumbers: UsedNumbers, report: Report): Map<string, number> {
   const suspects = new Map<string, number>()
   if (counters === undefined || counters.unreadable) return suspects
   const byName = new Map<string, TreeNode>()
   counters.eachChildName((name, at) => byName.set(ascii(name, name.length), counters.childAt(at)))
   const isPartition = (id: string): boolean => byName.has(id)
   const partsOf = (replicas: readonly ReplicaFacts[]): TreeNode[] => replicas.flatMap(({ parts }) => parts ?? [])
-  const directories = partsOf(filterOrAll(numbered.replicas, ({ replica }) => replica.lost !== true))
+  const directories = partsOf(filterOrAll(usedNumbers.replicas, ({ replica }) => replica.lost !== true))
   const { partitions, invalid } = summarizeParts(directories, isPartition)
   if (invalid !== null) {
     const part = directories.map((directory) => directory.child(invalid)).find((node) => node !== undefined)
@@ -91,7 +98,7 @@ function suspectBlocks(counters: TreeNode | undefined, numbered: Numbered, repor
     const counter = byName.get(id)
     if (counter === undefined) {
       // A stopped replica still lists the parts of a partition that has since been removed (DROP and FORGET PARTITION).
-      const running = filterOrAll(numbered.replicas, ({ replica }) => replica.active === true)
+      const running = filterOrAll(usedNumbers.replicas, ({ replica }) => replica.active === true)
       current ??= summarizeParts(partsOf(running), isPartition).partitions
       if (!current.has(id)) return
     } else if ((counter.creates ?? Number.POSITIVE_INFINITY) > highest) return
@@ -102,7 +109,7 @@ function suspectBlocks(counters: TreeNode | undefined, numbered: Numbered, repor
     const base = id.replace(PATCH_PREFIX, '')
     check(isPartition(id) ? id : base, block)
     // An attached part can keep the mutation version of another table, which matters only if this one has mutations.
-    if (numbered.mutations.length > 0) check(base, mutation)
+    if (usedNumbers.mutations.length > 0) check(base, mutation)
   }
   return suspects
 }

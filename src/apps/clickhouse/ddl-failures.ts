@@ -23,12 +23,12 @@ export async function noteFailures(queue: TreeNode, tasks: readonly TreeNode[], 
     results[index]!.code = errorCodeIn(bytesOf(value))
   })
   const failures = results.filter(({ code }) => code !== 0)
-  for (const [id, own] of groupBy(failures, ({ node }) => node.name)) {
-    const { task, code } = own.at(-1)!
+  for (const [id, hostFailures] of groupBy(failures, ({ node }) => node.name)) {
+    const { task, code } = hostFailures.at(-1)!
     const host = hostPort(parseHostId(id))
-    const earlier = own.length === 1 ? '' : `, as did ${plural(own.length - 1, 'earlier task')}`
+    const earlier = hostFailures.length === 1 ? '' : `, as did ${plural(hostFailures.length - 1, 'earlier task')}`
     const message = `ON CLUSTER task ${task} in ${queue.path} failed on ${host} with code ${code}${earlier}`
-    const evidence = { task, host, code, tasks: own.length }
+    const evidence = { task, host, code, tasks: hostFailures.length }
     context.report.add('clickhouse.ddl-failed', 'info', message, { path: queue.path, evidence })
   }
 }

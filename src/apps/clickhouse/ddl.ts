@@ -53,11 +53,11 @@ export async function readDdlQueue(
     const registration = queue.sibling('replicas')?.child(id)
     if (registration !== undefined && !registration.unreadable) return !isHeld(registration.child('active'))
     servers ??= readServers(tables, context)
-    const same = (await servers).filter(({ address }) => isSameServer(address, parseHostId(id)))
-    return same.length > 0 && same.every(({ active }) => !active)
+    const matchingServers = (await servers).filter(({ address }) => isSameServer(address, parseHostId(id)))
+    return matchingServers.length > 0 && matchingServers.every(({ active }) => !active)
   }
-  const hosts = [...groupBy(waits, ({ id }) => id)].map(([id, own]) =>
-    checkHost({ queue, nodes, id, tasks: own.map(({ task }) => task), isDown }, context),
+  const hosts = [...groupBy(waits, ({ id }) => id)].map(([id, hostWaits]) =>
+    checkHost({ queue, nodes, id, tasks: hostWaits.map(({ task }) => task), isDown }, context),
   )
   return {
     kind: 'ddl-queue',

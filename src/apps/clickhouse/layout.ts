@@ -7,7 +7,7 @@ import type { Survey } from '../survey.ts'
 
 /** Every release creates these in one transaction. */
 export const TABLE_CHILDREN = ['metadata', 'columns', 'log', 'blocks', 'block_numbers', 'replicas'] as const
-const FURTHER_CHILDREN = [
+const OPTIONAL_CHILDREN = [
   'nonincrement_block_numbers',
   'leader_election',
   'mutations',
@@ -21,7 +21,7 @@ const MIN_CHILDREN = 5
 /** These children do not count towards `MIN_CHILDREN`. */
 const STATE_CHILDREN = ['quorum', 'lost_part_count'] as const
 
-const pickTable = childPicker([...TABLE_CHILDREN, ...FURTHER_CHILDREN, ...STATE_CHILDREN])
+const pickTable = childPicker([...TABLE_CHILDREN, ...OPTIONAL_CHILDREN, ...STATE_CHILDREN])
 export const pickReplica = childPicker([
   'is_active',
   'host',
@@ -89,7 +89,7 @@ const BOOKKEEPING = [
 ]
 
 export const uncoveredInTable = uncoveredIn({
-  ...covered([...TABLE_CHILDREN, ...FURTHER_CHILDREN, ...STATE_CHILDREN, ...BOOKKEEPING].join(' ')),
+  ...covered([...TABLE_CHILDREN, ...OPTIONAL_CHILDREN, ...STATE_CHILDREN, ...BOOKKEEPING].join(' ')),
   quorum: covered('status last_part'),
   zero_copy_s3: {},
   zero_copy_hdfs: {},
@@ -100,20 +100,20 @@ export const uncoveredInDatabase = uncoveredIn(
 )
 
 /** These are checked only for existence. */
-const ONLY_LISTED = /\/(zero_copy_\w+\/shared\/[^/]+|quorum\/(last_part|(parallel|failed_parts)\/[^/]+))$/
-const ONLY_COUNTED = /\/(log\/(log|query)-|mutations\/|replicas\/[^/]+\/queue\/queue-)\d{10}$/
+const EXISTENCE_ONLY = /\/(zero_copy_\w+\/shared\/[^/]+|quorum\/(last_part|(parallel|failed_parts)\/[^/]+))$/
+const COUNT_ONLY = /\/(log\/(log|query)-|mutations\/|replicas\/[^/]+\/queue\/queue-)\d{10}$/
 const PART = /\/replicas\/[^/]+\/parts\/[^/]+_\d+_\d+$/
 
 /**
  * Most of the tree is parts, log entries and block hashes. The hashes are not listed, and only the names of the others
  * are read. The siblings distinguish a table's `blocks` znode from a table of that name.
  */
-export function skipped(path: string, siblings: readonly string[]): Skipped | undefined {
-  if (ONLY_COUNTED.test(path) || PART.test(path)) return 'stat'
+export function skipModeFor(path: string, siblings: readonly string[]): Skipped | undefined {
+  if (COUNT_ONLY.test(path) || PART.test(path)) return 'stat'
   const name = baseName(path)
   if (BOOKKEEPING.includes(name) && siblings.includes('block_numbers') && siblings.includes('replicas')) return 'stat'
   if (name === 'metadata' && siblings.includes('max_log_ptr')) return 'stat'
-  if (ONLY_LISTED.test(path)) return 'stat'
+  if (EXISTENCE_ONLY.test(path)) return 'stat'
   const isInReplica = baseName(parentPath(parentPath(path))) === 'replicas' && siblings.includes('log_pointer')
   if (isInReplica) return name === 'is_active' || name === 'queue' || name === 'parts' ? false : 'stat'
   return undefined

@@ -9,7 +9,7 @@ import {
   findDdlQueues,
   hasActiveReplica,
   isHeld,
-  skipped,
+  skipModeFor,
   type TableLayout,
   uncoveredInDatabase,
   uncoveredInTable,
@@ -22,7 +22,7 @@ type Found = Inspectable<ClickHouseEntry>
 
 export const clickhouse: Module<ClickHouseEntry> = {
   ownsRecipes: true,
-  skips: skipped,
+  skips: skipModeFor,
   find(survey) {
     const tables = survey.clickhouseTables
     const read = tableReader(tables)

@@ -8,7 +8,7 @@
  */
 import { hasPrefix, type TreeNode } from '../node.ts'
 
-export interface PartitionUse {
+export interface PartitionUsage {
   /** The highest block number; -1 if there is none. */
   block: number
   /** The highest mutation version, which is a block number too; -1 if there is none. */
@@ -16,7 +16,7 @@ export interface PartitionUse {
 }
 
 export interface PartSummary {
-  readonly partitions: ReadonlyMap<string, PartitionUse>
+  readonly partitions: ReadonlyMap<string, PartitionUsage>
   /** The first name that is not a valid part name. */
   readonly invalid: string | null
 }
@@ -28,21 +28,21 @@ const HASH_MASK = 0xffffff
 
 /** `isPartition` disambiguates the rare names that are valid in both forms. */
 export function summarizeParts(directories: readonly TreeNode[], isPartition: (id: string) => boolean): PartSummary {
-  const partitions = new Map<string, PartitionUse>()
+  const partitions = new Map<string, PartitionUsage>()
   const fields = new Array<number>(MAX_FIELDS).fill(0)
   let invalid: string | null = null
   // A lookup by hash avoids allocating a string for each part.
-  const recent = new Map<number, readonly [string, PartitionUse]>()
-  const useOf = (name: Uint8Array, length: number): PartitionUse => {
+  const recent = new Map<number, readonly [string, PartitionUsage]>()
+  const usageOf = (name: Uint8Array, length: number): PartitionUsage => {
     let hash = 0
     for (let i = 0; i < length; i++) hash = (hash * 31 + name[i]!) & HASH_MASK
     const cached = recent.get(hash)
     if (cached?.[0].length === length && hasPrefix(name, cached[0])) return cached[1]
     const id = ascii(name, length)
-    const use = partitions.get(id) ?? { block: -1, mutation: -1 }
-    partitions.set(id, use)
-    recent.set(hash, [id, use])
-    return use
+    const usage = partitions.get(id) ?? { block: -1, mutation: -1 }
+    partitions.set(id, usage)
+    recent.set(hash, [id, usage])
+    return usage
   }
   const visit = (name: Uint8Array): void => {
     let end = 0
@@ -54,9 +54,9 @@ export function summarizeParts(directories: readonly TreeNode[], isPartition: (i
       invalid ??= Buffer.from(name).toString()
       return
     }
-    const use = useOf(name, isOld ? MONTH_DIGITS : end)
-    use.block = Math.max(use.block, fields[first + 1]!)
-    if (count - first === 4) use.mutation = Math.max(use.mutation, fields[first + 3]!)
+    const usage = usageOf(name, isOld ? MONTH_DIGITS : end)
+    usage.block = Math.max(usage.block, fields[first + 1]!)
+    if (count - first === 4) usage.mutation = Math.max(usage.mutation, fields[first + 3]!)
   }
   for (const directory of directories) directory.eachChildName(visit)
   return { partitions, invalid }

@@ -4,7 +4,7 @@ import { plural } from '../../support/plural.ts'
 import { ageOf, type Context, parseValue, readParsed } from '../application.ts'
 import { childPicker, type TreeNode } from '../node.ts'
 import { shell } from '../quote.ts'
-import { firstOf } from '../report.ts'
+import { abbreviateList } from '../report.ts'
 import { POINTER, QUORUM_PART, VERSION } from './formats.ts'
 import type { TableLayout } from './layout.ts'
 import { QUORUM_TIMEOUT_MS } from './limits.ts'
@@ -40,8 +40,8 @@ async function checkQuorum(
 ): Promise<boolean> {
   const part = await readParsed(context, status.path, QUORUM_PART)
   // On a live server, the value may belong to a later insert, whose part was not listed.
-  const now = await context.stat(status.path)
-  if (!part || typeof now === 'string' || now.stat.czxid !== status.znode?.stat.czxid) return false
+  const currentZnode = await context.stat(status.path)
+  if (!part || typeof currentZnode === 'string' || currentZnode.stat.czxid !== status.znode?.stat.czxid) return false
   const { ageMs } = ageOf(status, context)
   const isKnown = replicas.every(({ replica }) => replica.parts !== null)
   const holders = replicas.filter(({ parts }) => parts?.has(part)).map(({ replica }) => replica.name)
@@ -72,18 +72,18 @@ async function checkVersions(
     if (hasBacklog(facts) || facts.replica.lag === null || facts.queue === undefined) return false
     // On a live server, the replica may have queued or applied the ALTER during the reads.
     const queue = await context.stat(facts.queue.path)
-    const own = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
-    return typeof queue !== 'string' && queue.children === 0 && own === facts.metadataVersion
+    const replicaVersion = await readParsed(context, facts.queue.parent!.below('metadata_version'), VERSION)
+    return typeof queue !== 'string' && queue.children === 0 && replicaVersion === facts.metadataVersion
   }
   const verdicts = await Promise.all(differing.map(isStuck))
-  const now = await context.stat(metadata.path)
-  if (typeof now === 'string' || now.stat.version !== version) return false
+  const currentZnode = await context.stat(metadata.path)
+  if (typeof currentZnode === 'string' || currentZnode.stat.version !== version) return false
   const stuck = differing.filter((_, index) => verdicts[index])
-  const named = stuck.length > 0 ? stuck : differing
-  const list = firstOf(named.map(({ replica, metadataVersion }) => `${replica.name} has ${metadataVersion}`))
+  const reported = stuck.length > 0 ? stuck : differing
+  const list = abbreviateList(reported.map(({ replica, metadataVersion }) => `${replica.name} has ${metadataVersion}`))
   const effect = stuck.length > 0 ? 'rejects ALTER' : 'may still be applying an ALTER'
   const message = `table ${path} ${effect}: its metadata has version ${version}, but replica ${list}`
-  const details = { path, evidence: { version, replica: named[0]!.replica.name } }
+  const details = { path, evidence: { version, replica: reported[0]!.replica.name } }
   context.report.add('clickhouse.metadata-version', stuck.length > 0 ? 'warning' : 'info', message, details)
   return stuck.length > 0
 }

@@ -88,16 +88,21 @@ export function replicaAt(node: TreeNode, hasMutations: boolean): ReplicaLayout 
 }
 
 /** The age fields of the result are null until `withAges` fills them in. */
-export function parseReplica(layout: ReplicaLayout, read: readonly Value[], logs: Logs, report: Report): ReplicaFacts {
+export function parseReplica(
+  layout: ReplicaLayout,
+  rawValues: readonly Value[],
+  logs: Logs,
+  report: Report,
+): ReplicaFacts {
   const { node, children, paths } = layout
   const { is_active: marker, queue, parts } = children
   const active = node.unreadable ? null : isHeld(marker)
-  const logPointer = parseValue(report, paths[0]!, read[0]!, POINTER) ?? null
-  const lost = parseValue(report, paths[1]!, read[1]!, FLAG)
-  const finished = logs.mutations.length > 0 ? parseValue(report, paths[2]!, read[2]!, MUTATION_POINTER) : null
+  const logPointer = parseValue(report, paths[0]!, rawValues[0]!, POINTER) ?? null
+  const lost = parseValue(report, paths[1]!, rawValues[1]!, FLAG)
+  const finished = logs.mutations.length > 0 ? parseValue(report, paths[2]!, rawValues[2]!, MUTATION_POINTER) : null
   const at = logs.mutations.length > 0 ? 3 : 2
-  const metadataVersion = (children.metadata_version && parseValue(report, paths[at]!, read[at]!, VERSION)) ?? null
-  const host = active === false ? bytesOf(read.at(-1)) : null
+  const metadataVersion = (children.metadata_version && parseValue(report, paths[at]!, rawValues[at]!, VERSION)) ?? null
+  const host = active === false ? bytesOf(rawValues.at(-1)) : null
   const address = addressIn(host)
   const missing: string[] = active === null ? [] : REQUIRED.filter((name) => children[name] === undefined)
   if (children.metadata_version !== undefined && children.metadata === undefined) missing.push('metadata')
@@ -152,10 +157,10 @@ async function hasOldMutation({ root, mutations }: Logs, pointer: number | null,
 /** Entries of a queue or of the log. Deleted entries are omitted. */
 export async function readEntries(paths: readonly string[], context: Context): Promise<readonly QueueEntry[]> {
   const ages = Promise.all(paths.map((path) => ageAt(path, context)))
-  const [read, ageMs] = await Promise.all([context.values.all(paths), ages])
+  const [rawValues, ageMs] = await Promise.all([context.values.all(paths), ages])
   return paths.flatMap((path, i) => {
     const name = path.slice(path.lastIndexOf('/') + 1)
-    const bytes = bytesOf(read[i])
+    const bytes = bytesOf(rawValues[i])
     return bytes === null ? [] : [{ name, ageMs: ageMs[i] ?? 0, operation: longOperationIn(bytes) }]
   })
 }

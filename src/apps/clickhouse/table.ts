@@ -106,7 +106,7 @@ function partsOf(nodes: TableNodes): TableParts {
 async function readTable({ root, nodes }: TableLayout, read: readonly Value[], context: Context): Promise<Table> {
   const { mutations, layouts, leaderPaths } = partsOf(nodes)
   const leader = leaderPaths.length === 0 ? null : bytesOf(read[0])
-  const log = isListed(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
+  const log = isReadable(nodes.log) ? sequenceNumbers(nodes.log, 'log-') : null
   const logs = { root, log, mutations }
   let at = leaderPaths.length
   let facts = layouts.map((one) => parseReplica(one, read.slice(at, (at += one.paths.length)), logs, context.report))
@@ -114,14 +114,14 @@ async function readTable({ root, nodes }: TableLayout, read: readonly Value[], c
   const replicas = facts.map(({ replica }) => replica)
   const unfinished = unfinishedMutations(mutations, facts)
   const suspects = suspectCounters(nodes, { log: log ?? [], mutations, replicas: facts }, context.report)
-  const isCounted = isListed(nodes.replicas) && replicas.every(({ active }) => active !== null)
+  const isActiveCountKnown = isReadable(nodes.replicas) && replicas.every(({ active }) => active !== null)
   const table = {
     kind: 'table' as const,
     path: root.path,
     problems: 0,
     leader: leader && (replicas.find(({ name }) => name === textOf(leader))?.name ?? null),
-    totalReplicas: isListed(nodes.replicas) ? replicas.length : null,
-    activeReplicas: isCounted ? replicas.filter(({ active }) => active).length : null,
+    totalReplicas: isReadable(nodes.replicas) ? replicas.length : null,
+    activeReplicas: isActiveCountKnown ? replicas.filter(({ active }) => active).length : null,
     replicas,
     logEntries: log?.length ?? null,
     logMaxIndex: log?.at(-1) ?? null,
@@ -145,7 +145,7 @@ function readLogTail({ root, log }: Logs, context: Context): Promise<readonly Qu
   return readEntries(paths, context)
 }
 
-function isListed(directory: TreeNode | undefined): boolean {
+function isReadable(directory: TreeNode | undefined): boolean {
   return directory !== undefined && !directory.unreadable
 }
 

@@ -2,7 +2,7 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { compareText } from '../node.ts'
-import { single } from './single.ts'
+import { singleZnodeTracker } from './single.ts'
 import type { Tracker } from './tracker.ts'
 
 const ACTIVE = /\/replicas\/([^/]+\/is_active|[^/|]+\|[^/]+\/active)$/
@@ -15,7 +15,7 @@ export function clickhouseTrackers(): readonly Tracker[] {
     if (path.endsWith('/block_numbers') || path.endsWith('/max_log_ptr')) roots.add(parentPath(path))
   }
   const confirms = (path: string): boolean => roots.has(path)
-  const replicas = single({
+  const replicas = singleZnodeTracker({
     kind: 'clickhouse',
     role: 'replica',
     levels: 3,

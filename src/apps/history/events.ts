@@ -72,7 +72,7 @@ const VERBS = { lock: ['acquired', 'released'], single: ['elected', 'lost'], mem
 /** The tree does not record when a wait queue or elector granted a role. Other roles start at the znode's ctime. */
 export function initialTenures(occupants: readonly Occupant[]): Tenures {
   const sinceOf = ({ role, node, derived }: Occupant): number | null =>
-    queuesUp(role) || derived ? null : node.ctimeMs
+    hasWaitQueue(role) || derived ? null : node.ctimeMs
   return new Map(
     occupants.map((occupant) => [
       occupant.node.path,
@@ -81,7 +81,7 @@ export function initialTenures(occupants: readonly Occupant[]): Tenures {
   )
 }
 
-function queuesUp(role: Role): boolean {
+function hasWaitQueue(role: Role): boolean {
   return role === 'holder' || role === 'leader' || role === 'active'
 }
 
@@ -142,7 +142,7 @@ export function transition(input: Transition, emit: (event: AppEvent) => void): 
       cause: vacancy?.cause ?? null,
       reason: occupant.electedBy ?? vacancy?.reason ?? null,
       previous: vacancy?.who ?? null,
-      waitMs: queuesUp(role) ? elapsed(requestedMs.get(occupant) ?? node.ctimeMs) : null,
+      waitMs: hasWaitQueue(role) ? elapsed(requestedMs.get(occupant) ?? node.ctimeMs) : null,
       vacantMs: vacancy === undefined ? null : elapsed(vacancy.timeMs),
     })
   }

@@ -8,14 +8,14 @@ import { parseServerName, serverText } from '../hbase.ts'
 import { CURATOR_INSTANCE, isDubboUrl, parseProvider } from '../instances.ts'
 import { BROKER, CONTROLLER } from '../kafka/formats.ts'
 import { MIN_INSTANCE_BYTES } from '../survey.ts'
-import { single } from './single.ts'
+import { singleZnodeTracker } from './single.ts'
 import type { Occupant, TrackedNode, Tracker } from './tracker.ts'
 
 const EMPTY = new Uint8Array()
 
 export function kafkaTrackers(): readonly Tracker[] {
   const roots = new Set<string>()
-  const controller = single({
+  const controller = singleZnodeTracker({
     kind: 'kafka',
     role: 'controller',
     levels: 1,
@@ -25,7 +25,7 @@ export function kafkaTrackers(): readonly Tracker[] {
   const observe = (path: string): void => {
     if (path.endsWith('/controller_epoch')) roots.add(parentPath(path))
   }
-  const brokers = single({
+  const brokers = singleZnodeTracker({
     kind: 'kafka',
     role: 'broker',
     levels: 3,
@@ -37,7 +37,7 @@ export function kafkaTrackers(): readonly Tracker[] {
 
 export function hbaseTrackers(): readonly Tracker[] {
   return [
-    single({
+    singleZnodeTracker({
       kind: 'hbase',
       role: 'master',
       levels: 1,
@@ -47,7 +47,7 @@ export function hbaseTrackers(): readonly Tracker[] {
         return master && serverText(master.server)
       },
     }),
-    single({
+    singleZnodeTracker({
       kind: 'hbase',
       role: 'region-server',
       levels: 2,
@@ -62,13 +62,13 @@ export function electorTracker(): Tracker {
   return {
     groupOf: (path) => (path.endsWith(`/${LOCK}`) || path.endsWith(`/${BREADCRUMB}`) ? parentPath(path) : undefined),
     occupants(path, nodes): readonly Occupant[] {
-      const named = (name: string): TrackedNode | undefined => nodes.find((node) => baseName(node.path) === name)
-      const node = named(LOCK)
+      const nodeNamed = (name: string): TrackedNode | undefined => nodes.find((node) => baseName(node.path) === name)
+      const node = nodeNamed(LOCK)
       if (!node?.data) return []
       const nameNode = decodeActiveNodeInfo(node.data)
       const holderName = nameNode?.namenodeId ?? decodeActiveRmInfo(node.data)?.rmId
       if (holderName === undefined) return []
-      const waiting = Buffer.compare(node.data, named(BREADCRUMB)?.data ?? EMPTY) !== 0
+      const waiting = Buffer.compare(node.data, nodeNamed(BREADCRUMB)?.data ?? EMPTY) !== 0
       return [{ kind: nameNode === null ? 'yarn' : 'hdfs', path, role: 'active', node, who: holderName, waiting }]
     },
   }
@@ -83,14 +83,14 @@ export function serviceTrackers(): readonly Tracker[] {
     const { id, address, port, sslPort } = instance.registration
     return address === null ? id : `${id} (${hostText(address, port ?? sslPort)})`
   }
-  const curator = single({
+  const curator = singleZnodeTracker({
     kind: 'services',
     role: 'instance',
     levels: 1,
     matches: (_path, _isEphemeral, dataBytes) => dataBytes >= MIN_INSTANCE_BYTES,
     holderName: instanceName,
   })
-  const dubbo = single({
+  const dubbo = singleZnodeTracker({
     kind: 'services',
     role: 'instance',
     levels: 2,

@@ -1,7 +1,7 @@
 /* Trackers for locks and elections. */
 import { printableText } from '../../formats/payload/text.ts'
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
-import { shownData } from '../application.ts'
+import { redactedData } from '../application.ts'
 import { KAZOO_LOCK_SUFFIX, parseContender } from '../recipes/names.ts'
 import { lockWaitQueue, semaphoreWaitQueue, type WaitQueue, type WaitQueueEntry } from '../recipes/wait-queue.ts'
 import type { Occupant, Role, TrackedNode, Tracker } from './tracker.ts'
@@ -30,7 +30,7 @@ function contenderOf(node: TrackedNode): TrackedEntry {
 
 /** The participant's data, if it is short text. */
 function idIn({ path, data }: TrackedNode): string | null {
-  if (data === null || data.length === 0 || data.length > 200 || shownData(path, data) === null) return null
+  if (data === null || data.length === 0 || data.length > 200 || redactedData(path, data) === null) return null
   return printableText(data)
 }
 
@@ -89,14 +89,14 @@ export function lockTracker(): Tracker {
 
 const SOLR_ELECTION = /\/(overseer_elect|leader_elect\/[^/]+)\/election\//
 
-/** `named` is a path that the user specified as an election. It is tracked regardless of its znodes' names. */
-export function electionTracker(named: string | undefined): Tracker {
+/** `electionPath` is a path that the user specified as an election. It is tracked regardless of its znodes' names. */
+export function electionTracker(electionPath: string | undefined): Tracker {
   return {
     groupOf(path, isEphemeral) {
       const name = isEphemeral ? parseContender(baseName(path)) : undefined
       if (name === undefined || isYarnLatch(path) || SOLR_ELECTION.test(path)) return undefined
-      const isNamed = parentPath(path) === named && name.mode === 'exclusive' && !name.readWrite
-      return name.role === 'election' || isNamed ? parentPath(path) : undefined
+      const isExplicitPath = parentPath(path) === electionPath && name.mode === 'exclusive' && !name.readWrite
+      return name.role === 'election' || isExplicitPath ? parentPath(path) : undefined
     },
     occupants: (group, nodes) => occupantsOf('elections', group, 'leader', lockWaitQueue(nodes.map(contenderOf))),
   }

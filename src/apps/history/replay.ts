@@ -32,15 +32,15 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     const { path, session, data } = node
     const joined: Group[] = []
     // The data of a transaction is a view of a buffer that the next batch overwrites.
-    let kept: TrackedNode | undefined
+    let copy: TrackedNode | undefined
     for (const [tracker, byKey] of groups) {
       tracker.observe?.(path)
       const key = tracker.groupOf(path, session !== null, data?.length ?? 0)
       if (key === undefined || tracker.accepts?.(node) === false) continue
       const group = byKey.get(key) ?? { tracker, key, nodes: new Map(), tenures: new Map() }
-      kept ??= { ...node, data: data && new Uint8Array(data) }
+      copy ??= { ...node, data: data && new Uint8Array(data) }
       byKey.set(key, group)
-      group.nodes.set(path, kept)
+      group.nodes.set(path, copy)
       touched.add(group)
       joined.push(group)
     }
@@ -77,7 +77,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
     }
   }
 
-  const settle = (change: Change | undefined): void => {
+  const updateTenures = (change: Change | undefined): void => {
     for (const { tracker, key } of [...touched]) {
       const depends = tracker.dependents?.(key)
       if (depends !== undefined)
@@ -112,7 +112,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
         const session = sessionOf(nodes[index])
         add({ path, session, creator: null, czxid: stat.czxid, ctimeMs: Number(stat.ctime), data: bytes })
       }
-      settle(undefined)
+      updateTenures(undefined)
     },
     apply({ header, body }) {
       const { zxid, session } = header
@@ -123,7 +123,7 @@ export function startReplay(trackers: readonly Tracker[], emit: (event: AppEvent
         ephemerals.delete(session)
       }
       for (const op of appliedOps(header.type, body)) applyOp(op.body, change)
-      if (touched.size > 0) settle(change)
+      if (touched.size > 0) updateTenures(change)
     },
   }
 }

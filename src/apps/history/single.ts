@@ -3,7 +3,7 @@ import type { Role, Tracker } from './tracker.ts'
 
 const EMPTY = new Uint8Array()
 
-interface Single {
+interface SingleZnodeOptions {
   readonly kind: string
   readonly role: Role
   /** The number of levels between the application's path and the znode. */
@@ -15,7 +15,7 @@ interface Single {
 }
 
 /** Tracks a role that is determined by a single znode. */
-export function single({ kind, role, levels, matches, holderName, part }: Single): Tracker {
+export function singleZnodeTracker({ kind, role, levels, matches, holderName, part }: SingleZnodeOptions): Tracker {
   return {
     groupOf: (path, isEphemeral, dataBytes) => (matches(path, isEphemeral, dataBytes) ? path : undefined),
     occupants: (group, nodes) =>

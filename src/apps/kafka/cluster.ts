@@ -4,7 +4,7 @@ import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context, dateOf, type Module, readParsed } from '../application.ts'
 import { type Coverage, covered, uncoveredParts } from '../coverage.ts'
 import type { TreeNode } from '../node.ts'
-import { firstOf } from '../report.ts'
+import { abbreviateList } from '../report.ts'
 import { BROKER, CLUSTER_ID, CONTROLLER, type Controller, EPOCH, MIGRATION, type MigrationInfo } from './formats.ts'
 import { classifyTopics, readTopics, type StoredTopic, type TopicLists, type TopicPartition } from './topics.ts'
 
@@ -161,7 +161,7 @@ function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (i
   const { path, offline, underMinIsr, underReplicated, deleting } = cluster
   const replicas = cluster.topics.flatMap(({ partitions }) => partitions ?? []).flatMap((one) => one.replicas)
   const missing = [...new Set(replicas)].filter((id) => !isAlive(id)).sort((a, b) => a - b)
-  const brokers = `${missing.length === 1 ? 'broker' : 'brokers'} ${firstOf(missing.map(String))}`
+  const brokers = `${missing.length === 1 ? 'broker' : 'brokers'} ${abbreviateList(missing.map(String))}`
   const lists = [
     ['kafka.offline', 'error', offline, 'offline'],
     ['kafka.under-min-isr', 'warning', underMinIsr, 'below min.insync.replicas'],
@@ -172,10 +172,10 @@ function checkPartitions(cluster: KafkaCluster, { report }: Context, isAlive: (i
     const message = `${plural(list.length, 'partition')} ${list.length === 1 ? 'is' : 'are'} ${state}`
     const evidence = { partitions: list.length }
     const remedy = missing.length > 0 && code !== 'kafka.offline' ? `Start the missing ${brokers}.` : undefined
-    report.add(code, severity, `${message}: ${firstOf(list.map(partitionName))}`, { path, evidence, remedy })
+    report.add(code, severity, `${message}: ${abbreviateList(list.map(partitionName))}`, { path, evidence, remedy })
   }
   if (deleting.length > 0) {
-    report.add('kafka.deleting', 'info', `topics waiting for deletion: ${firstOf(deleting)}`, { path })
+    report.add('kafka.deleting', 'info', `topics waiting for deletion: ${abbreviateList(deleting)}`, { path })
   }
 }
 

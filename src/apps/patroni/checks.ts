@@ -7,7 +7,7 @@ import type { PatroniCluster, PatroniMember } from './cluster.ts'
 import type { PATRONI_FINDINGS } from './findings.ts'
 import { DEFAULT_SETTINGS, type MemberRecord, type Settings, type SyncState } from './formats.ts'
 
-export interface Observed {
+export interface ObservedMember {
   readonly member: PatroniMember
   readonly record: MemberRecord | null
   readonly node: TreeNode
@@ -15,7 +15,7 @@ export interface Observed {
 
 interface Evidence {
   readonly cluster: PatroniCluster
-  readonly observed: readonly Observed[]
+  readonly observed: readonly ObservedMember[]
   readonly lock: TreeNode | undefined
   readonly systemId: string | null | undefined
   readonly settings: Settings | null
@@ -24,7 +24,7 @@ interface Evidence {
 }
 
 /** The text is appended to the name of the cluster. */
-type Add = (code: keyof typeof PATRONI_FINDINGS, severity: Severity, text: string, remedy?: string) => void
+type AddFinding = (code: keyof typeof PATRONI_FINDINGS, severity: Severity, text: string, remedy?: string) => void
 
 const MIB = 2 ** 20
 /** One WAL segment. On a busy replica, a replay lag below this is common. */
@@ -37,7 +37,7 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   const { cluster, observed } = evidence
   const { path, scope, group, leader, leaderKnown, members } = cluster
   const subject = `cluster ${scope}${group === null ? '' : ` (group ${group})`}`
-  const add: Add = (code, severity, text, remedy) =>
+  const add: AddFinding = (code, severity, text, remedy) =>
     context.report.add(code, severity, `${subject} ${text}`, { path, remedy })
   if (cluster.paused) add('patroni.paused', 'info', 'is paused, so it does not fail over automatically')
   if (leaderKnown && leader === null && explainNoLeader(evidence, add) === 'has no data') return
@@ -66,7 +66,7 @@ export function checkCluster(evidence: Evidence, context: Context): void {
   }
 }
 
-function namesOf(subset: readonly Observed[]): string {
+function namesOf(subset: readonly ObservedMember[]): string {
   return subset.map(({ member }) => member.name).join(', ')
 }
 
@@ -74,12 +74,12 @@ function patronictl(command: string, { scope, group }: PatroniCluster): string {
   return shell`patronictl ${command} ${scope}` + (group === null ? '' : ` --group ${group}`)
 }
 
-function explainNoLeader(evidence: Evidence, add: Add): 'has no data' | undefined {
+function explainNoLeader(evidence: Evidence, add: AddFinding): 'has no data' | undefined {
   const { cluster, observed, systemId } = evidence
   const { members } = cluster
   const remove = patronictl('remove', cluster)
-  const isIdle = ({ record }: Observed): boolean => /^stopped$|failed$/.test(record?.state ?? 'stopped')
-  const isEmpty = (one: Observed): boolean => one.record?.role === 'uninitialized' && isIdle(one)
+  const isIdle = ({ record }: ObservedMember): boolean => /^stopped$|failed$/.test(record?.state ?? 'stopped')
+  const isEmpty = (one: ObservedMember): boolean => one.record?.role === 'uninitialized' && isIdle(one)
   const busy = observed.filter((one) => !isIdle(one))
   if (systemId === '' && busy.length > 0) {
     add('patroni.bootstrapping', 'info', `has no leader yet: ${namesOf(busy)} is bootstrapping it`)
@@ -128,7 +128,7 @@ function whyNoLeader({ cluster, observed, settings, sync }: Evidence): readonly 
   }
   if (running.length === 0) return ['PostgreSQL is not running on any member', `${start} Check the log of PostgreSQL.`]
   if (candidates.length === 0) return ['every running member has the tag nofailover', start]
-  const mayLead = ({ member }: Observed): boolean => member.synchronous || member.name === sync?.leader
+  const mayLead = ({ member }: ObservedMember): boolean => member.synchronous || member.name === sync?.leader
   if (settings !== null && settings.synchronousMode !== 'off' && sync?.leader && !candidates.some(mayLead)) {
     return ['neither the last leader nor a synchronous standby is running', start]
   }
@@ -138,7 +138,7 @@ function whyNoLeader({ cluster, observed, settings, sync }: Evidence): readonly 
   return [`the leader lock is free, although PostgreSQL runs on ${namesOf(candidates)}`]
 }
 
-function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Evidence, add: Add): void {
+function checkLeader({ cluster: { leader }, observed, lock, settings, sync }: Evidence, add: AddFinding): void {
   const own = observed.find(({ member }) => member.name === leader)
   const { state, role } = own?.record ?? { state: 'running', role: 'primary' }
   const unavailable = (text: string, remedy?: string): void =>
@@ -168,7 +168,7 @@ function isReplicating({ state, replicationState, reportsReplication }: MemberRe
   return state === 'running' && (replicationState !== null || !reportsReplication)
 }
 
-function checkMember(one: Observed, evidence: Evidence, nowMs: number | null, add: Add): void {
+function checkMember(one: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
   const { cluster, observed } = evidence
   const { member, record, node } = one
   const { name } = member
@@ -196,7 +196,7 @@ function checkMember(one: Observed, evidence: Evidence, nowMs: number | null, ad
 }
 
 /** The leader and a replica publish their positions at different times, so a busy replica may falsely appear to lag. */
-function checkLag({ member, node }: Observed, evidence: Evidence, nowMs: number | null, add: Add): void {
+function checkLag({ member, node }: ObservedMember, evidence: Evidence, nowMs: number | null, add: AddFinding): void {
   const { maxLagBytes, loopMs } = evidence.settings ?? DEFAULT_SETTINGS
   const limit = Math.max(maxLagBytes, MIB)
   const lag = member.lagBytes ?? 0

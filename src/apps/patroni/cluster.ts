@@ -6,7 +6,7 @@ import { type Age, ageOf, type Context, type Format, jsonObject, type Module, re
 import { covered, uncoveredIn } from '../coverage.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf, type ValueReader } from '../values.ts'
-import { checkCluster, type Observed } from './checks.ts'
+import { checkCluster, type ObservedMember } from './checks.ts'
 import {
   CONFIG,
   DEFAULT_SETTINGS,
@@ -135,7 +135,7 @@ async function readCluster(root: TreeNode, context: Context): Promise<PatroniClu
   ])
   const settings = config === undefined ? DEFAULT_SETTINGS : config
   const standbys = settings?.synchronousMode === 'off' ? [] : (sync?.standbys ?? []).map((name) => name.toLowerCase())
-  const observed = nodes.flatMap((node, index): readonly Observed[] => {
+  const observed = nodes.flatMap((node, index): readonly ObservedMember[] => {
     const record = records[index]
     if (record === undefined) return []
     const { name, session } = node

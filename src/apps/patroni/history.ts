@@ -1,13 +1,13 @@
 /* Trackers for the primary and the members of a Patroni scope. */
 import { baseName, parentPath } from '../../support/znode-path.ts'
-import { single } from '../history/single.ts'
+import { singleZnodeTracker } from '../history/single.ts'
 import type { Occupant, Tracker } from '../history/tracker.ts'
 import { FAILOVER, LEADER, MEMBER } from './formats.ts'
 
 const EMPTY = new Uint8Array()
 
 export function patroniTrackers(): readonly Tracker[] {
-  const members = single({
+  const members = singleZnodeTracker({
     kind: 'patroni',
     role: 'member',
     levels: 2,

@@ -63,7 +63,7 @@ function authority(url: unknown): string | null {
 }
 
 /** A broker, with the addresses by which other znodes may refer to it. */
-interface Registered {
+interface Registration {
   readonly node: TreeNode
   readonly json: JsonObject | null
   readonly addresses: readonly (string | null)[]
@@ -94,13 +94,13 @@ export async function readCoordination(root: TreeNode, context: Context): Promis
     context.report.add('pulsar.unregistered-broker', 'warning', message, { path })
   }
   const all = owned.map((one) => bundleOf(root, one, brokerOf(one.addresses, one.node), isKnown, context))
-  const isElsewhere = isExtensible && all.length === 0
-  if (isElsewhere) {
+  const areOwnersInTopic = isExtensible && all.length === 0
+  if (areOwnersInTopic) {
     const message = `the bundle owners of Pulsar at ${path} were not checked: the extensible load manager keeps them in a topic`
     const remedy = 'Run "pulsar-admin brokers namespaces" for each broker.'
     context.report.add('inspect.not-checked', 'info', message, { path, remedy })
   }
-  const bundles = isElsewhere || hasUnreadable(root.child('namespace')) ? null : all
+  const bundles = areOwnersInTopic || hasUnreadable(root.child('namespace')) ? null : all
   const brokers = registered.map(({ node, json }) => ({
     id: node.name,
     serviceUrl: stringOrNull(json?.pulsarServiceUrl) ?? stringOrNull(json?.pulsarServiceUrlTls),
@@ -123,7 +123,10 @@ const URL_FIELDS =
     ' ',
   )
 
-async function readRegistered(nodes: readonly TreeNode[], { values, report }: Context): Promise<readonly Registered[]> {
+async function readRegistered(
+  nodes: readonly TreeNode[],
+  { values, report }: Context,
+): Promise<readonly Registration[]> {
   const found = await values.all(nodes.map(({ path }) => path))
   return nodes.flatMap((node, i) => {
     const json = parseValue(report, node.path, found[i]!, REGISTRATION)
@@ -133,8 +136,8 @@ async function readRegistered(nodes: readonly TreeNode[], { values, report }: Co
 
 /** Finds a broker by one of its addresses, or by its session if its registration cannot be parsed. */
 function brokerLookup(
-  brokers: readonly Registered[],
-): (addresses: Registered['addresses'], node: TreeNode) => string | undefined {
+  brokers: readonly Registration[],
+): (addresses: Registration['addresses'], node: TreeNode) => string | undefined {
   const ids = new Map<string | bigint | null, string>()
   for (const { node, addresses } of brokers)
     for (const key of [...addresses, node.name, node.session]) ids.set(key, node.name)
@@ -159,7 +162,7 @@ const MAX_UNLOADING_MS = 5 * 60_000
 
 function bundleOf(
   root: TreeNode,
-  owned: Registered,
+  owned: Registration,
   broker: string | undefined,
   isKnown: boolean,
   context: Context,

@@ -1,14 +1,14 @@
 /* Trackers for Pulsar's leader and brokers, and for BookKeeper's bookies and auditor. */
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import { jsonObject } from '../application.ts'
-import { single } from '../history/single.ts'
+import { singleZnodeTracker } from '../history/single.ts'
 import type { Role, Tracker } from '../history/tracker.ts'
 import { compareText } from '../node.ts'
 import { LEADER } from './brokers.ts'
 import { AUDITOR, VOTE } from './recovery.ts'
 
 /** `relative` is the znode's path below the application, where a final slash stands for any child. */
-function ephemeral(
+function ephemeralTracker(
   role: Role,
   relative: string,
   holderName: (data: Uint8Array, path: string) => string | null,
@@ -17,7 +17,7 @@ function ephemeral(
   const suffix = `/${relative}`
   const matches = (path: string, isEphemeral: boolean): boolean =>
     isEphemeral && path.endsWith(suffix, isChild ? path.lastIndexOf('/') + 1 : path.length)
-  return single({ kind: 'pulsar', role, levels: relative.split('/').length, matches, holderName })
+  return singleZnodeTracker({ kind: 'pulsar', role, levels: relative.split('/').length, matches, holderName })
 }
 
 function brokerId(data: Uint8Array, path: string): string | null {
@@ -45,12 +45,12 @@ export function pulsarTrackers(): readonly Tracker[] {
   }
   const confirms = (path: string): boolean => roots.has(path)
   return [
-    ephemeral('leader', 'loadbalance/leader', LEADER.parse),
-    ephemeral('leader', 'loadbalance/extension/leader', LEADER.parse),
-    ephemeral('broker', 'loadbalance/brokers/', brokerId),
-    { ...ephemeral('bookie', 'available/', (_, path) => baseName(path)), observe, confirms },
-    { ...ephemeral('bookie', 'available/readonly/', (_, path) => `${baseName(path)} (read-only)`), confirms },
-    ephemeral('auditor', 'underreplication/leader', AUDITOR.parse),
+    ephemeralTracker('leader', 'loadbalance/leader', LEADER.parse),
+    ephemeralTracker('leader', 'loadbalance/extension/leader', LEADER.parse),
+    ephemeralTracker('broker', 'loadbalance/brokers/', brokerId),
+    { ...ephemeralTracker('bookie', 'available/', (_, path) => baseName(path)), observe, confirms },
+    { ...ephemeralTracker('bookie', 'available/readonly/', (_, path) => `${baseName(path)} (read-only)`), confirms },
+    ephemeralTracker('auditor', 'underreplication/leader', AUDITOR.parse),
     AUDITOR_ELECTION,
   ]
 }

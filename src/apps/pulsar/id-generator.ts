@@ -33,7 +33,7 @@ export async function readIdGenerator(root: TreeNode, layout: Layout, { stat }: 
 }
 
 /** A collision is considered imminent if an existing ledger is within this many ids of the counter. */
-const NEAR = 1000n
+const IMMINENT_COLLISION_DISTANCE = 1000n
 
 /** Unlike Pulsar, some applications choose ids themselves, so a few distant ledgers do not show that a counter was reset. */
 export function checkIdGenerator(
@@ -46,7 +46,8 @@ export function checkIdGenerator(
   const ahead = ids.filter((id) => compareIds(id, next) >= 0 && compareIds(id, end) < 0).sort(compareIds)
   if (ahead.length === 0) return
   const [first, highest] = [ahead[0]!, ahead.at(-1)!]
-  const isReset = hasTopics || 2 * ahead.length > ids.length || BigInt(first) - BigInt(next) < NEAR
+  const isReset =
+    hasTopics || 2 * ahead.length > ids.length || BigInt(first) - BigInt(next) < IMMINENT_COLLISION_DISTANCE
   const message = `the id generator of BookKeeper at ${path} is behind ${plural(ahead.length, 'ledger')}: its next id is ${next}, but ledger ${highest} exists`
   const evidence = { counter, next, first, highest }
   report.add('bookkeeper.id-generator-behind', isReset ? 'error' : 'info', message, { path, evidence })

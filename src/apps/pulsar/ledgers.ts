@@ -40,7 +40,7 @@ export interface LedgerScan {
 export async function scanLedgers(
   { ids, paths }: LedgerIndex,
   isDown: (bookie: string) => boolean,
-  named: ReadonlySet<ExactInteger>,
+  requestedIds: ReadonlySet<ExactInteger>,
   { values, report }: Context,
 ): Promise<LedgerScan> {
   const totals = { total: ids.length, open: 0, inRecovery: 0, closed: 0 }
@@ -56,7 +56,7 @@ export async function scanLedgers(
     const id = ids[index]!
     totals[ledger.state === 'OPEN' ? 'open' : ledger.state === 'CLOSED' ? 'closed' : 'inRecovery']++
     if (newest === undefined || compareIds(id, newest.id) > 0) newest = { id, ensembleSize: ledger.ensembleSize }
-    if (named.has(id)) topics.set(id, topicOfLedger(ledger))
+    if (requestedIds.has(id)) topics.set(id, topicOfLedger(ledger))
     hasTopics ||= topicOfLedger(ledger) !== null
     const segments = segmentsOf(ledger)
     const bookies = [...new Set(segments.flatMap((segment) => holdersOf(segment, ledger.quorumSize)))]

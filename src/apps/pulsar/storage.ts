@@ -1,5 +1,5 @@
 /* Finds the BookKeeper cluster that stores a Pulsar cluster's topics, and checks that it has their ledgers. */
-import { decodeLedger, topicOfLedger, urlDecoded } from '../../formats/payload/bookkeeper.ts'
+import { decodeLedger, topicOfLedger, urlDecode } from '../../formats/payload/bookkeeper.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context } from '../application.ts'
@@ -20,9 +20,9 @@ export function storageAt(root: TreeNode): Storage {
         .childrenNamed(['cookies'])
         .some(({ childCount, unreadable }) => childCount > 0 || unreadable)
       if (parent === undefined || root.name !== 'ledgers' || hasBookies || storage.index().ids.length > 0) return false
-      const written = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
+      const writtenTopics = topicNodes(parent).filter((node) => node !== null && node.dataBytes > 0)
       const formatted = createdAt(root.child('INSTANCEID') ?? root.child('LAYOUT'))
-      return written.length > 0 && written.every((node) => createdAt(node!) > formatted)
+      return writtenTopics.length > 0 && writtenTopics.every((node) => createdAt(node!) > formatted)
     },
   }
   return storage
@@ -32,7 +32,7 @@ function createdAt(node: TreeNode | undefined): bigint {
   return node?.znode?.stat.czxid ?? 0n
 }
 
-interface Found extends Storage {
+interface IdentifiedStorage extends Storage {
   readonly layout: Layout
 }
 
@@ -47,7 +47,7 @@ export async function findStorage(
   topics: readonly StoredTopic[],
   storages: readonly Storage[],
   context: Context,
-): Promise<Found | undefined> {
+): Promise<IdentifiedStorage | undefined> {
   const probes = topics.flatMap(({ topic: { name, ledgers } }) =>
     ledgers?.length ? [{ name, id: ledgers.at(-1)! }] : [],
   )
@@ -83,7 +83,7 @@ export interface MissingLedgers {
 /** On a live server, the ledger and then the topic are reread, because ledgers are constantly created and deleted. */
 export async function missingLedgers(
   topics: readonly StoredTopic[],
-  storage: Found,
+  storage: IdentifiedStorage,
   context: Context,
 ): Promise<readonly MissingLedgers[]> {
   const { values, report } = context
@@ -109,7 +109,7 @@ export async function missingLedgers(
 /** On a live server, the ledger and then the cursor are reread, because a broker deletes the ledger last. */
 export async function checkCursorLedgers(
   topics: readonly StoredTopic[],
-  storage: Found,
+  storage: IdentifiedStorage,
   { values, report }: Context,
 ): Promise<void> {
   const existing = new Set(storage.index().ids)
@@ -117,7 +117,7 @@ export async function checkCursorLedgers(
     if ((await values.one(ledgerPath(storage.root, storage.layout, id))) !== 'missing') return
     const info = CURSOR.parse(bytesOf(await values.one(node.path)) ?? new Uint8Array())
     if (info === null || info === 'zstd' || info.cursorLedger !== String(id)) return
-    const message = `cursor ${urlDecoded(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
+    const message = `cursor ${urlDecode(node.name)} of topic ${topic} keeps its position in ledger ${id}, which BookKeeper at ${storage.root.path} lacks: acknowledged messages can be delivered again`
     report.add('pulsar.cursor-ledger-missing', 'warning', message, { path: node.path, evidence: { ledger: id } })
   }
   await Promise.all(

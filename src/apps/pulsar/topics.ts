@@ -1,5 +1,5 @@
 /* The persistent topics: `managed-ledgers/TENANT/NAMESPACE/persistent/TOPIC`, with a child for each cursor. */
-import { topicName, urlDecoded } from '../../formats/payload/bookkeeper.ts'
+import { topicName, urlDecode } from '../../formats/payload/bookkeeper.ts'
 import {
   decodeManagedInfo,
   type ManagedCursorInfo,
@@ -105,7 +105,7 @@ export async function readTopics(
     const cursors = cursorNodes[i]!.map(({ name, path }) => {
       const position = positions.get(path)
       const held = position === undefined ? undefined : ledgers?.filter((id) => compareIds(id, position) >= 0)
-      return { name: urlDecoded(name), heldLedgers: held?.length ?? null }
+      return { name: urlDecode(name), heldLedgers: held?.length ?? null }
     })
     const cursorLedgers = cursorNodes[i]!.flatMap((cursor) => {
       const id = ownLedgers.get(cursor.path)

@@ -2,7 +2,7 @@
 import type { DataValue } from '../../support/data-value.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { type Age, ageOf, type Context, shownData } from '../application.ts'
+import { type Age, ageOf, type Context, redactedData } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { type ContenderName, type Library, parseContender } from './names.ts'
 import type { WaitQueue, WaitQueueEntry } from './wait-queue.ts'
@@ -81,7 +81,7 @@ export async function readData(
   const paths = nodes.map(({ path }) => path)
   await context.values.each(paths, (value, index) => {
     if (value === 'unreadable') context.report.unreadable(paths[index]!)
-    if (value !== 'missing') data.set(nodes[index]!, shownData(context.serverPath(paths[index]!), value))
+    if (value !== 'missing') data.set(nodes[index]!, redactedData(context.serverPath(paths[index]!), value))
   })
   return data
 }

@@ -4,7 +4,7 @@ import { compareText, type TreeNode } from '../node.ts'
 import { bytesOf } from '../values.ts'
 import { currentShards, type Request, STATE, type StoredCollection, type StoredShard } from './formats.ts'
 import { descendant, type LiveNodes } from './layout.ts'
-import { checkAliases, configGap, missingTargets } from './references.ts'
+import { checkAliases, configSetProblem, missingTargets } from './references.ts'
 import { HEALTHS, type Health, readShard, type SolrShard } from './shard.ts'
 
 export interface SolrCollection {
@@ -32,7 +32,7 @@ interface Cluster {
   readonly requests: readonly Request[]
 }
 
-interface Named extends Cluster {
+interface ClusterWithNames extends Cluster {
   /** The names of all collections and aliases. Null if some may be unknown. */
   readonly names: ReadonlySet<string> | null
 }
@@ -82,14 +82,14 @@ async function readCollection(
   name: string,
   directory: TreeNode | undefined,
   stored: StoredCollection | null | undefined,
-  { root, live, requests, names }: Named,
+  { root, live, requests, names }: ClusterWithNames,
   context: Context,
 ): Promise<SolrCollection> {
   const path = root.below(`collections/${name}`)
   const own = requests.filter(({ collection }) => collection === name)
   const file = directory?.child('state.json')
   const operation =
-    own.find((one) => COLLECTION_CHANGES.has(one.operation))?.operation ?? lockedFor(root, name, file, stored)
+    own.find((one) => COLLECTION_CHANGES.has(one.operation))?.operation ?? operationFromLock(root, name, file, stored)
   if (operation !== undefined) {
     const message = `collection ${name} was not checked, because ${operation.toUpperCase()} is in progress`
     context.report.add('solr.in-progress', 'info', message, { path })
@@ -114,9 +114,9 @@ async function readCollection(
     stored.configName ?? configNameOf(directory, context),
     Promise.all(currentShards(stored, children).map((shard) => readShard(shard, scope, context))),
   ])
-  const lacksConfig = operation === undefined && configName !== null ? configGap(root, configName) : undefined
-  if (lacksConfig !== undefined) {
-    const message = `collection ${name} uses the config set ${configName}, which ${lacksConfig}: its cores cannot be loaded again`
+  const configProblem = operation === undefined && configName !== null ? configSetProblem(root, configName) : undefined
+  if (configProblem !== undefined) {
+    const message = `collection ${name} uses the config set ${configName}, which ${configProblem}: its cores cannot be loaded again`
     context.report.add('solr.no-config', 'warning', message, { path })
   }
   const gap = operation === undefined && own.length === 0 ? gapIn(stored.shards) : undefined
@@ -127,7 +127,7 @@ async function readCollection(
     context.report.add('solr.missing-target', 'warning', message, { path })
   }
   if (stored.readOnly) context.report.add('solr.read-only', 'info', `collection ${name} is read-only`, { path })
-  const reference = lacksConfig ? 'solr.no-config' : targets.length > 0 ? 'solr.missing-target' : null
+  const reference = configProblem ? 'solr.no-config' : targets.length > 0 ? 'solr.missing-target' : null
   const ownProblem = gap === undefined ? reference : 'solr.missing-shard'
   const worst = shards.reduce((index, { health }) => Math.max(index, HEALTHS.indexOf(health ?? 'GREEN')), 0)
   return {
@@ -166,7 +166,7 @@ async function configNameOf(directory: TreeNode | undefined, { values }: Context
  * A cluster that runs commands without the overseer has locks instead of queued requests. A lock does not name its
  * operation, but only CREATE takes it before the state exists, and only DELETE removes every replica of a shard.
  */
-function lockedFor(
+function operationFromLock(
   root: TreeNode,
   name: string,
   file: TreeNode | undefined,

@@ -1,6 +1,6 @@
 /* Trackers for Solr's shard leaders, overseer, nodes and replicas. */
 import { baseName, childPath, parentPath } from '../../support/znode-path.ts'
-import { single } from '../history/single.ts'
+import { singleZnodeTracker } from '../history/single.ts'
 import type { Occupant, TrackedNode, Tracker } from '../history/tracker.ts'
 import { currentShards, LEADER, OVERSEER, STATE } from './formats.ts'
 
@@ -10,7 +10,7 @@ const LIVE_NODES = '/live_nodes'
 const LEGACY_FILE = '/clusterstate.json'
 
 export function solrTrackers(): readonly Tracker[] {
-  const leaders = single({
+  const leaders = singleZnodeTracker({
     kind: 'solr',
     role: 'leader',
     levels: 3,
@@ -21,14 +21,14 @@ export function solrTrackers(): readonly Tracker[] {
       return leader && `${leader.replica ?? leader.core} on ${leader.node}`
     },
   })
-  const overseer = single({
+  const overseer = singleZnodeTracker({
     kind: 'solr',
     role: 'overseer',
     levels: 2,
     matches: (path, isEphemeral) => isEphemeral && path.endsWith('/overseer_elect/leader'),
     holderName: OVERSEER.parse,
   })
-  const nodes = single({
+  const nodes = singleZnodeTracker({
     kind: 'solr',
     role: 'node',
     levels: 2,
@@ -77,10 +77,19 @@ function replicaTracker(): Tracker {
           replicas.flatMap(({ name, node, state }): readonly Occupant[] => {
             const host = state === 'active' ? nodesOf(liveNodes)?.get(`${liveNodes}/${node}`) : undefined
             if (host === undefined) return []
-            const own = { ...host, path: `${path}/${part}/${name}` }
+            const replicaNode = { ...host, path: `${path}/${part}/${name}` }
             const holderName = `${name} on ${node}`
             return [
-              { kind: 'solr', path, part, role: 'replica', node: own, who: holderName, waiting: false, derived: true },
+              {
+                kind: 'solr',
+                path,
+                part,
+                role: 'replica',
+                node: replicaNode,
+                who: holderName,
+                waiting: false,
+                derived: true,
+              },
             ]
           }),
         )

@@ -35,7 +35,7 @@ const STATE_UPDATE_MS = 60_000
 const REQUEST_MS = 600_000
 const MAX_READ_REQUESTS = 1000
 
-interface Queued extends Request {
+interface QueuedRequest extends Request {
   readonly ageMs: number
   /** Only an asynchronous request is marked as running. */
   readonly running: boolean
@@ -129,7 +129,11 @@ function queueOf(root: TreeNode, name: string, context: Context): { queue: Overs
   return { queue: { path: root.below(`overseer/${name}`), items, oldest: ageOf(nodes[0], context) }, nodes }
 }
 
-async function readRequests(root: TreeNode, nodes: readonly TreeNode[], context: Context): Promise<readonly Queued[]> {
+async function readRequests(
+  root: TreeNode,
+  nodes: readonly TreeNode[],
+  context: Context,
+): Promise<readonly QueuedRequest[]> {
   const first = nodes.slice(0, MAX_READ_REQUESTS)
   const values = await context.values.all(first.map(({ path }) => path))
   const markers = descendant(root, 'overseer', 'collection-map-running')
@@ -145,7 +149,7 @@ function checkQueues(
   path: string,
   updates: OverseerQueue,
   requests: OverseerQueue,
-  queued: readonly Queued[],
+  queued: readonly QueuedRequest[],
   { report }: Context,
 ): void {
   const minutes = (ms: number): string => plural(Math.floor(ms / 60_000), 'minute')
@@ -158,9 +162,9 @@ function checkQueues(
   // A long task, such as a backup, holds a lock that other requests for its collection wait for.
   const busy = new Set(queued.filter(({ running }) => running).map(({ collection }) => collection))
   const stuck = old.find(({ collection }) => !busy.has(collection))
-  const named = stuck ?? old[0]
-  if (named === undefined) return
-  const { operation, collection, ageMs } = named
+  const reported = stuck ?? old[0]
+  if (reported === undefined) return
+  const { operation, collection, ageMs } = reported
   const request = `${operation.toUpperCase()}${collection === null ? '' : ` of ${collection}`}`
   const message = `${requests.path} has ${plural(requests.items!, 'request')}; ${request} has not finished after ${minutes(ageMs)}`
   const details = { path, evidence: { items: requests.items, ageMs } }

@@ -5,7 +5,7 @@ import { ALIASES, type StoredShard } from './formats.ts'
 import { descendant } from './layout.ts'
 
 /** Describes what a config set lacks. The schema file can have any name, but the usual ones contain "schema". */
-export function configGap(root: TreeNode, name: string): string | undefined {
+export function configSetProblem(root: TreeNode, name: string): string | undefined {
   const configSet = descendant(root, 'configs', name)
   if (configSet === undefined) return 'does not exist'
   if (configSet === null || configSet.someChild((file) => /schema/i.test(file.name))) return undefined

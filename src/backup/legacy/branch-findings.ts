@@ -11,14 +11,18 @@ import type { Branch } from './branches.ts'
 export const MIXED_TEXT =
   'the ensemble was rolled back, and an earlier release stored the new transactions after the abandoned ones'
 
-export interface Abandoned {
+export interface AbandonedBranch {
   readonly history: History
   readonly untilMs: number
   /** The restorable points that are not on the next branch. */
   readonly ranges: readonly Span[]
 }
 
-export function abandonedOf(catalog: Catalog, timeline: number, without?: ReadonlySet<string>): Abandoned[] {
+export function abandonedBranches(
+  catalog: Catalog,
+  timeline: number,
+  without?: ReadonlySet<string>,
+): AbandonedBranch[] {
   return catalog
     .branches(timeline)
     .slice(0, -1)
@@ -39,7 +43,7 @@ export function abandonedOf(catalog: Catalog, timeline: number, without?: Readon
 /** Reports the rollbacks within a timeline. */
 export function rollbackFindings(catalog: Catalog, timeline: number): Finding[] {
   const branches = catalog.branches(timeline)
-  return abandonedOf(catalog, timeline).flatMap(({ ranges, untilMs }, i) => {
+  return abandonedBranches(catalog, timeline).flatMap(({ ranges, untilMs }, i) => {
     const kept =
       ranges.length === 0 ? 'has no restorable point' : `stays restorable: ${ranges.map(spanText).join(', ')}`
     if (branches[i]!.forkZxid === 0n && branches.slice(i + 1).some(({ isMixed }) => isMixed)) {
@@ -61,7 +65,7 @@ export function abandonedFindings({ untilMs, forkZxid }: Branch, zxid: bigint): 
 
 /** The ends of the branches that were abandoned before `branch`, and were still written to at `sinceMs`. */
 export function abandonedSince(catalog: Catalog, timeline: number, branch: Branch, sinceMs: number): Span[] {
-  return abandonedOf(catalog, timeline)
+  return abandonedBranches(catalog, timeline)
     .filter(
       ({ history, untilMs }) => untilMs < branch.untilMs && history.pieces.some(({ log }) => log.maxMs >= sinceMs),
     )

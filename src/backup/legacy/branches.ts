@@ -8,7 +8,7 @@ import type { PointInTime } from '../../support/point-in-time.ts'
 import type { Catalog } from '../catalog.ts'
 import { type LogEntry, lastZxidOf, type Mark, type Rollback, type SnapshotEntry } from '../format.ts'
 import { contains, historyOf, spanOf } from '../history.ts'
-import { beforeLink, confirmationsOf, isInside, resolveLinks, type TimelineContent } from '../links.ts'
+import { beforeLink, confirmationsOf, discardsZxid, resolveLinks, type TimelineContent } from '../links.ts'
 import { marksOf, StoredMarks } from '../marks.ts'
 
 export interface Branch {
@@ -22,7 +22,7 @@ export interface Branch {
 }
 
 const timeOf = (entry: LogEntry | SnapshotEntry): number => ('last' in entry ? entry.maxMs : entry.timeMs)
-const earlier = (a: number, b: number): number => Math.min(a, b)
+const minTime = (a: number, b: number): number => Math.min(a, b)
 const entriesOf = ({ snapshots, logs }: TimelineContent): (LogEntry | SnapshotEntry)[] => [...snapshots, ...logs]
 
 /** The branches from the oldest to the current one. `rollbacksMs` are times at which a new branch is known to exist. */
@@ -37,12 +37,12 @@ export function branchesOf(entireTimeline: TimelineContent, rollbacksMs: readonl
       }
     }
     const splits = [...rollbacksMs, ...conflictTimes(content)].filter((timeMs) => firstMs < timeMs && timeMs <= lastMs)
-    const untilMs = splits.reduce(earlier, Infinity)
-    const own = untilMs === Infinity ? content : part(content, (entry) => timeOf(entry) < untilMs)
+    const untilMs = splits.reduce(minTime, Infinity)
+    const branchContent = untilMs === Infinity ? content : filterContent(content, (entry) => timeOf(entry) < untilMs)
     const isMixed = content !== entireTimeline
-    branches.push(...cutBranches(own), { content: own, forkZxid: 0n, untilMs, isMixed })
+    branches.push(...cutBranches(branchContent), { content: branchContent, forkZxid: 0n, untilMs, isMixed })
     if (untilMs === Infinity) return branches
-    content = part(content, (entry) => timeOf(entry) >= untilMs)
+    content = filterContent(content, (entry) => timeOf(entry) >= untilMs)
   }
 }
 
@@ -50,7 +50,7 @@ export function branchesOf(entireTimeline: TimelineContent, rollbacksMs: readonl
 function cutBranches(content: TimelineContent): Branch[] {
   const confirmed = confirmationsOf(content)
   return resolveLinks(content)
-    .filter((link) => confirmed.some((zxid) => isInside(link, zxid)))
+    .filter((link) => confirmed.some((zxid) => discardsZxid(link, zxid)))
     .map((link) => {
       let untilMs = Number.MAX_SAFE_INTEGER
       for (const entry of entriesOf(content)) {
@@ -77,7 +77,7 @@ function conflictTimes({ snapshots, logs }: TimelineContent): number[] {
   return times
 }
 
-function part(content: TimelineContent, test: (entry: LogEntry | SnapshotEntry) => boolean): TimelineContent {
+function filterContent(content: TimelineContent, test: (entry: LogEntry | SnapshotEntry) => boolean): TimelineContent {
   const kept = { ...content, snapshots: content.snapshots.filter(test), logs: content.logs.filter(test) }
   const epochs = entriesOf(kept).map((entry) => epochOf(lastZxidOf(entry)))
   const [lowest, highest] = [epochs.reduce(minOf), epochs.reduce(maxOf)]
@@ -98,7 +98,7 @@ export function branchAt(branches: readonly Branch[], pointInTime: PointInTime, 
 }
 
 /** Uses a member's records to find where an earlier release mixed two branches. Readers cannot always detect that. */
-export function mixtureIn(catalog: Catalog, timeline: number, marks: readonly Mark[]): Rollback | undefined {
+export function findMixedBranches(catalog: Catalog, timeline: number, marks: readonly Mark[]): Rollback | undefined {
   const logs = catalog.content(timeline).logs.filter(({ compared }) => !compared)
   if (logs.length === 0 || catalog.rollbacks().some((one) => one.timeline === timeline)) return undefined
   const stored = new StoredMarks({ logs, snapshots: [] })

@@ -15,7 +15,7 @@ export function isRollback(timeline: TimelineDocument, all: readonly TimelineDoc
 export function legacySuccessions(catalog: Catalog): Succession[] {
   const timelines = catalog.timelines.filter(({ reason }) => reason === undefined)
   if (timelines.length < 2) return []
-  const written = timelines.map((timeline) => {
+  const summaries = timelines.map((timeline) => {
     const { logs, snapshots } = catalog.content(timeline.id)
     const old = [
       ...logs.filter(({ last }) => last.hash === undefined),
@@ -25,8 +25,8 @@ export function legacySuccessions(catalog: Catalog): Succession[] {
     const zxid = old.map((entry) => ('last' in entry ? lastZxidOf(entry) : entry.endZxid)).reduce(maxOf, 0n)
     return { ...timeline, zxid, lastMs: times.reduce((a, b) => Math.max(a, b), 0), isEmpty: old.length === 0 }
   })
-  return written.flatMap((newer, i) =>
-    written.slice(0, newer.isEmpty ? 0 : i).flatMap((older): Succession[] => {
+  return summaries.flatMap((newer, i) =>
+    summaries.slice(0, newer.isEmpty ? 0 : i).flatMap((older): Succession[] => {
       const isOlderLast = isRollback(newer, catalog.timelines) && older.lastMs > newer.lastMs
       if (older.lastMs <= newer.createdMs && !isOlderLast)
         return [{ timeline: older.id, zxid: older.zxid, by: newer.id }]

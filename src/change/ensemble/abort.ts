@@ -17,17 +17,17 @@ export interface ChangeAborted {
 /** Closes the journal and leaves the members unchanged. Throws `refused.locked` if the change is still running. */
 export async function abortChange(kind: 'reconfig' | 'roll', options: JournalOptions): Promise<ChangeAborted> {
   const { target } = await findTarget(options.live)
-  const named = journalName(target)
-  const { ensemble } = named
-  const journal = await unfinishedChange(kind, named, options.journal)
+  const ensembleName = journalName(target)
+  const { ensemble } = ensembleName
+  const journal = await unfinishedChange(kind, ensembleName, options.journal)
   if (journal === undefined) return { ensemble, change: null, undo: null }
   const running = runningRefusal(journal)
   if (running !== null) throw new ZkopsError('refused.locked', running.why, { hint: 'Interrupt that process first.' })
-  const { done, open: unknown } = progressOf(journal)
+  const { done, open: openStep } = progressOf(journal)
   const appender = await resumeJournal(journal)
   await appender.end('aborted', 'aborted by the user')
   const change = { ...changeStatus(journal, target.flags), outcome: 'aborted' as const, running: false, resume: null }
   const { undo } = journal.plan
-  const begun = done.size > 0 || unknown !== null
-  return { ensemble, change, undo: begun ? undoCommand(undo) : null }
+  const hasStarted = done.size > 0 || openStep !== null
+  return { ensemble, change, undo: hasStarted ? undoCommand(undo) : null }
 }

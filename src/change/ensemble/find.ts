@@ -9,7 +9,7 @@ import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { filterByKind, type Journal, journalsDirectory, progressOf, readJournal, SUFFIX } from './journal.ts'
-import { unreadableAmong } from './unreadable.ts'
+import { findUnreadableJournals } from './unreadable.ts'
 
 async function journalFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch((error) => {
@@ -43,13 +43,13 @@ export async function journalsOf({ ensemble, members }: EnsembleName): Promise<r
   return all.filter((one) => one.ensemble === ensemble || one.members.some((member) => known.has(member)))
 }
 
-export async function unreadableOf(ensemble: EnsembleName): Promise<readonly Finding[]> {
-  return unreadableAmong(await journalFiles(journalsDirectory()), ensemble)
+export async function unreadableJournalFindings(ensemble: EnsembleName): Promise<readonly Finding[]> {
+  return findUnreadableJournals(await journalFiles(journalsDirectory()), ensemble)
 }
 
 /** Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable one may be unfinished. */
-export async function unfinishedOf(ensemble: EnsembleName): Promise<readonly Journal[]> {
-  const [unreadable] = await unreadableOf(ensemble)
+export async function unfinishedJournals(ensemble: EnsembleName): Promise<readonly Journal[]> {
+  const [unreadable] = await unreadableJournalFindings(ensemble)
   if (unreadable !== undefined) {
     throw new ZkopsError('refused.journal', unreadable.message, { file: unreadable.file, hint: unreadable.remedy })
   }
@@ -79,12 +79,12 @@ export async function unfinishedChange<J extends Journal>(
   ensemble: EnsembleName,
   id: string | undefined,
 ): Promise<J | undefined> {
-  const open = filterByKind<J>(kind, await unfinishedOf(ensemble))
+  const open = filterByKind<J>(kind, await unfinishedJournals(ensemble))
   if (id === undefined) return open.at(-1)
-  const named = await findJournal(id)
-  const found = open.find((one) => one.id === named.id)
+  const requested = await findJournal(id)
+  const found = open.find((one) => one.id === requested.id)
   if (found !== undefined) return found
-  throw new ZkopsError('usage', `${named.id} is not an unfinished ${kind} of ${ensemble.ensemble}`, {
+  throw new ZkopsError('usage', `${requested.id} is not an unfinished ${kind} of ${ensemble.ensemble}`, {
     hint: open.length === 0 ? `No ${kind} is unfinished.` : `Unfinished: ${open.map((one) => one.id).join(', ')}.`,
   })
 }

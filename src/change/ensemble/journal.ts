@@ -30,7 +30,7 @@ import { readBounded } from '../../support/read-file.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
 import { userName } from '../../support/user.ts'
 
-export const FORM = 1
+export const FORMAT_VERSION = 1
 export const SUFFIX = '.jsonl'
 
 export interface JournalAuthor {
@@ -120,7 +120,7 @@ export async function createJournal(head: NewJournal<Journal>, directory = journ
   const id = `${startedAt.replaceAll(/[-:]/g, '').replace(/\.\d+/, '')}-${head.kind}-${randomBytes(4).toString('hex')}`
   const file = join(directory, `${id}${SUFFIX}`)
   const header: Omit<Journal, 'file' | 'entries'> = { id, ...head, startedAt, by: journalAuthor() }
-  await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORM, ...header })), 0o600)
+  await putOwnFile(file, Buffer.from(lineOf({ zkopsJournal: FORMAT_VERSION, ...header })), 0o600)
   return appender(file)
 }
 
@@ -179,16 +179,16 @@ export async function readJournal(file: string): Promise<Journal> {
     .slice(0, text.lastIndexOf('\n') + 1)
     .split('\n')
     .slice(0, -1)
-  const [first, ...entries] = lines.map(parsed)
-  const { zkopsJournal: form, ...head } = first ?? {}
-  if (form !== FORM) {
+  const [first, ...entries] = lines.map(parseFields)
+  const { zkopsJournal: formatVersion, ...head } = first ?? {}
+  if (formatVersion !== FORMAT_VERSION) {
     const problem =
-      typeof form === 'number'
-        ? `was written by another version of zkops (journal format ${form}; this version reads format ${FORM})`
+      typeof formatVersion === 'number'
+        ? `was written by another version of zkops (journal format ${formatVersion}; this version reads format ${FORMAT_VERSION})`
         : 'is not a zkops journal'
     throw new ZkopsError('input.journal', `${file} ${problem}`, { file })
   }
-  const line = [isHead(head), ...entries.map(isEntry)].indexOf(false) + 1
+  const line = [isHeader(head), ...entries.map(isEntry)].indexOf(false) + 1
   if (line > 0) throw new ZkopsError('input.journal', `${file} is damaged in line ${line}`, { file })
   return { ...head, file, entries } as unknown as Journal
 }
@@ -198,9 +198,9 @@ type Fields = Readonly<Record<string, unknown>>
 /** Returns an empty record for a value that is not an object. */
 const fieldsOf = (value: unknown): Fields => (typeof value === 'object' ? { ...value } : {})
 
-const areTexts = (values: readonly unknown[]): boolean => values.every((one) => typeof one === 'string')
+const areStrings = (values: readonly unknown[]): boolean => values.every((one) => typeof one === 'string')
 
-export function parsed(line: string): Fields {
+export function parseFields(line: string): Fields {
   try {
     return fieldsOf(JSON.parse(line))
   } catch {
@@ -208,33 +208,33 @@ export function parsed(line: string): Fields {
   }
 }
 
-function isHead({ id, kind, ensemble, members, startedAt, by, plan }: Fields): boolean {
+function isHeader({ id, kind, ensemble, members, startedAt, by, plan }: Fields): boolean {
   if (!Array.isArray(members) || !Array.isArray(fieldsOf(plan).steps)) return false
-  return areTexts([id, kind, ensemble, startedAt, ...members]) && isAuthor(fieldsOf(by))
+  return areStrings([id, kind, ensemble, startedAt, ...members]) && isAuthor(fieldsOf(by))
 }
 
 function isAuthor({ user, host, pid, startedAt }: Fields): boolean {
-  return areTexts([user, host, startedAt]) && Number.isInteger(pid)
+  return areStrings([user, host, startedAt]) && Number.isInteger(pid)
 }
 
 function isEntry({ at, event, by, outcome, step, detail }: Fields): boolean {
-  if (event === 'resume') return areTexts([at]) && isAuthor(fieldsOf(by))
-  if (!areTexts([at, detail])) return false
+  if (event === 'resume') return areStrings([at]) && isAuthor(fieldsOf(by))
+  if (!areStrings([at, detail])) return false
   if (event === 'end') return outcome === 'done' || outcome === 'aborted'
   return ['begin', 'done', 'failed', 'note'].includes(event as string) && Number.isInteger(step)
 }
 
 export function progressOf({ entries }: Journal): JournalProgress {
   const done = new Set<number>()
-  let begun: number | null = null
+  let openStep: number | null = null
   let outcome: JournalOutcome | null = null
   for (const entry of entries) {
     if (entry.event === 'end') outcome = entry.outcome
     if (!('step' in entry) || entry.event === 'note') continue
-    begun = entry.event === 'begin' ? entry.step : null
+    openStep = entry.event === 'begin' ? entry.step : null
     if (entry.event === 'done') done.add(entry.step)
   }
-  return { done, open: begun, outcome }
+  return { done, open: openStep, outcome }
 }
 
 export function lastAuthor({ by, entries }: Journal): JournalAuthor {

@@ -54,7 +54,7 @@ export function holderText(holder: LockHolder | 'unknown'): string {
   return `${user} on ${host} (process ${pid}) since ${since}: ${kind}`
 }
 
-const TRIES = 5
+const MAX_ATTEMPTS = 5
 
 /**
  * Takes the lock for this session. Throws `refused.locked` if it is held, and `server.no-auth` if an ACL forbids it.
@@ -73,8 +73,8 @@ export async function takeLock(session: Session, kind: string): Promise<void> {
       if (await hasLock(session)) return
       const holder = await lockHolder(session)
       if (isStaleHolder(holder)) await session.delete(LOCK_PATH).catch(() => {})
-      else if (holder !== null) throw locked(holder)
-      if (i >= TRIES) throw error
+      else if (holder !== null) throw lockedError(holder)
+      if (i >= MAX_ATTEMPTS) throw error
       await clock.sleep(100)
     }
   }
@@ -94,7 +94,7 @@ export async function hasLock(session: Session, owner: Session = session): Promi
   return stat !== null && BigInt.asUintN(64, stat.ephemeralOwner) === owner.id
 }
 
-function locked(holder: LockHolder | 'unknown'): ZkopsError {
+function lockedError(holder: LockHolder | 'unknown'): ZkopsError {
   return new ZkopsError('refused.locked', `the ensemble is locked by ${holderText(holder)}`, {
     hint: 'Wait until that change has finished, then check the ensemble and retry.',
   })

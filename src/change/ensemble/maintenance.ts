@@ -20,10 +20,10 @@ export const MAINTENANCE_FINDINGS = {
 /** Like `findTarget`, but adds a finding if another user has a maintenance window on the ensemble. */
 export async function findTargetToChange(live: LiveOptions): Promise<FoundTarget> {
   const found = await findTarget(live)
-  const now = await maintenanceOf(found.target)
-  return now === null || now.by === userName()
+  const activeWindow = await maintenanceOf(found.target)
+  return activeWindow === null || activeWindow.by === userName()
     ? found
-    : { ...found, findings: [...found.findings, otherUserFinding(now)] }
+    : { ...found, findings: [...found.findings, otherUserFinding(activeWindow)] }
 }
 
 function otherUserFinding({ by, until, why }: Silence): Finding {
@@ -33,11 +33,11 @@ function otherUserFinding({ by, until, why }: Silence): Finding {
 }
 
 /**
- * Stops a change that began in a maintenance window once no window is open. `begunIn` is null if it began without one.
+ * Stops a change that began in a maintenance window once no window is open. `initialWindow` is null if it began without one.
  */
-export async function refuseAfter(begunIn: Silence | null, target: Target): Promise<void> {
-  if (begunIn === null || (await maintenanceOf(target)) !== null) return
-  throw new ZkopsError('refused.maintenance-over', `the maintenance window has ended (${begunIn.why})`, {
+export async function requireWindowOpen(initialWindow: Silence | null, target: Target): Promise<void> {
+  if (initialWindow === null || (await maintenanceOf(target)) !== null) return
+  throw new ZkopsError('refused.maintenance-over', `the maintenance window has ended (${initialWindow.why})`, {
     hint: 'Start another maintenance window if you need one.',
   })
 }

@@ -71,7 +71,7 @@ export interface Run {
 /** Throws `refused.locked` if another process is changing the ensemble. */
 export function runChange<J extends Journal, T>(change: OnlineChange<J>, work: (run: Run) => Promise<T>): Promise<T> {
   return withEnsembleLock(change.scope?.lock ?? change.head.ensemble, () =>
-    change.withLock(async (lock) => work(runOf(change, lock, await openJournal(change)))),
+    change.withLock(async (lock) => work(createRun(change, lock, await openJournal(change)))),
   )
 }
 
@@ -86,9 +86,9 @@ async function openJournal({ head, resumed, begin, scope }: OnlineChange<Journal
   return journal
 }
 
-const HALTING = ['refused', 'stopped', 'server', 'environment', 'input']
+const HALTING_ERROR_KINDS = ['refused', 'stopped', 'server', 'environment', 'input']
 
-function runOf({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal): Run {
+function createRun({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journal: OpenJournal): Run {
   let changed = resumed?.changed ?? false
   let open: StepAction | null = null
 
@@ -123,7 +123,7 @@ function runOf({ resumed, signal }: OnlineChange<Journal>, lock: HeldLock, journ
       try {
         await runStep(step)
       } catch (error) {
-        if (!(error instanceof ZkopsError) || !HALTING.includes(errorKind(error.code))) throw error
+        if (!(error instanceof ZkopsError) || !HALTING_ERROR_KINDS.includes(errorKind(error.code))) throw error
         if (changed) return { error, index, step: open?.n }
         const { code, message, hint, file } = error
         await journal.end('aborted', message)

@@ -3,7 +3,7 @@
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { journalName, journalsOf, unreadableOf } from './find.ts'
+import { journalName, journalsOf, unreadableJournalFindings } from './find.ts'
 import { isInProgress, type Journal, type JournalOutcome, progressOf } from './journal.ts'
 import { flagsOf } from './resume-flags.ts'
 
@@ -55,7 +55,7 @@ export async function changesOf(kind: 'reconfig' | 'roll', { live, all }: Change
   return {
     ensemble: name.ensemble,
     changes: shown.map((journal) => changeStatus(journal, target.flags)),
-    findings: [...findings, ...(await unreadableOf(name))],
+    findings: [...findings, ...(await unreadableJournalFindings(name))],
   }
 }
 

@@ -38,6 +38,17 @@ const VERIFY_STEP = {
 }
 
 /** If no step is left, the plan has one step that runs the final checks. */
-export function resumePlan<Base extends PlanBase>(kind: string, base: Base, left: Steps, undo: string): Plan<Base> {
-  return makePlan({ kind, base, steps: left.length === 0 ? [VERIFY_STEP] : left, loses: LOSES_NOTHING, undo })
+export function resumePlan<Base extends PlanBase>(
+  kind: string,
+  base: Base,
+  remainingSteps: Steps,
+  undo: string,
+): Plan<Base> {
+  return makePlan({
+    kind,
+    base,
+    steps: remainingSteps.length === 0 ? [VERIFY_STEP] : remainingSteps,
+    loses: LOSES_NOTHING,
+    undo,
+  })
 }

@@ -6,13 +6,16 @@ import { LIMITS } from '../../support/limits.ts'
 import { readBounded } from '../../support/read-file.ts'
 import type { EnsembleName } from './find.ts'
 import { JOURNAL_FINDINGS } from './findings.ts'
-import { FORM, parsed, readJournal } from './journal.ts'
+import { FORMAT_VERSION, parseFields, readJournal } from './journal.ts'
 
 const JOURNAL_NAME = /^\d{8}T\d{6}Z-/
 const CODE = 'journal.unreadable'
 
 /** Reports the files that cannot be read and may belong to an unfinished change of the ensemble. */
-export async function unreadableAmong(files: readonly string[], name: EnsembleName): Promise<readonly Finding[]> {
+export async function findUnreadableJournals(
+  files: readonly string[],
+  name: EnsembleName,
+): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const file of files) {
     try {
@@ -29,9 +32,9 @@ export async function unreadableAmong(files: readonly string[], name: EnsembleNa
 
 function mayBeUnfinished(file: string, name: EnsembleName): boolean {
   const lines = textOf(file).trimEnd().split('\n')
-  const { zkopsJournal: version, ensemble, members } = parsed(lines[0]!)
+  const { zkopsJournal: version, ensemble, members } = parseFields(lines[0]!)
   if (version === undefined && !JOURNAL_NAME.test(basename(file))) return false
-  if (version === FORM && parsed(lines.at(-1)!).event === 'end') return false
+  if (version === FORMAT_VERSION && parseFields(lines.at(-1)!).event === 'end') return false
   if (typeof ensemble !== 'string' || !Array.isArray(members)) return true
   return ensemble === name.ensemble || members.some((member) => name.members.includes(member))
 }

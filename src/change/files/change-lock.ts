@@ -16,10 +16,10 @@ import { lstatOf } from './undo-state.ts'
 const WAIT_MS = 300
 
 /** Runs a change under the directory's lock. Throws `refused.busy`, `refused.moved`, `stopped.output`. */
-export type RunLocked = <T>(work: (unchanged: Unchanged) => Promise<T>) => Promise<T>
+export type RunLocked = <T>(work: (assertUnchanged: AssertUnchanged) => Promise<T>) => Promise<T>
 
 /** Call it before any write. Throws `refused.moved` if the directories have changed since the plan. */
-export type Unchanged = () => Promise<void>
+export type AssertUnchanged = () => Promise<void>
 
 interface LockOptions {
   /** The caller handles unreadable bundles. Otherwise they are refused, because their change may be incomplete. */
@@ -43,18 +43,18 @@ export async function changeLockFor(
   const bundles = () => listBundles(root).then((all) => all.map(({ id }) => id).join())
   const before = await bundles().catch(() => '')
   const seen = await filesIn(directories)
-  const unchanged = async () => {
+  const assertUnchanged = async () => {
     const now = await filesIn(directories)
     const other = [...new Map([...seen, ...now])].find(([file]) => seen.get(file) !== now.get(file))
     if (other !== undefined) throw changedSincePlanError(root, `${other[0]} was created, modified or removed`)
   }
   return async (work) => {
-    let begun = false
+    let hasStarted = false
     const begin = async () => {
-      begun = true
+      hasStarted = true
       if ((await bundles()) !== before) throw changedSincePlanError(root, `another change was made to ${root}`)
-      await unchanged()
-      return { done: await work(unchanged) }
+      await assertUnchanged()
+      return { done: await work(assertUnchanged) }
     }
     try {
       await createUndoDirectory(root, directory)
@@ -67,7 +67,7 @@ export async function changeLockFor(
       })
     } catch (error) {
       const code = systemErrorCode(error)
-      if (begun || code === undefined || error instanceof ZkopsError) throw withPurgeHint(error, root, directories)
+      if (hasStarted || code === undefined || error instanceof ZkopsError) throw withPurgeHint(error, root, directories)
       if (freesSpace && isDiskFull(error) && (await lstatOf(join(directory, '.lock'))) === undefined) {
         return (await begin()).done
       }

@@ -8,7 +8,10 @@ export interface OfflineChange extends Change {
 }
 
 /** Refuses if a running server uses one of the directories. `directory` is the path as the user gave it. */
-export async function serverOn(directory: string, directories: readonly string[]): Promise<Refusal | undefined> {
+export async function runningServerRefusal(
+  directory: string,
+  directories: readonly string[],
+): Promise<Refusal | undefined> {
   for (const dir of new Set(directories)) {
     const server = await runningServer(dir)
     if (server === undefined) continue

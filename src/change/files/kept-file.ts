@@ -6,7 +6,7 @@ import { sha256 } from '../../support/sha256.ts'
 import { quoted } from '../../support/shell-words.ts'
 
 /** The name for the old file, whose content is `before`. An earlier copy that was edited keeps its name. */
-export function keptName(file: string, before: Uint8Array): string {
+export function backupFileName(file: string, before: Uint8Array): string {
   const directory = dirname(existsSync(file) ? realpathSync(file) : file)
   for (let copy = 1; ; copy++) {
     const name = `${basename(file)}.before-${sha256(before).slice(0, 8)}${copy === 1 ? '' : `-${copy}`}`
@@ -15,8 +15,8 @@ export function keptName(file: string, before: Uint8Array): string {
 }
 
 /** The shell command that restores the old file. */
-export function restoreCommand(file: string, keep: string): string {
-  return `mv ${quoted(join(dirname(file), keep))} ${quoted(file)}`
+export function restoreCommand(file: string, backupName: string): string {
+  return `mv ${quoted(join(dirname(file), backupName))} ${quoted(file)}`
 }
 
 /** Whether the file currently has this content. A null content means that the file must not exist. */

@@ -41,7 +41,7 @@ import {
   undoCommand,
 } from './undo-bundle.ts'
 import { mayBeChanged } from './undo-paths.ts'
-import { contentOf, entryState, lstatOf, othersIn, sameContent } from './undo-state.ts'
+import { contentOf, entryState, listOtherFiles, lstatOf, sameContent } from './undo-state.ts'
 
 export type FileChange =
   | { readonly kind: 'remove'; readonly target: string }
@@ -56,10 +56,10 @@ export type FileChange =
 export async function prepareSwap(
   root: string,
   kind: string,
-  given: readonly FileChange[],
+  requestedChanges: readonly FileChange[],
   signal: AbortSignal,
 ): Promise<Bundle> {
-  const changes = given.map((change) => ({ ...change, target: resolve(change.target) }))
+  const changes = requestedChanges.map((change) => ({ ...change, target: resolve(change.target) }))
   await removeLeftovers(join(root, UNDO_DIRECTORY), PARTIAL_BUNDLE)
   const time = new Date().toISOString()
   const id = `${time.replace(/[:.]/g, '-')}-${kind.replaceAll(' ', '-')}`
@@ -75,7 +75,7 @@ export async function prepareSwap(
     const directories: BundleDirectory[] = []
     for (const dir of new Set(changes.map(({ target }) => dirname(target)))) {
       const { mtimeMs } = await stat(dir)
-      directories.push({ folder: dir, mtimeMs, others: await othersIn(dir, targets) })
+      directories.push({ folder: dir, mtimeMs, others: await listOtherFiles(dir, targets) })
     }
     const bundle = { root: await resolveRealPath(root), kind, time, entries, folders: directories }
     await directory.write(BUNDLE_FILE, (write) => write(Buffer.from(bundleText(bundle, root))))
@@ -112,7 +112,7 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
     )
   }
   const stat = await lstatOf(target)
-  await mayKeepOwner(target, stat)
+  await requireOwnership(target, stat)
   const name = `old-${n}-${basename(target)}`
   const old =
     stat === undefined
@@ -125,43 +125,43 @@ async function prepare(change: FileChange, n: number, directory: NewDirectory, r
           gid: stat.gid,
           mtimeMs: stat.mtimeMs,
         }
-  if (old?.kind === 'directory') await sameDevice(target, stat!, directory)
+  if (old?.kind === 'directory') await requireSameDevice(target, stat!, directory)
   else if (old !== null) await linkOrCopy(target, stat!, name, directory)
   if (change.kind === 'remove') {
-    if (old === null) throw moved(target)
+    if (old === null) throw missingFileError(target)
     return { target, old, fresh: null }
   }
-  const freshName = `new-${n}-${basename(target)}`
-  const staged = join(directory.temporary, freshName)
-  if (change.kind === 'put') await linkOrCopy(change.source, await stats(change.source), freshName, directory)
-  else await directory.write(freshName, (write) => write(change.bytes))
+  const stagedName = `new-${n}-${basename(target)}`
+  const staged = join(directory.temporary, stagedName)
+  if (change.kind === 'put') await linkOrCopy(change.source, await requireStat(change.source), stagedName, directory)
+  else await directory.write(stagedName, (write) => write(change.bytes))
   if (change.kind === 'write' || change.own) await matchOwnerAndMode(staged, target, stat)
-  return { target, old, fresh: { ...(await contentOf(staged)), name: freshName } }
+  return { target, old, fresh: { ...(await contentOf(staged)), name: stagedName } }
 }
 
 /** Only root can change ownership. Another user's file would get the wrong owner, and the server could not write it. */
-async function mayKeepOwner(target: string, old: Stats | undefined): Promise<void> {
-  const own = process.geteuid?.() ?? 0
+async function requireOwnership(target: string, old: Stats | undefined): Promise<void> {
+  const currentUid = process.geteuid?.() ?? 0
   const { uid } = old ?? (await stat(dirname(target)))
-  if (own === 0 || own === uid) return
+  if (currentUid === 0 || currentUid === uid) return
   throw new ZkopsError('refused.other-user', `${target} is owned by user ${uid}: no changes were made`, {
     file: target,
     hint: 'Run the command as the service user or as root.',
   })
 }
 
-async function stats(file: string): Promise<Stats> {
+async function requireStat(file: string): Promise<Stats> {
   const found = await lstatOf(file)
-  if (found === undefined) throw moved(file)
+  if (found === undefined) throw missingFileError(file)
   return found
 }
 
-function moved(file: string): ZkopsError {
+function missingFileError(file: string): ZkopsError {
   return new ZkopsError('refused.moved', `${file} no longer exists: no changes were made`, { file })
 }
 
 /** A directory cannot be hard-linked, so it is moved, which requires the same file system. */
-async function sameDevice(target: string, { dev }: Stats, { temporary }: NewDirectory): Promise<void> {
+async function requireSameDevice(target: string, { dev }: Stats, { temporary }: NewDirectory): Promise<void> {
   if ((await stat(temporary)).dev === dev) return
   const why = `cannot quarantine directory ${target}: ${temporary} is on a different file system; move the directory manually`
   throw new ZkopsError('refused.other-device', why, { file: target })
@@ -210,7 +210,7 @@ export async function applySwap(bundle: Bundle): Promise<number> {
     for (const { folder: dir } of bundle.folders) await syncDirectory(dir)
     await syncDirectory(bundle.directory)
   } catch (error) {
-    throw stopped(error, bundle, done)
+    throw stoppedError(error, bundle, done)
   }
   return done
 }
@@ -251,7 +251,7 @@ function recoveryHint(bundle: Bundle): string {
   return `Run zkops data repair ${quoted(rootOfBundle(bundle))} to resume the change, or ${undoCommand(bundle)} to undo it.`
 }
 
-export function stopped(error: unknown, bundle: Bundle, done: number): unknown {
+export function stoppedError(error: unknown, bundle: Bundle, done: number): unknown {
   const code = systemErrorCode(error)
   if (code === undefined || error instanceof ZkopsError) return error
   const message = `stopped after ${done} of ${bundle.entries.length} files (${code}): ${(error as Error).message}`

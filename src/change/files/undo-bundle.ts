@@ -21,7 +21,7 @@ import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readTextFile } from '../../support/read-file.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { isWithin, mayBeChanged, resolveBundlePath, withPaths } from './undo-paths.ts'
+import { isWithin, mapPaths, mayBeChanged, resolveBundlePath } from './undo-paths.ts'
 
 /** Identifies the content of a file. */
 export interface Content {
@@ -128,7 +128,7 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
   }
   let cause = `${BUNDLE_FILE} is damaged or refers to files outside the server's directories`
   try {
-    const { zkopsUndo, ...written } = JSON.parse(readTextFile(join(directory, BUNDLE_FILE), LIMITS.undoManifest))
+    const { zkopsUndo, ...fields } = JSON.parse(readTextFile(join(directory, BUNDLE_FILE), LIMITS.undoManifest))
     if (zkopsUndo !== undefined && zkopsUndo !== FORMAT_VERSION) {
       const version = JSON.stringify(zkopsUndo).slice(0, 20)
       return unreadable(
@@ -137,8 +137,9 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
       )
     }
     const root = resolve(dirname(dirname(directory)))
-    const bundle: Bundle = withPaths({ ...written, directory, id }, (path) => resolveBundlePath(root, path))
-    if (zkopsUndo === FORMAT_VERSION && typeof written.root === 'string' && (await isOurs(bundle, root))) return bundle
+    const bundle: Bundle = mapPaths({ ...fields, directory, id }, (path) => resolveBundlePath(root, path))
+    if (zkopsUndo === FORMAT_VERSION && typeof fields.root === 'string' && (await isValidBundle(bundle, root)))
+      return bundle
   } catch (error) {
     if (error instanceof ZkopsError) cause = error.message
   }
@@ -146,11 +147,11 @@ async function readBundle(directory: string, id: string): Promise<Bundle | Unrea
 }
 
 /** Validates the bundle, so that no file is moved to or from a path that a change could not have used. */
-async function isOurs({ kind, time, entries, folders }: Bundle, root: string): Promise<boolean> {
+async function isValidBundle({ kind, time, entries, folders }: Bundle, root: string): Promise<boolean> {
   const parents = new Set(entries.map(({ target }) => dirname(target)))
   if (![kind, time].every((text) => typeof text === 'string')) return false
   if (
-    !folders.every((one) => parents.has(one.folder) && typeof one.mtimeMs === 'number' && one.others.every(isNamed))
+    !folders.every((one) => parents.has(one.folder) && typeof one.mtimeMs === 'number' && one.others.every(hasName))
   ) {
     return false
   }
@@ -161,15 +162,15 @@ async function isOurs({ kind, time, entries, folders }: Bundle, root: string): P
   return true
 }
 
-const isNamed = (one: { readonly name: unknown } | null): boolean => typeof one?.name === 'string'
+const hasName = (one: { readonly name: unknown } | null): boolean => typeof one?.name === 'string'
 
 /** The content of bundle.json. */
 export function bundleText(bundle: Omit<Bundle, 'directory' | 'id'>, root: string): string {
-  const within = (path: string): string => {
+  const toBundlePath = (path: string): string => {
     const from = [resolve(root), bundle.root].map((one) => relative(one, path)).find(isWithin)
     return from ?? path
   }
-  return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...withPaths(bundle, within) }, null, 2)}\n`
+  return `${JSON.stringify({ zkopsUndo: FORMAT_VERSION, ...mapPaths(bundle, toBundlePath) }, null, 2)}\n`
 }
 
 /**

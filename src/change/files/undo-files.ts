@@ -10,7 +10,7 @@ import { link, rename, rm, rmdir, unlink, utimes } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { cannotLink, moveAtomically, removeLeftovers, stopped } from './swap-files.ts'
+import { cannotLink, moveAtomically, removeLeftovers, stoppedError } from './swap-files.ts'
 import { type Bundle, type BundleEntry, staleOutsideTarget, staleTargetReason } from './undo-bundle.ts'
 import { bundleState, contentOf, entryState, findChangedSibling, lstatOf, sameContent } from './undo-state.ts'
 
@@ -61,7 +61,7 @@ export async function undoSwap(bundle: Bundle): Promise<number> {
       await syncDirectory(dir)
     }
   } catch (error) {
-    throw stopped(error, bundle, done)
+    throw stoppedError(error, bundle, done)
   }
   return done
 }

@@ -10,7 +10,7 @@ export function resolveBundlePath(root: string, path: string): string {
   return join(root, path)
 }
 
-const SERVERS_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$|^(current|accepted)Epoch(\.tmp)?$|^initialize$/i
+const SERVER_FILE_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$|^(current|accepted)Epoch(\.tmp)?$|^initialize$/i
 
 /**
  * Whether a bundle of this data directory may change the file, after resolving links. A directory from another source
@@ -18,16 +18,16 @@ const SERVERS_NAME = /^(log|snapshot)\.-?[0-9a-f]+(\.(gz|snappy))?$|^(current|ac
  * the file names that servers use.
  */
 export async function mayBeChanged(root: string, file: string): Promise<boolean> {
-  const [own, directory] = [await resolveRealPath(root), await resolveRealPath(dirname(file))]
-  if (directory === own || directory.startsWith(own + sep) || basename(directory) === 'version-2') return true
-  return SERVERS_NAME.test(basename(file))
+  const [realRoot, directory] = [await resolveRealPath(root), await resolveRealPath(dirname(file))]
+  if (directory === realRoot || directory.startsWith(realRoot + sep) || basename(directory) === 'version-2') return true
+  return SERVER_FILE_NAME.test(basename(file))
 }
 
 export function isWithin(path: string): boolean {
   return !isAbsolute(path) && !path.split('/').includes('..')
 }
 
-export function withPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
+export function mapPaths<T extends Pick<Bundle, 'entries' | 'folders'>>(
   bundle: T,
   change: (path: string) => string,
 ): T {

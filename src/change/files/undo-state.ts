@@ -68,10 +68,10 @@ export function sameContent(now: Content, recorded: Content | null): boolean {
 
 /** Returns a file outside the change that was added, removed or written since, or undefined. */
 export async function findChangedSibling({ entries, folders }: Bundle): Promise<string | undefined> {
-  const own = new Set(entries.map(({ target }) => target))
+  const targets = new Set(entries.map(({ target }) => target))
   for (const { folder: dir, others } of folders) {
     if ((await lstatOf(dir)) === undefined) return dir
-    const now = await othersIn(dir, own)
+    const now = await listOtherFiles(dir, targets)
     const known = new Map(others.map((one) => [one.name, one]))
     for (const { name, bytes, mtimeMs } of now) {
       const recorded = known.get(name)
@@ -90,13 +90,13 @@ function isSameTime(now: number, recorded: number): boolean {
   return delta < 0.001 || (delta < 1 && isRoundedTo(1)) || (delta < 1000 && now <= recorded && isRoundedTo(1000))
 }
 
-export async function othersIn(dir: string, own: ReadonlySet<string>): Promise<BundleDirectory['others']> {
+export async function listOtherFiles(dir: string, targets: ReadonlySet<string>): Promise<BundleDirectory['others']> {
   const others: { name: string; bytes: number; mtimeMs: number }[] = []
   const names = await readdir(dir).catch((error) => {
     throw fileError(error, dir)
   })
   for (const name of names.sort()) {
-    if (own.has(join(dir, name)) || LEFTOVER.test(name)) continue
+    if (targets.has(join(dir, name)) || LEFTOVER.test(name)) continue
     const stat = await lstatOf(join(dir, name))
     // A directory's modification time changes with its content, so it is ignored.
     if (stat !== undefined) others.push({ name, bytes: sizeOf(stat), mtimeMs: stat.isDirectory() ? 0 : stat.mtimeMs })

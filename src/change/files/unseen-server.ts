@@ -25,7 +25,7 @@ interface Activity {
 }
 
 /** `config` is the server's configuration file, if the user named one. A directory is ignored. */
-export async function checkUnseenServer(change: OfflineChange, config: string | undefined): Promise<Change> {
+export async function checkHiddenServer(change: OfflineChange, config: string | undefined): Promise<Change> {
   const directories = [...new Set(change.directories)]
   if (directories.length === 0 || change.plan.steps.length === 0) return change
   const hidden = (await Promise.all(directories.map(visibilityLimit))).find((one) => one !== undefined)
@@ -58,20 +58,20 @@ async function embeddedLimit(): Promise<string | undefined> {
 
 async function busyPort(roots: readonly string[], config: string | undefined): Promise<Activity | undefined> {
   for (const root of roots) {
-    const own = await realpath(root).catch(() => resolve(root))
+    const realRoot = await realpath(root).catch(() => resolve(root))
     const nearby = CONFIGS_NEARBY.map((name) => resolve(root, name))
     for (const file of config === undefined ? nearby : [config, ...nearby]) {
-      const named = await Promise.resolve(file)
+      const serverConfig = await Promise.resolve(file)
         .then(namedConfig)
         .catch(() => undefined)
-      if (named === undefined) continue
-      const dataDir = await realpath(named.dataDir).catch(() => undefined)
+      if (serverConfig === undefined) continue
+      const dataDir = await realpath(serverConfig.dataDir).catch(() => undefined)
       // A dataDir that does not exist here is the path of the same volume in the server's container.
       const remounted = dataDir === undefined && (file === config || !file.startsWith('/etc/'))
-      if (dataDir !== own && !remounted) continue
-      for (const port of await clientPorts(named.file, root)) {
+      if (dataDir !== realRoot && !remounted) continue
+      for (const port of await clientPorts(serverConfig.file, root)) {
         if (await isInUse(port, root))
-          return { evidence: 'port', why: `client port ${port} of ${named.file} is in use` }
+          return { evidence: 'port', why: `client port ${port} of ${serverConfig.file} is in use` }
       }
     }
   }
@@ -94,8 +94,8 @@ async function growingFile(directories: readonly string[]): Promise<Activity | u
   const remaining = Math.min(QUIET_MS, newest + QUIET_MS - Date.now())
   if (remaining <= 0) return undefined
   await sleep(remaining)
-  const written = [...(await modificationTimes(directories))].find(([file, time]) => before.get(file) !== time)
-  return written && { evidence: 'growing-files', why: `${written[0]} is being written` }
+  const modifiedFile = [...(await modificationTimes(directories))].find(([file, time]) => before.get(file) !== time)
+  return modifiedFile && { evidence: 'growing-files', why: `${modifiedFile[0]} is being written` }
 }
 
 async function modificationTimes(directories: readonly string[]): Promise<ReadonlyMap<string, number>> {

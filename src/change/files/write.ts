@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, open, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { readBytes } from '../../config/files/server-view.ts'
-import { shownLines } from '../../config/shown-lines.ts'
+import { redactConfigLines } from '../../config/shown-lines.ts'
 import { replaceFile } from '../../io/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { isCode, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { FileDiff } from './file-diff.ts'
-import { hasContent, keptName, restoreCommand } from './kept-file.ts'
+import { backupFileName, hasContent, restoreCommand } from './kept-file.ts'
 
 export interface Draft {
   readonly file: string
@@ -33,7 +33,7 @@ export function draftOf(file: string, content: string | Buffer, mode?: number): 
     throw new ZkopsError('input.unreadable', `cannot replace ${file}: the existing file is unreadable`, { file })
   }
   if (bytes.equals(before)) return undefined
-  return { file, bytes, before, keep: keptName(file, before) }
+  return { file, bytes, before, keep: backupFileName(file, before) }
 }
 
 /** Throws `stopped.*`, or `refused.changed` if the file was modified concurrently and nothing has been written yet. */
@@ -78,7 +78,7 @@ function undoOf({ file, keep }: Draft): string {
 }
 
 /** `output` is the directory that contains all the files. */
-export function writingChange(
+export function createWriteChange(
   kind: string,
   drafts: readonly Draft[],
   base: Readonly<Record<string, unknown>>,
@@ -118,5 +118,5 @@ export function diffOf({ file, bytes, before }: Draft): readonly FileDiff[] {
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
-  return shownLines(Buffer.from(bytes).toString('utf8').replace(/\n$/, '').split('\n'))
+  return redactConfigLines(Buffer.from(bytes).toString('utf8').replace(/\n$/, '').split('\n'))
 }

@@ -45,7 +45,7 @@ export async function accessOf(connection: Connection): Promise<Access> {
   const knownKeeper = connection.systemPath === KEEPER_ROOT
   const reported = knownKeeper
     ? undefined
-    : await connection.read((session) => session.whoAmI()).catch(unlessUnimplemented)
+    : await connection.read((session) => session.whoAmI()).catch(ignoreUnimplemented)
   let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
   const identities = [...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'), ...digestIdentity(login.auth)]
   const superuser = identities.some(({ scheme }) => scheme === 'super')
@@ -121,7 +121,7 @@ export async function accessOf(connection: Connection): Promise<Access> {
   }
 }
 
-function unlessUnimplemented(error: unknown): undefined {
+function ignoreUnimplemented(error: unknown): undefined {
   if (isCode(error, 'server.unimplemented')) return undefined
   throw error
 }

@@ -23,17 +23,17 @@ import { MAX_CONNECTION_FAILURES, PACKET_SHARE } from './write-batches.ts'
 export const PAIR_BYTES = 96
 const BATCH_PAIRS = 500
 
-export interface AdvancerOptions {
+export interface CounterAdvancerOptions {
   readonly connection: Connection
   readonly rate: RateLimiter
   readonly packetBytes: number
   readonly conflicts: Tally<Conflict>
 }
 
-export class Advancer {
+export class CounterAdvancer {
   /** The number of pairs that were or may have been applied. */
   written = 0
-  private readonly options: AdvancerOptions
+  private readonly options: CounterAdvancerOptions
   private readonly name = `zkops-${randomBytes(3).toString('hex')}`
   /** The parents that are reported as conflicts. */
   private readonly skipped = new Set<string>()
@@ -41,7 +41,7 @@ export class Advancer {
   private batchBytes: number
   private failures = 0
 
-  constructor(options: AdvancerOptions) {
+  constructor(options: CounterAdvancerOptions) {
     this.options = options
     this.batchBytes = options.packetBytes / PACKET_SHARE
   }
@@ -149,7 +149,7 @@ export class Advancer {
   /** Reads the counters back. This must precede the final ACLs, which may deny the caller access. */
   async verify(plan: CounterPlan): Promise<Check[]> {
     const { connection } = this.options
-    const [kept, low, expired] = [tally<string>(), tally<string>(), tally<string>()]
+    const [restored, low, expired] = [tally<string>(), tally<string>(), tally<string>()]
     await connection.recover()
     for await (const group of batchesOf(plan.read(), () => 0)) {
       const znodes = await readStats(
@@ -160,13 +160,13 @@ export class Advancer {
         const { state, stat } = znodes[index]!
         if (this.skipped.has(path)) continue
         if (state === 'missing' && expires) record(expired, path)
-        else record(stat !== undefined && counterOf(stat) >= wanted ? kept : low, path)
+        else record(stat !== undefined && counterOf(stat) >= wanted ? restored : low, path)
       }
     }
     const check = (paths: Tally<string>, ok: boolean | null, detail: () => string): Check[] =>
       paths.count === 0 ? [] : [{ check: 'sequence counters', ok, detail: detail() }]
     return [
-      ...check(kept, true, () => `${plural(kept.count, 'znode')} read back with at least the planned counter`),
+      ...check(restored, true, () => `${plural(restored.count, 'znode')} read back with at least the planned counter`),
       ...check(expired, null, () => `the server has removed ${tallyText(expired)} as an empty container or TTL znode`),
       ...check(low, false, () => `the counter of ${tallyText(low)} is too low; another client may have written since`),
     ]

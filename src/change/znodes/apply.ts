@@ -9,7 +9,7 @@ import type { RateLimiter } from '../../support/rate-limit.ts'
 import { journalName } from '../ensemble/find.ts'
 import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
-import { Advancer } from './advance.ts'
+import { CounterAdvancer } from './advance.ts'
 import type { Connection } from './connection.ts'
 import { type EditList, PHASES, type Phase, stepsOf } from './edits.ts'
 import type { Conflict, Tally } from './model.ts'
@@ -37,7 +37,7 @@ export interface ZnodeWork {
 }
 
 /** A larger change prints its id before it starts, in case it is killed. */
-const ANNOUNCED_WRITES = 100
+const LARGE_CHANGE_WRITES = 100
 
 export const changeId = (journalFile: string): string => basename(journalFile, SUFFIX)
 
@@ -73,13 +73,13 @@ async function checkUnchanged(journal: ZnodeJournal): Promise<void> {
 async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Applied> {
   const { connection, plan, edits, resumed, conflicts, progress } = work
   const undoCommand = `zkops znode undo ${changeId(journal.file)}${connection.target.flags}`
-  const known = conflicts.count
+  const initialConflicts = conflicts.count
   const undo = await openUndoFile(undoFileOf(journal.file))
   const writer = createWriter({ ...work, undo })
-  const advancer = new Advancer(work)
+  const advancer = new CounterAdvancer(work)
   const { counters } = edits
   const sizes = [...PHASES.map((phase) => edits.phases[phase].count), 2 * counters.pairs]
-  if (Math.max(...sizes) > Math.min(ANNOUNCED_WRITES, work.rate.batchSize)) {
+  if (Math.max(...sizes) > Math.min(LARGE_CHANGE_WRITES, work.rate.batchSize)) {
     progress.step(
       `Applying change ${changeId(journal.file)}. If it is interrupted, run the same command again or undo it.`,
     )
@@ -101,8 +101,8 @@ async function runSteps(work: ZnodeWork, { journal, steps }: Run): Promise<Appli
     return { n, unlocked: true, gate: async () => ({ n, detail, run }) }
   })
   const halt = await steps(list).finally(undo.close)
-  const newConflicts = conflicts.count - known
-  const first = conflicts.first[known]
+  const newConflicts = conflicts.count - initialConflicts
+  const first = conflicts.first[initialConflicts]
   const example = first === undefined ? '' : ` (${newConflicts > 1 ? 'first: ' : ''}${first.path}: ${first.reason})`
   const conflictText = `${plural(newConflicts, 'znode')} no longer matched the plan${example}`
   if (resumed === undefined && writer.written + advancer.written === 0 && (halt !== null || newConflicts > 0)) {

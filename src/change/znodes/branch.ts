@@ -3,7 +3,7 @@ import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isMasked, PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
-import { MAX_GUESSED } from './counter-plan.ts'
+import { MAX_INFERRED_SEQUENCE } from './counter-plan.ts'
 import {
   dataToBase64,
   type Edit,
@@ -23,7 +23,7 @@ export interface BranchOptions {
   readonly packetBytes: number
 }
 
-export type Wanted = { readonly [Field in keyof Content]?: Content[Field] | undefined }
+export type DesiredState = { readonly [Field in keyof Content]?: Content[Field] | undefined }
 
 /** A znode on the current branch. */
 export interface Frame {
@@ -51,11 +51,11 @@ export interface Frame {
 }
 
 /** The permissions needed to advance a counter and read it back. */
-const ADVANCE = PERM.create | PERM.delete | PERM.read
+const ADVANCE_PERMS = PERM.create | PERM.delete | PERM.read
 
 export interface Branch {
   top(): Frame | undefined
-  push(live: LiveZnode, wanted?: Wanted): Frame
+  push(live: LiveZnode, wanted?: DesiredState): Frame
   /** Closes the frames that are not ancestors of `path`. Returns a promise only if it has to query the server. */
   leave(path: string | null): Promise<void> | undefined
   /** If the parent's counter is unknown, it is inferred from the names of all its former children. */
@@ -70,7 +70,8 @@ export function noteSequence(parent: Frame, path: string, isRestored: boolean): 
   // Every sequence number that the server has assigned is below the counter.
   if (sequence >= (parent.saved?.value ?? Number.POSITIVE_INFINITY)) return
   parent.highestSequence = Math.max(parent.highestSequence, sequence)
-  if (isRestored && sequence < MAX_GUESSED) parent.trustedSequence = Math.max(parent.trustedSequence, sequence)
+  if (isRestored && sequence < MAX_INFERRED_SEQUENCE)
+    parent.trustedSequence = Math.max(parent.trustedSequence, sequence)
 }
 
 export function createBranch(
@@ -82,7 +83,7 @@ export function createBranch(
 ): Branch {
   const stack: Frame[] = []
 
-  function push(live: LiveZnode, { counter: saved, type }: Wanted = {}): Frame {
+  function push(live: LiveZnode, { counter: saved, type }: DesiredState = {}): Frame {
     const { path, acl } = live
     const exists = isFound(live) ? !isEphemeral(live) : live.state === 'denied'
     const children = live.stat?.numChildren ?? 0
@@ -133,7 +134,7 @@ export function createBranch(
       })
     }
     // The create is already planned by the time it is known whether the counter must be advanced.
-    if (!access.grants(acl, ADVANCE)) edits.amend(path, provisionalAcl(frame, acl))
+    if (!access.grants(acl, ADVANCE_PERMS)) edits.amend(path, provisionalAcl(frame, acl))
     edits.counters.add(advance)
     return undefined
   }

@@ -3,7 +3,7 @@
 import { hex64 } from '../../support/hex.ts'
 import { isStoredAs } from './acl.ts'
 import type { Connection } from './connection.ts'
-import { dataFromBase64, type Edit, timesOf } from './edits.ts'
+import { dataFromBase64, type Edit, writeCountOf } from './edits.ts'
 import { encodeAcl, encodeData } from './json.ts'
 import { type FoundZnode, isEphemeral, type LiveZnode, sameData } from './model.ts'
 import { readStats, readValues } from './read.ts'
@@ -20,7 +20,7 @@ export function readStates(connection: Connection, edits: readonly Edit[]): Prom
  * Why the edit must not be sent, or undefined. The server checks only one version number, so the creation zxid is
  * compared here: a znode that was deleted and created again has the same version.
  */
-export function obstacleTo(edit: Edit, { state, stat }: LiveZnode): string | undefined {
+export function conflictReason(edit: Edit, { state, stat }: LiveZnode): string | undefined {
   if (edit.op === 'create') return state === 'missing' ? undefined : 'created by another client'
   if (stat === undefined) return state === 'missing' ? 'deleted by another client' : 'permission denied'
   const { czxid, version, aversion } = edit.seen
@@ -42,10 +42,10 @@ export function isApplied(edit: Edit, { state, stat, data, acl }: LiveZnode): bo
   const { czxid, version, aversion } = edit.seen
   if (czxid !== null && hex64(stat.czxid) !== czxid) return false
   if (edit.op === 'setacl') return stat.aversion === aversion + 1 && isStoredAs(edit.acl, acl!)
-  return stat.version === version + timesOf(edit) && sameData(data, dataFromBase64(edit.data))
+  return stat.version === version + writeCountOf(edit) && sameData(data, dataFromBase64(edit.data))
 }
 
-/** The caller must have checked `live` with `obstacleTo`. */
+/** The caller must have checked `live` with `conflictReason`. */
 export function undoEntryOf(edit: Edit, live: LiveZnode): UndoEntry {
   const { path } = edit
   if (edit.op === 'create') {
@@ -66,7 +66,7 @@ export function undoEntryOf(edit: Edit, live: LiveZnode): UndoEntry {
   if (edit.op === 'set') {
     const after = {
       sha256: dataHash(dataFromBase64(edit.data)),
-      ...(timesOf(edit) > 1 ? { times: timesOf(edit) } : {}),
+      ...(writeCountOf(edit) > 1 ? { times: writeCountOf(edit) } : {}),
     }
     return { op: 'set', path, before: { czxid, version, data }, after }
   }

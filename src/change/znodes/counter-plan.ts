@@ -7,7 +7,7 @@ import { createSpool } from './spool.ts'
 export const MAX_PAIRS = 2_000_000
 
 /** A counter is not inferred from a child's name alone if the sequence number is higher than this. */
-export const MAX_GUESSED = 1_000_000
+export const MAX_INFERRED_SEQUENCE = 1_000_000
 
 export interface CounterGap {
   readonly path: string
@@ -29,7 +29,7 @@ export interface Parent extends Omit<Advance, 'wanted'> {
   readonly saved: SavedCounter | undefined
   /** The highest sequence number in the names of its created or restored children, or -1. */
   readonly highest: number
-  /** The highest such number of a restored child that is below `MAX_GUESSED`, or -1. */
+  /** The highest such number of a restored child that is below `MAX_INFERRED_SEQUENCE`, or -1. */
   readonly trusted: number
 }
 

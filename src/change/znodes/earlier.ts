@@ -30,10 +30,10 @@ export async function earlierRuns(
     for (const { entry } of entries) {
       if (entry.op === 'delete') deletes++
       else if (entry.op === 'set') {
-        const written = provisional.get(entry.path)
-        if (written === undefined) continue
-        written.hashes.push(entry.after.sha256)
-        written.sets += entry.after.times ?? 1
+        const provisionalWrite = provisional.get(entry.path)
+        if (provisionalWrite === undefined) continue
+        provisionalWrite.hashes.push(entry.after.sha256)
+        provisionalWrite.sets += entry.after.times ?? 1
       } else {
         const acl = decodeAcl(entry.after.acl)!
         if (entry.path !== journal!.data.path && isWithin(journal!.data.path, entry.path)) ancestors.add(entry.path)
@@ -48,9 +48,9 @@ export async function earlierRuns(
     ancestors: [...ancestors].sort(comparePaths),
     hasRestrictiveAcl: (path) => unreadable.has(path),
     isProvisional({ path, stat, data, acl }) {
-      const written = provisional.get(path)
-      if (written === undefined || stat.aversion !== 0 || stat.version > written.sets) return false
-      return written.hashes.includes(dataHash(data ?? null)) && isStoredAs(written.acl, acl)
+      const provisionalWrite = provisional.get(path)
+      if (provisionalWrite === undefined || stat.aversion !== 0 || stat.version > provisionalWrite.sets) return false
+      return provisionalWrite.hashes.includes(dataHash(data ?? null)) && isStoredAs(provisionalWrite.acl, acl)
     },
   }
 }

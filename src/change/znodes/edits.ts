@@ -55,7 +55,7 @@ export type Edit = { readonly path: string } & (
     }
 )
 
-export const timesOf = (edit: Edit): number => (edit.op === 'set' ? (edit.times ?? 1) : 1)
+export const writeCountOf = (edit: Edit): number => (edit.op === 'set' ? (edit.times ?? 1) : 1)
 
 export const dataToBase64 = (data: Uint8Array | null): string | null =>
   data === null ? null : Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('base64')

@@ -35,25 +35,29 @@ export async function identityOf(connection: Connection, realPath: string): Prom
   )
   const [root] = await readStats(withChroot(connection, null), ['/'])
   const listable = (root!.stat?.numChildren ?? LISTED_CHILDREN) < LISTED_CHILDREN
-  const listed = listable ? await connection.read((session) => session.children('/').catch(unlessHidden)) : undefined
+  const listed = listable
+    ? await connection.read((session) => session.children('/').catch(ignoreMissingOrDenied))
+    : undefined
   const paths = [...new Set([`/${realPath.split('/')[1]}`, ...(listed?.names ?? []).map((name) => `/${name}`)])]
   const candidates = paths.filter((path) => path !== connection.systemPath && path !== '/' && !isWithin(path, realPath))
-  const config = await connection.read((session) => session.get(`${connection.systemPath}/config`).catch(unlessHidden))
+  const config = await connection.read((session) =>
+    session.get(`${connection.systemPath}/config`).catch(ignoreMissingOrDenied),
+  )
   const servers = (config?.toString() ?? '').split('\n').filter((line) => line.startsWith('server.'))
   return {
     addresses: [...new Set([...target.connect.map(hostPort), ...resolved.flat()])],
     membership: sha256(servers.toSorted().join('\n')),
     rootZxid: root!.stat === undefined ? null : hex64(root!.stat.pzxid),
-    witnesses: await creationsOf(connection, candidates.slice(0, WITNESSES)),
+    witnesses: await readCreationStamps(connection, candidates.slice(0, WITNESSES)),
   }
 }
 
-function unlessHidden(error: unknown): undefined {
+function ignoreMissingOrDenied(error: unknown): undefined {
   if (isCode(error, 'server.no-node', 'server.no-auth')) return undefined
   throw error
 }
 
-async function creationsOf(connection: Connection, paths: readonly string[]): Promise<Record<string, string>> {
+async function readCreationStamps(connection: Connection, paths: readonly string[]): Promise<Record<string, string>> {
   const znodes = await readStats(withChroot(connection, null), paths)
   return Object.fromEntries(
     znodes.flatMap(({ path, stat }) => (stat === undefined ? [] : [[path, `${hex64(stat.czxid)} ${stat.ctime}`]])),
@@ -70,7 +74,7 @@ export async function compareEnsemble(
   // A copy of the data, such as a sandbox, has the same witnesses but other members.
   if (!sharesAddress && recorded.membership !== current.membership) return 'other'
   const paths = Object.keys(recorded.witnesses)
-  const found = await creationsOf(connection, paths)
+  const found = await readCreationStamps(connection, paths)
   if (paths.some((path) => found[path] === recorded.witnesses[path])) return 'same'
   const { rootZxid: recordedZxid } = recorded
   const { rootZxid: now } = current

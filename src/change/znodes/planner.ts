@@ -3,14 +3,14 @@
 import { parentPath } from '../../support/znode-path.ts'
 import type { Access } from './access.ts'
 import { isMasked, OPEN, PERM, sameAcl, withoutMasked } from './acl.ts'
-import { type BranchOptions, createBranch, type Frame, noteSequence, type Wanted } from './branch.ts'
+import { type BranchOptions, createBranch, type DesiredState, type Frame, noteSequence } from './branch.ts'
 import { type Connection, withChroot } from './connection.ts'
 import { type EditList, expectedStateOf, expectedStateOfNew } from './edits.ts'
 import { type Content, type FoundZnode, isFound, type LiveZnode, record, sameData } from './model.ts'
 import { createObservations, type Observations } from './observations.ts'
 import { readStats } from './read.ts'
 import { sequenceOf } from './sequence.ts'
-import { VersionPlan, type VersionUse, versionUse } from './versions.ts'
+import { VersionPlan, type VersionRequirement, versionRequirement } from './versions.ts'
 
 export interface PlannerOptions extends BranchOptions {
   /** Supplies the content with which a missing parent is created. If undefined, a missing parent is a conflict. */
@@ -23,11 +23,11 @@ export interface Planner {
   readonly versions: VersionPlan
   create(path: string, content: Content): Promise<void>
   /** Updates the specified fields that differ. `live` must include its value if `data` is specified. */
-  update(live: FoundZnode, wanted: Wanted): Promise<void>
+  update(live: FoundZnode, wanted: DesiredState): Promise<void>
   /** Deletes the znode if all its children are deleted too. */
   remove(live: FoundZnode): Promise<void>
   /** Leaves the value and ACL as they are. A missing znode was deleted after its parent was listed. */
-  keep(live: LiveZnode, wanted?: Wanted): Promise<void>
+  keep(live: LiveZnode, wanted?: DesiredState): Promise<void>
   /** Notes an ephemeral znode that is not recreated. */
   skipEphemeral(path: string): Promise<void>
   finish(): Promise<void>
@@ -62,7 +62,7 @@ export function createPlanner(
   }
 
   /** Moves to an existing znode. An interrupted run may have restored it without advancing the counter of its parent. */
-  async function moveToExisting(path: string, wanted: Wanted | undefined): Promise<void> {
+  async function moveToExisting(path: string, wanted: DesiredState | undefined): Promise<void> {
     if (wanted?.counter === undefined || sequenceOf(path) < 0) return leave(path)
     const parent = await parentOf(path, false)
     if (parent !== undefined) noteSequence(parent, path, true)
@@ -74,25 +74,33 @@ export function createPlanner(
     if (live!.state === 'missing') observed.missingAboveChroot = above
   }
 
-  async function allowed(action: Parameters<Access['allows']>[0], path: string, on: Frame): Promise<boolean> {
+  async function allowed(action: Parameters<Access['allows']>[0], path: string, aclFrame: Frame): Promise<boolean> {
     // An unreadable ACL may still grant the permission, so the write is attempted.
-    if (on.acl === undefined || (await access.allows(action, path, on.acl))) return true
-    record(observed.denied, { path, reason: `no ${action.toUpperCase()} permission on ${on.path}` })
+    if (aclFrame.acl === undefined || (await access.allows(action, path, aclFrame.acl))) return true
+    record(observed.denied, { path, reason: `no ${action.toUpperCase()} permission on ${aclFrame.path}` })
     return false
   }
 
   /** A version is restored only for a znode that existed before, and not for a new value that the user supplies. */
-  function versionUseOf(path: string, { data, counter, version }: Wanted): VersionUse | undefined {
+  function versionRequirementOf(
+    path: string,
+    { data, counter, version }: DesiredState,
+  ): VersionRequirement | undefined {
     if (data === undefined || (counter === undefined && version === undefined)) return undefined
     versions.observe(path, data)
-    return versionUse(connection.real(path), data)
+    return versionRequirement(connection.real(path), data)
   }
 
   /** Plans the value and the data version of an existing znode. */
-  async function restoreVersion(frame: Frame, live: FoundZnode, wanted: Wanted, use: VersionUse): Promise<void> {
+  async function restoreVersion(
+    frame: Frame,
+    live: FoundZnode,
+    wanted: DesiredState,
+    use: VersionRequirement,
+  ): Promise<void> {
     const { data = null, version: saved } = wanted
-    const isWritten = !sameData(data, live.data) || (saved ?? 0) > live.stat.version
-    if (isWritten && !(await allowed('write', live.path, frame))) return
+    const needsWrite = !sameData(data, live.data) || (saved ?? 0) > live.stat.version
+    if (needsWrite && !(await allowed('write', live.path, frame))) return
     versions.add(live.path, { use, seen: expectedStateOf(live), current: live.data ?? null, data, saved })
   }
 
@@ -118,7 +126,7 @@ export function createPlanner(
       const typed = supported ? content : { ...content, type: 'persistent' as const, ttlMs: undefined }
       frame.pending = { ...typed, acl: withoutMasked(content.acl) }
       frame.exists = true
-      const use = versionUseOf(path, content)
+      const use = versionRequirementOf(path, content)
       if (use === undefined) return
       const { data, acl, version: saved } = content
       frame.isRewritten = saved !== 0
@@ -131,14 +139,14 @@ export function createPlanner(
       const frame = push(live, wanted)
       if (acl !== undefined && !sameAcl(access.expand(acl), live.acl) && (await allowed('admin', path, frame))) {
         if (isMasked(acl)) record(observed.masked, path)
-        const written = withoutMasked(acl)
-        const edit = { op: 'setacl', path, acl: written, seen: expectedStateOf(live) } as const
-        if (access.grants(written, PERM.all)) {
+        const unmaskedAcl = withoutMasked(acl)
+        const edit = { op: 'setacl', path, acl: unmaskedAcl, seen: expectedStateOf(live) } as const
+        if (access.grants(unmaskedAcl, PERM.all)) {
           edits.add('grant', edit)
-          frame.acl = written
+          frame.acl = unmaskedAcl
         } else frame.restrict = edit
       }
-      const use = versionUseOf(path, wanted)
+      const use = versionRequirementOf(path, wanted)
       if (use !== undefined) await restoreVersion(frame, live, wanted, use)
       else if (data !== undefined && !sameData(data, live.data) && (await allowed('write', path, frame))) {
         emitSet(path, data, expectedStateOf(live))
@@ -156,7 +164,7 @@ export function createPlanner(
       const frame = push(live, wanted)
       // An interrupted run, or an earlier release, may have restored the value without its version.
       if (wanted === undefined || !isFound(live) || !sameData(wanted.data, live.data)) return
-      const use = versionUseOf(live.path, wanted)
+      const use = versionRequirementOf(live.path, wanted)
       if (use !== undefined) await restoreVersion(frame, live, wanted, use)
     },
     async skipEphemeral(path) {

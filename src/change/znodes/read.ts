@@ -27,7 +27,7 @@ export const FAULTS = [
   'server.data-inconsistency',
 ]
 
-function absent({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
+function znodeFromError({ keepsFaults }: Connection, path: string, error: unknown): LiveZnode {
   if (isCode(error, 'server.no-node')) return { path, state: 'missing' }
   if (isCode(error, 'server.no-auth')) return { path, state: 'denied', unreadable: true }
   if (keepsFaults && isCode(error, ...FAULTS)) return { path, state: 'denied', fault: error.code }
@@ -38,7 +38,7 @@ function absent({ keepsFaults }: Connection, path: string, error: unknown): Live
 function statOf(session: Session, connection: Connection, path: string): Promise<LiveZnode> {
   return session.acl(connection.real(path)).then(
     ({ acl, stat }) => ({ path, state: 'found', stat, acl }),
-    (error) => absent(connection, path, error),
+    (error) => znodeFromError(connection, path, error),
   )
 }
 
@@ -64,7 +64,7 @@ export function readValues(connection: Connection, paths: readonly string[]): Pr
     if (result.type === 'getData') return { path, state: 'found', stat: result.stat, data: result.data }
     const code = result.type === 'error' ? result.code : 'server.answer'
     if (code === 'server.no-node') return { path, state: 'missing' }
-    return absent(connection, path, new ZkopsError(code, `cannot read ${path} (${code})`))
+    return znodeFromError(connection, path, new ZkopsError(code, `cannot read ${path} (${code})`))
   }
   return connection.read(async (session) =>
     (await Promise.all(requests.map((ops) => session.multiRead(ops)))).flat().map(znodeOf),
@@ -147,7 +147,7 @@ export async function readZnode(connection: Connection, path: string): Promise<L
   return (await addValues(connection, await readStats(connection, [path])))[0]!
 }
 
-interface Listed {
+interface ListedZnode {
   readonly znode: LiveZnode
   readonly names: readonly string[]
 }
@@ -157,8 +157,8 @@ interface Level {
   readonly lists: { readonly prefix: string; readonly names: readonly string[]; next: number }[]
   /** The paths deferred because the last window reached its limit of children. They precede the paths in `lists`. */
   readonly deferred: string[]
-  reading: Promise<readonly Listed[]> | undefined
-  ready: readonly Listed[]
+  reading: Promise<readonly ListedZnode[]> | undefined
+  ready: readonly ListedZnode[]
   next: number
 }
 
@@ -183,7 +183,7 @@ export async function* walk(
 ): AsyncGenerator<LiveZnode> {
   const { skip, rate } = options
   const window = Math.min(WINDOW, rate?.batchSize ?? WINDOW)
-  const list = async (session: Session, znode: LiveZnode): Promise<Listed> => {
+  const list = async (session: Session, znode: LiveZnode): Promise<ListedZnode> => {
     try {
       const { names, stat } = await session.children(connection.real(znode.path))
       if (names.length >= MANY_PATHS) limitHeapGrowth()
@@ -191,11 +191,11 @@ export async function* walk(
       const listed = { ...znode.stat!, cversion: stat.cversion, numChildren: names.length }
       return { znode: { ...znode, stat: listed }, names: kept.toSorted() }
     } catch (error) {
-      const failed = absent(connection, znode.path, error)
+      const failed = znodeFromError(connection, znode.path, error)
       return { znode: failed.unreadable ? { ...znode, unreadable: true } : failed, names: NO_NAMES }
     }
   }
-  const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly Listed[]> => {
+  const read = async (paths: readonly string[], { deferred }: Level): Promise<readonly ListedZnode[]> => {
     await rate?.take(paths.length)
     const znodes: LiveZnode[] = []
     let names = 0
@@ -208,7 +208,7 @@ export async function* walk(
       Promise.all(znodes.map((znode) => (znode.stat?.numChildren ? list(session, znode) : { znode, names: NO_NAMES }))),
     )
   }
-  const readAhead = (level: Level): Promise<readonly Listed[]> | undefined => {
+  const readAhead = (level: Level): Promise<readonly ListedZnode[]> | undefined => {
     const { lists } = level
     const paths = level.deferred.splice(0)
     while (paths.length < window && lists.length > 0) {

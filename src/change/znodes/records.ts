@@ -50,11 +50,11 @@ export async function readRecords(newest?: number): Promise<Records> {
       if (error.code !== 'input.missing') unreadable.push({ id: name.slice(0, -SUFFIX.length), error })
     }
   }
-  return { journals: journals.sort((a, b) => activeAt(b).localeCompare(activeAt(a))), unreadable }
+  return { journals: journals.sort((a, b) => lastActivityTime(b).localeCompare(lastActivityTime(a))), unreadable }
 }
 
 /** The end entry does not count, because an undo writes it for the change that it replaces. */
-function activeAt({ entries, startedAt }: ZnodeJournal): string {
+function lastActivityTime({ entries, startedAt }: ZnodeJournal): string {
   return entries.findLast(({ event }) => event !== 'end')?.at ?? startedAt
 }
 

@@ -2,13 +2,13 @@
 import type { MultiOp, Session } from '../../net/client/types.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Connection } from './connection.ts'
-import { dataFromBase64, type Edit, timesOf } from './edits.ts'
+import { dataFromBase64, type Edit, writeCountOf } from './edits.ts'
 
 function operationsOf(edit: Exclude<Edit, { op: 'setacl' }>, path: string): MultiOp | MultiOp[] {
   if (edit.op === 'delete') return { type: 'delete', path, version: edit.seen.version }
   const data = dataFromBase64(edit.data)
   if (edit.op === 'set') {
-    return Array.from({ length: timesOf(edit) }, (_, i) => ({
+    return Array.from({ length: writeCountOf(edit) }, (_, i) => ({
       type: 'setData',
       path,
       data,
@@ -27,7 +27,7 @@ async function creationZxid(session: Session, path: string): Promise<string | nu
 
 /** Applies one edit without a multi, whose overhead would push the largest values over the size limit. */
 export async function sendOne(connection: Connection, edit: Edit): Promise<string | null> {
-  if (timesOf(edit) > 1) return sendTogether(connection, [edit])
+  if (writeCountOf(edit) > 1) return sendMulti(connection, [edit])
   const { session, real } = connection
   const path = real(edit.path)
   if (edit.op === 'setacl') await session().setAcl(path, edit.acl, edit.seen.aversion)
@@ -43,7 +43,7 @@ export async function sendOne(connection: Connection, edit: Edit): Promise<strin
 }
 
 /** Applies all edits or none. Returns the zxid of the transaction if it wrote values. A multi cannot set ACLs. */
-export async function sendTogether({ session, real }: Connection, edits: readonly Edit[]): Promise<string | null> {
+export async function sendMulti({ session, real }: Connection, edits: readonly Edit[]): Promise<string | null> {
   const ops = edits.flatMap((edit) => (edit.op === 'setacl' ? [] : operationsOf(edit, real(edit.path))))
   const readZxid = (): Promise<string | null> | null =>
     ops[0]?.type === 'create' ? creationZxid(session(), ops[0].path) : null

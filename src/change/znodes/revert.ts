@@ -21,7 +21,7 @@ export interface EarlierWrites {
   hasRestrictiveAcl(path: string): boolean
 }
 
-const all = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
+const writesOfType = <Op extends LoggedWrite['op']>(writes: readonly LoggedWrite[], op: Op) =>
   writes.filter((write): write is Write<Op> => write.op === op)
 
 export async function revert(planner: Planner, history: PathHistory, live: LiveZnode, earlier: EarlierWrites) {
@@ -30,7 +30,7 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
     record(planner.observed.conflicts, { path, reason })
     return live.state === 'missing' ? Promise.resolve() : planner.keep(live)
   }
-  const deletes = all(writes, 'delete')
+  const deletes = writesOfType(writes, 'delete')
   if (writes.at(-1)!.op === 'delete' && writes[0]!.op !== 'create') {
     // A resumed run may have logged the same znode again with a newer value, or a znode recreated at the same path.
     const { before } = deletes.findLast((one) => one.before.czxid === deletes[0]!.before.czxid)!
@@ -59,13 +59,14 @@ export async function revert(planner: Planner, history: PathHistory, live: LiveZ
   }
   const wanted: { data?: Uint8Array | null; acl?: readonly Acl[]; version?: number } = {}
   const reasons: string[] = []
-  const set = all(writes, 'set').at(-1)
+  const set = writesOfType(writes, 'set').at(-1)
   const data = set && decodeData(set.before.data)
   if (data !== undefined && !sameData(data, live.data)) {
-    if (hasOurValue(history, live)) Object.assign(wanted, { data, version: all(writes, 'set')[0]!.before.version })
+    if (hasOurValue(history, live))
+      Object.assign(wanted, { data, version: writesOfType(writes, 'set')[0]!.before.version })
     else reasons.push('the value was changed by another client')
   }
-  const setacl = all(writes, 'setacl').at(-1)
+  const setacl = writesOfType(writes, 'setacl').at(-1)
   const acl = setacl && decodeAcl(setacl.before.acl)
   if (acl !== undefined && !sameAcl(acl, live.acl)) {
     if (hasOurAcl(history, live)) wanted.acl = acl

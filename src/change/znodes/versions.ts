@@ -16,7 +16,7 @@ export const MAX_VERSION_WRITES = 1_000_000
 const MULTI_WRITES = 500
 const MULTI_BYTES = 64 * 1024
 
-export interface VersionUse {
+export interface VersionRequirement {
   /** Whether the version must match exactly. Otherwise a higher one is acceptable. */
   readonly isExact: boolean
   /** The effect of a wrong version on the application. */
@@ -24,15 +24,15 @@ export interface VersionUse {
 }
 
 /** Each replica stores the version in its `metadata_version`, and makes an ALTER conditional on it. */
-const CLICKHOUSE: VersionUse = { isExact: true, effect: 'ClickHouse then rejects every ALTER of the table' }
+const CLICKHOUSE: VersionRequirement = { isExact: true, effect: 'ClickHouse then rejects every ALTER of the table' }
 /** Kafka generates a broker id by writing the znode and adding its version to reserved.broker.max.id. */
-const KAFKA: VersionUse = { isExact: false, effect: 'Kafka then generates broker ids that are in use' }
+const KAFKA: VersionRequirement = { isExact: false, effect: 'Kafka then generates broker ids that are in use' }
 
 const TABLE_METADATA = Buffer.from('metadata format version: ')
 const REPLICA_VERSION = /\/replicas\/[^/]+\/metadata_version$/
 
 /** Undefined unless a known application depends on the data version of this znode. */
-export function versionUse(path: string, data: Uint8Array | null | undefined): VersionUse | undefined {
+export function versionRequirement(path: string, data: Uint8Array | null | undefined): VersionRequirement | undefined {
   if (path.endsWith('/brokers/seqid')) return KAFKA
   if (!path.endsWith('/metadata') || /\/replicas\/[^/]+\/metadata$/.test(path)) return undefined
   return sameData(data?.subarray(0, TABLE_METADATA.length), TABLE_METADATA) ? CLICKHOUSE : undefined
@@ -40,14 +40,14 @@ export function versionUse(path: string, data: Uint8Array | null | undefined): V
 
 export interface VersionGap {
   readonly path: string
-  readonly use: VersionUse
+  readonly use: VersionRequirement
   /** The version that the znode has after the change, unless it is raised. */
   readonly version: number
   readonly wanted: number
 }
 
-interface Versioned {
-  readonly use: VersionUse
+interface VersionedZnode {
+  readonly use: VersionRequirement
   /** The state before the `set` step. */
   readonly seen: ExpectedState
   readonly current: Uint8Array | null
@@ -65,10 +65,10 @@ export class VersionPlan {
   readonly wrong: Tally<VersionGap> = tally()
   readonly unknown: Tally<string> = tally()
   writes = 0
-  private readonly pending = new Map<string, Versioned>()
+  private readonly pending = new Map<string, VersionedZnode>()
 
   /** Registers a znode. If its value changes, that write is planned here too. */
-  add(path: string, versioned: Versioned): void {
+  add(path: string, versioned: VersionedZnode): void {
     this.pending.set(path, versioned)
   }
 
@@ -115,8 +115,8 @@ export async function verifyVersions(
   skipped: ReadonlySet<string>,
 ): Promise<Check[]> {
   const [correct, denied, wrong] = [tally<string>(), tally<string>(), tally<string>()]
-  const written = restored.filter(({ path }) => !skipped.has(path))
-  for await (const group of batchesOf(written, () => 0)) {
+  const toVerify = restored.filter(({ path }) => !skipped.has(path))
+  for await (const group of batchesOf(toVerify, () => 0)) {
     const paths = group.map(({ path }) => path)
     for (const [index, { path, state, stat }] of (await readStats(connection, paths)).entries()) {
       const { wanted, use } = group[index]!

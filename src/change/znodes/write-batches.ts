@@ -1,6 +1,6 @@
 /* Groups edits into batches whose requests and replies stay small. */
 import { undoEntryOf } from './conditions.ts'
-import { dataBytes, type Edit, requestBytes, timesOf } from './edits.ts'
+import { dataBytes, type Edit, requestBytes, writeCountOf } from './edits.ts'
 import { REPLY_BYTES } from './read.ts'
 import { type UndoEntry, undoLines } from './undo-file.ts'
 
@@ -38,7 +38,7 @@ export function* writeBatches(
   for (const edit of edits) {
     const acl = 'acl' in edit ? edit.acl : []
     const bytesPerWrite = requestBytes(real(edit.path), 'data' in edit ? dataBytes(edit) : 0, acl) + OPERATION_BYTES
-    const size = bytesPerWrite * timesOf(edit)
+    const size = bytesPerWrite * writeCountOf(edit)
     // A second edit of the same znode depends on the version that results from the first.
     const isRepeated = edit.path === batch.at(-1)?.path
     const full = batch.length >= Math.min(BATCH_EDITS, maxEdits) || reply > REPLY_BYTES

@@ -8,11 +8,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isTransient } from '../../net/client/errors.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { RateLimiter } from '../../support/rate-limit.ts'
-import { isApplied, obstacleTo, readStates, undoEntryOf } from './conditions.ts'
+import { conflictReason, isApplied, readStates, undoEntryOf } from './conditions.ts'
 import type { Connection } from './connection.ts'
 import { dataBytes, type Edit } from './edits.ts'
 import { type Conflict, record, type Tally } from './model.ts'
-import { sendOne, sendTogether } from './requests.ts'
+import { sendMulti, sendOne } from './requests.ts'
 import { counterOf } from './sequence.ts'
 import { type UndoEntry, type UndoWriter, undoLines } from './undo-file.ts'
 import { type Batch, MAX_CONNECTION_FAILURES, PACKET_SHARE, writeBatches } from './write-batches.ts'
@@ -62,7 +62,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
   }
 
   /** Returns the edits whose znodes still match the plan, with their undo entries. */
-  async function matching(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: Buffer }> {
+  async function filterUnchanged(planned: readonly Edit[]): Promise<{ edits: Edit[]; entries: Buffer }> {
     await connection.recover()
     const states = await readStates(connection, planned)
     const edits: Edit[] = []
@@ -72,7 +72,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       // Skip further edits of a znode that another client created first.
       if (edit.op !== 'create' && edit.seen.czxid === null && skipped.has(edit.path)) continue
       if (edit.op === 'delete' && live.state === 'missing') continue
-      const obstacle = obstacleTo(edit, live)
+      const obstacle = conflictReason(edit, live)
       if (obstacle !== undefined) skip(edit, obstacle)
       else {
         edits.push(edit.op === 'delete' ? { ...edit, savedCounter: counterOf(live.stat!) } : edit)
@@ -83,7 +83,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
   }
 
   async function writeBatch(batch: Batch, whileWaiting: () => void): Promise<void> {
-    const { edits, entries } = batch.entries ? { ...batch, entries: batch.entries } : await matching(batch.edits)
+    const { edits, entries } = batch.entries ? { ...batch, entries: batch.entries } : await filterUnchanged(batch.edits)
     if (edits.length === 0) return
     await undo.begin(entries)
     written += edits.length
@@ -95,7 +95,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
 
   async function send(all: readonly Pending[], whileWaiting: () => void): Promise<void> {
     const unapplied: number[] = []
-    let left = all
+    let pendingEdits = all
     let failures = 0
     let useMulti = all.length > 1 && all[0]!.edit.op !== 'setacl'
     let zxid: string | null = null
@@ -122,7 +122,7 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       return pending.filter((one, index) => {
         const live = states[index]!
         if (failures > 0 && isApplied(one.edit, live)) return false
-        const obstacle = obstacleTo(one.edit, live)
+        const obstacle = conflictReason(one.edit, live)
         if (obstacle === undefined) return true
         if (live.state === 'missing') handleMissing(one)
         else abandon(one, obstacle)
@@ -131,11 +131,11 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
     }
 
     // No request can be made conditional on the creation zxid, so it is compared again after the slow disk write.
-    left = await recheck(left)
-    while (left.length > 0) {
-      const edits = left.map(({ edit }) => edit)
+    pendingEdits = await recheck(pendingEdits)
+    while (pendingEdits.length > 0) {
+      const edits = pendingEdits.map(({ edit }) => edit)
       const replies = Promise.allSettled(
-        useMulti ? [sendTogether(connection, edits)] : edits.map((edit) => sendOne(connection, edit)),
+        useMulti ? [sendMulti(connection, edits)] : edits.map((edit) => sendOne(connection, edit)),
       )
       // The request is sent at the end of this turn of the event loop.
       await nextTurn()
@@ -145,23 +145,24 @@ export function createWriter({ connection, undo, rate, packetBytes, conflicts }:
       const errors: unknown[] = results.map((result) => (result.status === 'rejected' ? result.reason : undefined))
       if (errors.every((error) => error === undefined)) {
         const [only] = results
-        if (results.length === 1 && left.length === all.length && only?.status === 'fulfilled') zxid = only.value
+        if (results.length === 1 && pendingEdits.length === all.length && only?.status === 'fulfilled')
+          zxid = only.value
         break
       }
-      const failed = useMulti ? left : left.filter((_, index) => errors[index] !== undefined)
+      const failed = useMulti ? pendingEdits : pendingEdits.filter((_, index) => errors[index] !== undefined)
       const lost = errors.find(isTransient)
       if (lost !== undefined) {
         if (++failures === MAX_CONNECTION_FAILURES) throw droppedRequest(lost, failed[0]!.edit)
         // A server also drops the connection when a request exceeds its jute.maxbuffer.
         if (useMulti && failures > 1) batchBytes /= PACKET_SHARE
         useMulti &&= failures === 1
-        left = await recheck(failed)
+        pendingEdits = await recheck(failed)
       } else if (useMulti) {
         useMulti = false
-        left = await recheck(failed)
+        pendingEdits = await recheck(failed)
       } else {
         const open = new Set(failures === 0 ? failed : await recheck(failed))
-        for (const [index, one] of left.entries()) {
+        for (const [index, one] of pendingEdits.entries()) {
           if (!open.has(one)) continue
           const code = errors[index] instanceof ZkopsError ? errors[index].code : ''
           if (code === 'server.no-node') handleMissing(one)

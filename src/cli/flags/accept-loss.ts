@@ -22,11 +22,11 @@ export function checkConfirmed(
   flags: { readonly 'accept-loss': boolean; readonly confirm: string | undefined; readonly execute: boolean },
   target: string,
 ): void {
-  if (flags['accept-loss'] && flags.execute) checkTyped('--accept-loss with --execute', flags.confirm, target)
+  if (flags['accept-loss'] && flags.execute) requireConfirmation('--accept-loss with --execute', flags.confirm, target)
 }
 
 /** Throws `usage` unless `typed` equals `target`. `flags` names the flags that require the confirmation. */
-export function checkTyped(flags: string, typed: string | undefined, target: string): void {
+export function requireConfirmation(flags: string, typed: string | undefined, target: string): void {
   if (typed === target) return
   throw new ZkopsError('usage', `${flags} requires --confirm ${quoted(target)}`, {
     hint: 'Run with --dry-run first to see what would be lost.',

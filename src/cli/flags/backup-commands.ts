@@ -9,7 +9,7 @@ export const REPOSITORY = {
   inventory: { ...LIVE.inventory, helpGroup: 'REPOSITORY' },
 }
 
-export const WRITING = {
+export const WRITE_FLAGS = {
   recipient: Flags.string({
     summary: 'Age recipient (public key) to encrypt a new repository to. Repeat for several.',
     helpValue: '<age1…>',

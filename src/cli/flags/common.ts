@@ -6,13 +6,13 @@ import { MAX_WAIT_DAYS, MAX_WAIT_MS } from '../../support/limits.ts'
 import { parseSizeBytes } from '../../support/size.ts'
 import { parsePathGlob, parseZnodePath } from '../../support/znode-path.ts'
 
-/** A zxid. Check a decimal one against the data with `checkReading`. */
+/** A zxid. Check a decimal one against the data with `checkAmbiguousId`. */
 export const zxid = Flags.custom<ParsedId>({
   helpValue: '<0x…>',
   parse: async (input) => parseId(input, 'zxid'),
 })
 
-/** A session id. Check a decimal one against the data with `checkReading`. */
+/** A session id. Check a decimal one against the data with `checkAmbiguousId`. */
 export const sessionId = Flags.custom<ParsedId>({
   helpValue: '<0x…>',
   parse: async (input) => parseId(input, 'session id'),

@@ -44,8 +44,8 @@ interface DoctorFlags {
 }
 
 /** Converts the flags to the doctor's options. Throws `usage` if neither a directory nor --config is passed. */
-export function doctorOptions(named: string | undefined, { server, role, config, peer, ...flags }: DoctorFlags) {
-  const dir = named ?? config
+export function doctorOptions(directoryArg: string | undefined, { server, role, config, peer, ...flags }: DoctorFlags) {
+  const dir = directoryArg ?? config
   if (dir === undefined) {
     throw new ZkopsError('usage', 'missing data directory: pass it as an argument, or its zoo.cfg with --config', {
       hint: 'Put the argument before --peer and --jvm-flag, which take several values.',

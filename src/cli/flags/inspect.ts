@@ -64,9 +64,9 @@ const LIVE_FLAGS = ['connect', 'ensemble', 'sync', 'heavy']
 
 /** Selects the files or the running ensemble. Throws `usage` if the flags name both. */
 export function inspectInput(inputPath: string | undefined, flags: InspectFlags, signal: AbortSignal) {
-  const given = (names: readonly string[]): string | undefined =>
+  const firstPassed = (names: readonly string[]): string | undefined =>
     names.find((name) => Boolean((flags as unknown as Readonly<Record<string, unknown>>)[name]))
-  const [offline, live] = [given(OFFLINE_FLAGS), given(LIVE_FLAGS)]
+  const [offline, live] = [firstPassed(OFFLINE_FLAGS), firstPassed(LIVE_FLAGS)]
   if (inputPath === undefined && offline === undefined) {
     return { live: liveOptions(flags), context: liveContext(signal), sync: flags.sync, heavy: flags.heavy ?? false }
   }

@@ -4,13 +4,13 @@
  */
 export function listsOf(words: readonly string[], flag: string): readonly string[] {
   const end = words.indexOf('--')
-  const typed = end === -1 ? words : words.slice(0, end)
+  const optionWords = end === -1 ? words : words.slice(0, end)
   const lists: string[] = []
-  for (const [i, word] of typed.entries()) {
+  for (const [i, word] of optionWords.entries()) {
     if (word.startsWith(`${flag}=`)) lists.push(word.slice(flag.length + 1))
     if (word !== flag) continue
-    const next = typed.findIndex((other, j) => j > i && other.startsWith('-'))
-    const values = typed.slice(i + 1, next === -1 ? undefined : next)
+    const next = optionWords.findIndex((other, j) => j > i && other.startsWith('-'))
+    const values = optionWords.slice(i + 1, next === -1 ? undefined : next)
     if (values.some((value) => value.includes(','))) lists.push(...values)
     else lists.push(values.join(','))
   }

@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { LIVE, liveOptions } from './live.ts'
 
 /** The risks that --accept can override, as named in operations/reconfig/refusals.ts. */
-const ACCEPTABLE = [
+const ACCEPTABLE_RISKS = [
   'leader',
   'two-voters',
   'reused-id',
@@ -24,7 +24,7 @@ export const RECONFIG = {
   ...LIVE,
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
-    options: ACCEPTABLE,
+    options: ACCEPTABLE_RISKS,
     multiple: true,
     helpGroup: 'CHANGE',
   })(),
@@ -32,7 +32,7 @@ export const RECONFIG = {
 }
 
 /** Flags for commands that create a plan. */
-export const PLANNING = {
+export const PLAN_FLAGS = {
   ...RECONFIG,
   output: Flags.string({
     char: 'o',
@@ -43,8 +43,8 @@ export const PLANNING = {
 }
 
 /** Flags for commands that can remove members. */
-export const LEAVING = {
-  ...PLANNING,
+export const REMOVAL_FLAGS = {
+  ...PLAN_FLAGS,
   stop: Flags.boolean({
     summary:
       'Stop and disable removed servers once that is verified to be safe, using "stop" and "disable" in zkops.yaml.',
@@ -58,7 +58,7 @@ export const JOURNAL = Flags.string({
 })
 
 interface ReconfigFlags extends Readonly<Parameters<typeof liveOptions>[0]> {
-  readonly accept: (typeof ACCEPTABLE)[number][] | undefined
+  readonly accept: (typeof ACCEPTABLE_RISKS)[number][] | undefined
   readonly strict: boolean
   readonly stop?: boolean
 }

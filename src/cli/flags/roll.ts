@@ -83,7 +83,7 @@ export function rollOptions(flags: RollFlags) {
   const { servers, exec, settle, wait } = flags
   return {
     live: liveOptions(flags),
-    servers: servers && idsOf(servers),
+    servers: servers && parseServerIds(servers),
     exec,
     settleMs: settle,
     waitMs: wait,
@@ -92,7 +92,7 @@ export function rollOptions(flags: RollFlags) {
   }
 }
 
-function idsOf(values: readonly string[]): readonly number[] {
+function parseServerIds(values: readonly string[]): readonly number[] {
   const words = values.flatMap((value) => value.split(',')).filter((word) => word !== '')
   return words.map((word) => {
     const id = /^(?:server\.)?(\d{1,15})$/.exec(word)?.[1]

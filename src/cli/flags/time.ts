@@ -5,7 +5,7 @@ import { parseTimeZone, type TimeZone } from '../../support/time-zone.ts'
 /** A timestamp, a Unix time, or an age relative to now. Commands that use this flag also take TIME_ZONE. */
 export const time = Flags.custom<ParsedTime>({
   helpValue: '<time>',
-  parse: async (input, { argv }) => parseTime(input, startTimeMs(), timeZoneIn(argv)),
+  parse: async (input, { argv }) => parseTime(input, startTimeMs(), timeZoneFromArgv(argv)),
 })
 
 export const TIME_ZONE = {
@@ -25,7 +25,7 @@ export function startTimeMs(): number {
 }
 
 /** Reads `--time-zone` from the command line, because oclif parses each flag in isolation. */
-export function timeZoneIn(argv: readonly string[]): TimeZone | undefined {
+export function timeZoneFromArgv(argv: readonly string[]): TimeZone | undefined {
   for (const [i, word] of argv.entries()) {
     if (word === '--') break
     if (word === '--time-zone') return parseTimeZone(argv[i + 1] ?? '')

@@ -11,7 +11,7 @@ import { ExitCode } from '../exit-codes.ts'
 import { DATA_DIR_FLAGS } from './data.ts'
 import type { InputFlags } from './input.ts'
 import { snapshotJuteMaxbuffer } from './snapshot.ts'
-import { startTimeMs, TIME_ZONE, timeZoneIn } from './time.ts'
+import { startTimeMs, TIME_ZONE, timeZoneFromArgv } from './time.ts'
 
 const INPUT_DESCRIPTION =
   'snapshot file (read without logs), - for standard input, or a data directory or zoo.cfg (newest usable snapshot plus logs)'
@@ -30,7 +30,7 @@ const POINT_IN_TIME_FORMS =
 /** A point in time in the tree's history. */
 export const pointInTimeFlag = Flags.custom<PointInTime>({
   helpValue: '<moment>',
-  parse: async (input, { argv }) => parseTreePointInTime(input, startTimeMs(), timeZoneIn(argv)),
+  parse: async (input, { argv }) => parseTreePointInTime(input, startTimeMs(), timeZoneFromArgv(argv)),
 })
 
 export function parseTreePointInTime(input: string, nowMs: number, zone?: TimeZone): PointInTime {

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import type { Progress } from '../../support/progress.ts'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
-import { ACCEPT_LOSS, checkTyped } from './accept-loss.ts'
+import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
 import { LIVE } from './live.ts'
 import { snapshotJuteMaxbuffer } from './snapshot.ts'
 import { TREE } from './tree.ts'
@@ -42,9 +42,9 @@ export const CONFIRM = {
 }
 
 /** Throws `usage` if --confirm is `required` and missing, or names another path. */
-export function checkConfirmedPath(typed: string | undefined, path: string, required: string | false): void {
-  if (typed === undefined && !required) return
-  checkTyped(required || 'this change', typed?.replace(/(?<=.)\/$/, ''), path)
+export function checkConfirmedPath(confirmedPath: string | undefined, path: string, required: string | false): void {
+  if (confirmedPath === undefined && !required) return
+  requireConfirmation(required || 'this change', confirmedPath?.replace(/(?<=.)\/$/, ''), path)
 }
 
 export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': snapshotJuteMaxbuffer, ...LIVE }

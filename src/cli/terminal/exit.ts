@@ -3,7 +3,7 @@ import { fstatSync, writeSync } from 'node:fs'
 import { systemErrorCode } from '../../support/errors.ts'
 
 /** A terminal that has hung up rejects even an empty write. */
-export function isLostTerminal(fd: number): boolean {
+export function isTerminalHungUp(fd: number): boolean {
   try {
     if (fstatSync(fd).isCharacterDevice()) writeSync(fd, new Uint8Array(), 0, 0)
     return false
@@ -12,7 +12,7 @@ export function isLostTerminal(fd: number): boolean {
   }
 }
 
-export const hasLostTerminal = (): boolean => [0, 1, 2].some(isLostTerminal)
+export const isAnyTerminalHungUp = (): boolean => [0, 1, 2].some(isTerminalHungUp)
 
 /** Runs the exit handlers, which delete temporary files, and then dies from SIGHUP. */
 export function exitByHangup(): void {
@@ -25,6 +25,6 @@ export function exitByHangup(): void {
 
 /** A normal exit resets the terminal, and Node.js aborts if the terminal has been closed. */
 export function exitProcess(code: number | string): void {
-  if (hasLostTerminal()) exitByHangup()
+  if (isAnyTerminalHungUp()) exitByHangup()
   else process.exit(code)
 }

@@ -37,19 +37,19 @@ const KEY = /\x1b[[O][0-9;?]*[ -/]*[@-~]|[\s\S]/gu
 /** Matches an incomplete escape sequence at the end of the input. */
 const INCOMPLETE_SEQUENCE = /\x1b(?:[[O][0-9;?]*[ -/]*)?$/
 
-export interface ReadKeys {
+export interface DecodedKeys {
   /** Printable characters as they are, and other keys by name. Keys without a name are dropped. */
   readonly keys: readonly string[]
   /** A possibly incomplete sequence. Prepend it to the next input, or decode it as separate keys if none arrives. */
   readonly rest: string
 }
 
-export function readKeys(text: string): ReadKeys {
+export function readKeys(text: string): DecodedKeys {
   const rest = INCOMPLETE_SEQUENCE.exec(text)?.[0] ?? ''
-  return { keys: keysOf(text.slice(0, text.length - rest.length)), rest }
+  return { keys: decodeKeys(text.slice(0, text.length - rest.length)), rest }
 }
 
-export function keysOf(text: string): readonly string[] {
+export function decodeKeys(text: string): readonly string[] {
   return [...text.matchAll(KEY)].flatMap(([part]) => {
     if (part.length > 1 && part.startsWith('\x1b')) return SEQUENCES[`[${part.slice(2)}`] ?? []
     if (part < ' ' || part === '\x7f') return CONTROLS[part] ?? []

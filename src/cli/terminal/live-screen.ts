@@ -26,25 +26,25 @@ export async function showLive<Update>({
   isPaused,
   quit,
 }: LiveScreenOptions<Update>): Promise<void> {
-  let shown: Update | undefined
+  let currentUpdate: Update | undefined
   let extent: ScrollExtent = { page: 0, hiddenLines: 0 }
   let isDone = false
   const draw = () => {
-    const next = frame(shown, screen.size)
+    const next = frame(currentUpdate, screen.size)
     extent = next
     screen.draw(next.lines)
   }
-  const pressed = (name: string) => {
+  const onKey = (name: string) => {
     if (isDone) return
     isDone = !key(name, extent)
     if (isDone) quit()
     else draw()
   }
-  const screen = openScreen({ key: pressed, redraw: draw })
+  const screen = openScreen({ key: onKey, redraw: draw })
   try {
     draw()
     for await (const update of updates) {
-      if (shown === undefined || !isPaused()) shown = update
+      if (currentUpdate === undefined || !isPaused()) currentUpdate = update
       draw()
     }
   } catch (error) {

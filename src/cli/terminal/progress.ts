@@ -51,10 +51,10 @@ export function plainProgress(stream: NodeJS.WritableStream): Progress {
 }
 
 function progressLine(label: string, done: number, total: number | undefined, unit: string, seconds: number): string {
-  const shown = (n: number) => (unit === 'bytes' ? `${(n / 1e6).toFixed(1)} MB` : String(Math.round(n)))
-  const of = total === undefined ? shown(done) : `${shown(done)} of ${shown(total)}`
-  if (seconds < 1 || done <= 0) return `${label} ${of}`
+  const formatAmount = (n: number) => (unit === 'bytes' ? `${(n / 1e6).toFixed(1)} MB` : String(Math.round(n)))
+  const progressText = total === undefined ? formatAmount(done) : `${formatAmount(done)} of ${formatAmount(total)}`
+  if (seconds < 1 || done <= 0) return `${label} ${progressText}`
   const rate = done / seconds
-  const left = total === undefined ? '' : `, ${Math.max(0, Math.ceil((total - done) / rate))} s left`
-  return `${label} ${of}, ${shown(rate)}/s${left}`
+  const etaText = total === undefined ? '' : `, ${Math.max(0, Math.ceil((total - done) / rate))} s left`
+  return `${label} ${progressText}, ${formatAmount(rate)}/s${etaText}`
 }

@@ -7,7 +7,7 @@
  *     because every path goes through `close` or the exit handler. Ctrl-Z restores the terminal until `fg`.
  */
 import { exitByHangup } from './exit.ts'
-import { keysOf, readKeys } from './keys.ts'
+import { decodeKeys, readKeys } from './keys.ts'
 import { writeAll } from './stdout.ts'
 
 export interface ScreenSize {
@@ -42,27 +42,27 @@ export function hasScreen(output: NodeJS.WriteStream, environment: NodeJS.Proces
 
 export function openScreen({ key, redraw }: ScreenEvents): Screen {
   const { stdin: input, stdout: output } = process
-  const keys = input.isTTY === true
-  let shown: readonly string[] = []
+  const isInputTty = input.isTTY === true
+  let previousFrame: readonly string[] = []
   let open = false
   const enter = () => {
     open = true
-    shown = []
-    if (keys) input.setRawMode(true)
+    previousFrame = []
+    if (isInputTty) input.setRawMode(true)
     writeAll(1, Buffer.from(ENTER))
   }
   const leave = () => {
     if (!open) return
     open = false
     // Both calls fail if the terminal has been closed.
-    attempt(() => keys && input.setRawMode(false))
-    attempt(() => writeAll(1, Buffer.from(LEAVE)))
+    ignoreErrors(() => isInputTty && input.setRawMode(false))
+    ignoreErrors(() => writeAll(1, Buffer.from(LEAVE)))
   }
   const repaint = () => {
-    shown = []
+    previousFrame = []
     redraw()
   }
-  const resumed = () => {
+  const onResume = () => {
     if (!open) enter()
     repaint()
   }
@@ -71,7 +71,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
     leave()
     process.kill(0, 'SIGTSTP')
     // Without a job-control shell the process is not stopped, so no SIGCONT arrives.
-    resumeTimer = setTimeout(resumed, 50)
+    resumeTimer = setTimeout(onResume, 50)
   }
   const onHangup = () => {
     leave()
@@ -79,7 +79,7 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
   }
   let pendingInput = ''
   let timer: NodeJS.Timeout | undefined
-  const press = (names: readonly string[]) => {
+  const dispatchKeys = (names: readonly string[]) => {
     for (const name of names) {
       if (name === 'suspend') suspend()
       else if (name === 'interrupt') process.kill(process.pid, 'SIGINT')
@@ -87,27 +87,27 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
       else key(name)
     }
   }
-  const pressed = (data: Buffer) => {
+  const onInput = (data: Buffer) => {
     clearTimeout(timer)
     const read = readKeys(pendingInput + data.toString('utf8'))
     pendingInput = read.rest
     if (pendingInput !== '') {
       timer = setTimeout(() => {
-        const pendingKeys = keysOf(pendingInput)
+        const pendingKeys = decodeKeys(pendingInput)
         pendingInput = ''
-        press(pendingKeys)
+        dispatchKeys(pendingKeys)
       }, SEQUENCE_MS)
     }
-    press(read.keys)
+    dispatchKeys(read.keys)
   }
   process.on('exit', leave)
   // Leave the alternate screen before an exception is printed, or the report would disappear with it.
   process.on('uncaughtExceptionMonitor', leave)
   process.on('SIGHUP', onHangup)
-  process.on('SIGCONT', resumed)
+  process.on('SIGCONT', onResume)
   output.on('resize', repaint)
-  if (keys) {
-    input.on('data', pressed)
+  if (isInputTty) {
+    input.on('data', onInput)
     input.on('end', onHangup)
     input.on('error', onHangup)
   }
@@ -120,8 +120,8 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
       if (!open) return
       const { rows } = this.size
       const next = lines.slice(0, rows)
-      const text = changes(shown, next)
-      shown = next
+      const text = frameDiff(previousFrame, next)
+      previousFrame = next
       if (text !== '') writeAll(1, Buffer.from(text))
     },
     close() {
@@ -131,22 +131,22 @@ export function openScreen({ key, redraw }: ScreenEvents): Screen {
       process.off('exit', leave)
       process.off('uncaughtExceptionMonitor', leave)
       process.off('SIGHUP', onHangup)
-      process.off('SIGCONT', resumed)
+      process.off('SIGCONT', onResume)
       output.off('resize', repaint)
-      if (keys) input.off('data', pressed).off('end', onHangup).off('error', onHangup).pause()
+      if (isInputTty) input.off('data', onInput).off('end', onHangup).off('error', onHangup).pause()
     },
   }
 }
 
 /** Returns the output that turns the screen `before` into `after`. If `before` is empty, it clears the screen first. */
-export function changes(before: readonly string[], after: readonly string[]): string {
+export function frameDiff(before: readonly string[], after: readonly string[]): string {
   const clearScreen = before.length === 0 ? '\x1b[H\x1b[2J' : ''
   const lines = after.flatMap((line, i) => (line === before[i] ? [] : `\x1b[${i + 1};1H${line}\x1b[K`))
   const rest = before.slice(after.length).map((_, i) => `\x1b[${after.length + i + 1};1H\x1b[K`)
   return [clearScreen, ...lines, ...rest].join('')
 }
 
-function attempt(work: () => unknown): void {
+function ignoreErrors(work: () => unknown): void {
   try {
     work()
   } catch {

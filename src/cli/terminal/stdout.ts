@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs'
 import { printable } from '../../render/common/style.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { isLostTerminal } from './exit.ts'
+import { isTerminalHungUp } from './exit.ts'
 
 /**
  * The buffered, ordered output of a stream command. `write` does not retain its argument, so the caller may reuse the
@@ -78,7 +78,7 @@ export function writeAll(fd: number, bytes: Uint8Array): boolean {
     } catch (error) {
       const code = systemErrorCode(error)
       if (code === 'EAGAIN') Atomics.wait(SLEEP, 0, 0, 1)
-      else if (code === 'EPIPE' || code === 'ECONNRESET' || isLostTerminal(fd)) return false
+      else if (code === 'EPIPE' || code === 'ECONNRESET' || isTerminalHungUp(fd)) return false
       else throw new ZkopsError('stopped.output', `cannot write the output: ${code ?? error}`, { cause: error })
     }
   }

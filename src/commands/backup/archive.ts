@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { repositoryOptions } from '../../cli/flags/backup.ts'
-import { REPOSITORY, WRITING } from '../../cli/flags/backup-commands.ts'
+import { REPOSITORY, WRITE_FLAGS } from '../../cli/flags/backup-commands.ts'
 import { interval } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
 import { archive } from '../../operations/backup/archive.ts'
@@ -38,7 +38,7 @@ export default class BackupArchive extends StreamCommand {
   static override args = { directory: DATA_DIRECTORY }
   static override flags = {
     ...REPOSITORY,
-    ...WRITING,
+    ...WRITE_FLAGS,
     ...DATA_DIR_FLAGS,
     interval: interval({ summary: 'Interval between uploads (default: 5s).' }),
     format: Flags.option({
@@ -49,7 +49,7 @@ export default class BackupArchive extends StreamCommand {
   }
 
   /** The output is only informational, so archiving continues if stdout is closed. */
-  protected override endsWithReader = false
+  protected override exitsOnClosedPipe = false
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(BackupArchive)

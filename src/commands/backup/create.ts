@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { repositoryOptions } from '../../cli/flags/backup.ts'
-import { REPOSITORY, WRITING } from '../../cli/flags/backup-commands.ts'
+import { REPOSITORY, WRITE_FLAGS } from '../../cli/flags/backup-commands.ts'
 import { duration } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
@@ -37,7 +37,7 @@ export default class BackupCreate extends ZkopsCommand {
   static override flags = {
     ...CONNECTION,
     ...REPOSITORY,
-    ...WRITING,
+    ...WRITE_FLAGS,
     ...DATA_DIR_FLAGS,
     server: Flags.integer({
       summary: 'Id of the member in zkops.yaml to back up (default: the first reachable one).',
@@ -72,7 +72,7 @@ export default class BackupCreate extends ZkopsCommand {
     const urgent = needsAttention && !this.jsonEnabled() ? findings.filter(({ severity }) => severity !== 'info') : []
     const rest = findings.filter((finding) => !urgent.includes(finding))
     this.print(createText({ ...result, findings: rest }, this.stdoutTerminal.style))
-    this.reportBehind(urgent)
+    this.reportAfterOutput(urgent)
     if (hasError(findings)) process.exitCode = ExitCode.Findings
     return result
   }

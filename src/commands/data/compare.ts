@@ -4,7 +4,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { html } from '../../cli/flags/html.ts'
 import { juteMaxbuffer } from '../../cli/flags/log.ts'
-import { writePage } from '../../datadir/write/write-page.ts'
+import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { type CompareDataResult, compareData } from '../../operations/data/compare.ts'
 import { membersAgree } from '../../operations/data/snapshot-sync.ts'
 import { dataCompareText } from '../../render/data/compare.ts'
@@ -47,7 +47,7 @@ export default class DataCompare extends ZkopsCommand {
       progress: this.progress,
     })
     this.print(dataCompareText(result, this.stdoutTerminal.style))
-    await writePage(flags.html, this.config.version, async (pageInfo) =>
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/data-compare.ts')).dataComparePage(result, pageInfo),
     )
     process.exitCode = membersAgree(result) ? ExitCode.Ok : ExitCode.Findings

@@ -1,5 +1,5 @@
 import * as Flags from '@oclif/core/flags'
-import { checkUnseenServer } from '../../change/files/unseen-server.ts'
+import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
@@ -48,6 +48,6 @@ export default class DataRepair extends ChangeCommand {
       progress: this.progress,
     })
     if (typed !== null && change.refused === null) checkConfirmed(flags, typed)
-    return this.change(await checkUnseenServer(change, flags.config ?? args.directory), flags, typed)
+    return this.change(await checkHiddenServer(change, flags.config ?? args.directory), flags, typed)
   }
 }

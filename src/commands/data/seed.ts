@@ -1,4 +1,4 @@
-import { checkUnseenServer } from '../../change/files/unseen-server.ts'
+import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
@@ -44,6 +44,6 @@ export default class DataSeed extends ChangeCommand {
     })
     const { typed = null } = change
     if (typed !== null && change.refused === null) checkConfirmed(flags, typed)
-    return this.change(await checkUnseenServer(change, config ?? args.directory), flags, typed)
+    return this.change(await checkHiddenServer(change, config ?? args.directory), flags, typed)
   }
 }

@@ -28,7 +28,7 @@ export default class EnsembleConnectionsCommand extends ZkopsCommand {
     const result = await ensembleConnections({ ...liveOptions(flags), top: flags.top }, this.signal)
     this.print(connectionsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 }

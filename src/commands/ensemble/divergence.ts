@@ -52,7 +52,7 @@ export default class EnsembleDivergence extends ZkopsCommand {
     const result = await findDivergence(liveOptions(flags), this.signal, trees)
     this.print(divergenceText(result, this.stdoutTerminal))
     process.exitCode = EXIT_CODES[result.verdict]
-    if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
     return result
   }
 }

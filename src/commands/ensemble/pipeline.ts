@@ -36,7 +36,7 @@ export default class EnsemblePipeline extends ZkopsCommand {
       : result.findings.length > 0
         ? ExitCode.Findings
         : ExitCode.Ok
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 }

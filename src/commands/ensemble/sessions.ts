@@ -40,12 +40,12 @@ export default class EnsembleSessionsCommand extends ZkopsCommand {
   async run(): Promise<EnsembleSessions> {
     const { flags } = await this.parse(EnsembleSessionsCommand)
     const { heavy = false, path, session, client, top } = flags
-    const wanted = { session: session?.value, sessionHexReading: session?.hexReading }
-    const options = { ...liveOptions(flags), heavy, path, ...wanted, client, top }
+    const sessionFilter = { session: session?.value, sessionHexReading: session?.hexReading }
+    const options = { ...liveOptions(flags), heavy, path, ...sessionFilter, client, top }
     const result = await ensembleSessions(options, liveContext(this.signal))
     this.print(sessionsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 }

@@ -48,13 +48,13 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
       const status = await ensembleStatus(options, this.signal)
       this.show(status, flags.format)
       process.exitCode = exitCodeOfMembers(status)
-      if (status.members.some(({ state }) => state === 'down' || state === 'unknown')) this.endSoon()
+      if (status.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
       return status
     }
     if (this.jsonEnabled()) {
       throw new ZkopsError('usage.stream', '--watch writes a stream, so it takes no --json: use --format jsonl')
     }
-    this.endsWithReader = true
+    this.exitsOnClosedPipe = true
     for await (const status of watchStatus({ ...options, everyMs: flags.interval }, this.signal)) {
       if (flags.format === 'text' && hasScreen(process.stdout)) this.output.write('\x1b[H\x1b[J')
       this.show(status, flags.format)

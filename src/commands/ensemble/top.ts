@@ -6,7 +6,7 @@ import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { type ScrollExtent, showLive } from '../../cli/terminal/live-screen.ts'
 import { hasScreen, type ScreenSize } from '../../cli/terminal/screen.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
-import { firstView, pressed, TOP_SORTS } from '../../operations/ensemble/top/view.ts'
+import { handleKey, initialView, TOP_SORTS } from '../../operations/ensemble/top/view.ts'
 import { type TopUpdate, watchTop } from '../../operations/ensemble/top/watch.ts'
 import { jsonLine } from '../../render/common/json.ts'
 import { topFrame, topText } from '../../render/ensemble/top.ts'
@@ -58,7 +58,7 @@ export default class EnsembleTop extends StreamCommand {
   async run(): Promise<void> {
     const { flags } = await this.parse(EnsembleTop)
     const { sort, filter, clients, count, interval: everyMs } = flags
-    let view = firstView({ sort, filter, clients })
+    let view = initialView({ sort, filter, clients })
     const quitController = new AbortController()
     const options = { ...liveOptions(flags), everyMs, maxConnections: flags['most-connections'], count }
     const signal = AbortSignal.any([this.signal, quitController.signal])
@@ -66,7 +66,7 @@ export default class EnsembleTop extends StreamCommand {
     const { style, width = DEFAULT_WIDTH } = this.stdoutTerminal
     if (flags.format === 'text' && hasScreen(process.stdout)) {
       const key = (name: string, extent: ScrollExtent) => {
-        view = pressed(view, name, extent)
+        view = handleKey(view, name, extent)
         return !view.quit
       }
       const frame = (update: TopUpdate | undefined, size: ScreenSize) => topFrame(update, view, size, style)
@@ -79,6 +79,6 @@ export default class EnsembleTop extends StreamCommand {
         process.exitCode = noMemberResponds(sample.members) ? ExitCode.Unreachable : ExitCode.Ok
       }
     }
-    this.endSoon()
+    this.exitAfterOutput()
   }
 }

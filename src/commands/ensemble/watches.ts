@@ -38,7 +38,7 @@ export default class EnsembleWatchesCommand extends ZkopsCommand {
     const result = await ensembleWatches({ ...liveOptions(flags), heavy, path, top }, this.signal)
     this.print(watchesText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 }

@@ -1,4 +1,4 @@
-import { checkUnseenServer } from '../../change/files/unseen-server.ts'
+import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { juteMaxbuffer } from '../../cli/flags/log.ts'
@@ -32,6 +32,6 @@ export default class EpochRepair extends ChangeCommand {
       signal: this.signal,
       progress: this.progress,
     })
-    return this.change(await checkUnseenServer(change, flags.config ?? (argv as string[])[0]), flags)
+    return this.change(await checkHiddenServer(change, flags.config ?? (argv as string[])[0]), flags)
   }
 }

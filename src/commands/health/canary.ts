@@ -41,7 +41,7 @@ export default class HealthCanary extends NagiosCommand {
     const result = await runCanary(options, liveContext(this.signal))
     process.exitCode = exitCodeOfStatus(result, format)
     if (!flags.quiet || result.status !== 'ok') this.print(await this.text(result, format, flags['max-output']))
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 

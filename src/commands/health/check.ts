@@ -3,7 +3,7 @@ import { ExitCode } from '../../cli/exit-codes.ts'
 import { HEALTH } from '../../cli/flags/health.ts'
 import { liveOptions } from '../../cli/flags/live.ts'
 import { exitCodeOfStatus, NagiosCommand } from '../../cli/nagios-command.ts'
-import { writePage } from '../../datadir/write/write-page.ts'
+import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { nameOfTarget } from '../../ensemble/observe-target.ts'
 import { checkHealth, type HealthResult } from '../../operations/health/check.ts'
 import { writeReport } from '../../operations/health/report-file.ts'
@@ -50,24 +50,24 @@ export default class HealthCheck extends NagiosCommand {
     if (output && format !== 'prometheus') throw new ZkopsError('usage', '--output requires --format prometheus')
     const lists = { only, skip, warn, critical }
     const backup = flags.repo === undefined ? undefined : { repo: flags.repo, endpoint: flags['s3-endpoint'] }
-    const more = { state, server, local, backup, splayMs: flags.splay, signal: this.signal }
+    const extraOptions = { state, server, local, backup, splayMs: flags.splay, signal: this.signal }
     let result: HealthResult
     try {
-      result = await checkHealth({ ...liveOptions(flags), ...lists, ...more })
+      result = await checkHealth({ ...liveOptions(flags), ...lists, ...extraOptions })
     } catch (error) {
       // Overwrite the previous report under the same cluster name, or its stale metrics would still look healthy.
-      const given = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
-      const cluster = await nameOfTarget(liveOptions(flags)).catch(() => given)
+      const fallbackName = flags.ensemble ?? flags.connect ?? flags.config ?? 'unknown'
+      const cluster = await nameOfTarget(liveOptions(flags)).catch(() => fallbackName)
       if (format === 'prometheus') await this.publish(failedPrometheus(cluster, Date.now()), output)
       throw error
     }
     process.exitCode = format === 'prometheus' ? ExitCode.Ok : exitCodeOfStatus(result, format)
     if (format === 'prometheus') await this.publish(healthPrometheus(result), output)
     else if (!flags.quiet || result.status !== 'ok') this.print(this.text(result, format, flags['max-output']))
-    await writePage(flags.html, this.config.version, async (pageInfo) =>
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/health-check.ts')).healthCheckPage(result, pageInfo),
     )
-    if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down' || state === 'unknown')) this.exitAfterOutput()
     return result
   }
 

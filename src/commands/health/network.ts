@@ -32,7 +32,7 @@ export default class HealthNetwork extends ZkopsCommand {
     this.print(networkText(result, this.stdoutTerminal.style))
     const isUnreachable = result.links.every(({ outcome }) => outcome !== 'open')
     process.exitCode = isUnreachable ? ExitCode.Unreachable : result.verdict === 'ok' ? ExitCode.Ok : ExitCode.Findings
-    if (result.members.some(({ state }) => state === 'down')) this.endSoon()
+    if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 }

@@ -56,7 +56,7 @@ export default class LogHistory extends ZkopsCommand {
     ...BACKUP_SOURCE,
   }
 
-  protected override endsWithReader = true
+  protected override exitsOnClosedPipe = true
 
   async run(): Promise<HistoryJson | undefined> {
     const { argv, args, flags } = await this.parse(LogHistory)
@@ -82,7 +82,7 @@ export default class LogHistory extends ZkopsCommand {
       if (part.kind === 'events') write(part)
       else {
         document.end(part)
-        if (!json) this.reportBehind(part.findings)
+        if (!json) this.reportAfterOutput(part.findings)
         if (part.kind === 'done') {
           const result = document.result(part)
           return { ...result, findings: [...logs.findings, ...result.findings] }

@@ -43,7 +43,7 @@ export default class LogSession extends ZkopsCommand {
     'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: 40 }),
   }
 
-  protected override endsWithReader = true
+  protected override exitsOnClosedPipe = true
 
   async run(): Promise<SessionJson | SessionListJson | undefined> {
     const { argv, args, flags } = await this.parse(LogSession)
@@ -64,7 +64,7 @@ export default class LogSession extends ZkopsCommand {
       if (!list.readable) process.exitCode = ExitCode.Input
       if (json) return sessionsJson(list)
       for (const line of sessionLines(list.sessions, format, style)) this.output.write(line)
-      this.reportBehind(list.findings)
+      this.reportAfterOutput(list.findings)
       return undefined
     }
     const options = { format, style, ...valueOptions(flags) }
@@ -75,7 +75,7 @@ export default class LogSession extends ZkopsCommand {
       else {
         document.end(part)
         if (part.kind === 'life' && format === 'text') this.print(summaryText(part, style))
-        if (!json) this.reportBehind(part.findings)
+        if (!json) this.reportAfterOutput(part.findings)
         if (part.kind === 'end' && !part.readable) process.exitCode = ExitCode.Input
       }
     }

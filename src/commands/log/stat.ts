@@ -6,7 +6,7 @@ import { html } from '../../cli/flags/html.ts'
 import { juteMaxbuffer, LOG_INPUTS_ARG, WINDOW } from '../../cli/flags/log.ts'
 import { RAW_CSV } from '../../cli/flags/value.ts'
 import { resolveSelection } from '../../datadir/read/log-selection.ts'
-import { writePage } from '../../datadir/write/write-page.ts'
+import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { openInput } from '../../input/open.ts'
 import { dumpFilter } from '../../operations/log/dump.ts'
 import type { StatLogResult } from '../../operations/log/stat/result.ts'
@@ -75,7 +75,7 @@ export default class LogStat extends ZkopsCommand {
         : statText(result, this.stdoutTerminal.style, flags.top ?? TOP_IN_TEXT)
       this.print(text)
     }
-    await writePage(flags.html, this.config.version, async (pageInfo) =>
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
       (await import('../../render/html/log-stat.ts')).logStatPage(result, pageInfo),
     )
     if (!result.readable) process.exitCode = ExitCode.Input

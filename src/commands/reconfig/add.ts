@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
-import { PLANNING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
@@ -30,7 +30,7 @@ export default class ReconfigAdd extends OnlineChangeCommand {
     }),
   }
   static override flags = {
-    ...PLANNING,
+    ...PLAN_FLAGS,
     spec: Flags.string({
       summary: 'Server specification for a server that is passed by id.',
       helpValue: "'server.4=host:2888:3888;2181'",

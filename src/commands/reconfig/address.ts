@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
-import { PLANNING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
@@ -25,7 +25,7 @@ export default class ReconfigAddress extends OnlineChangeCommand {
   static override needsServer = true
   static override args = { id: Args.string({ description: 'server id', required: true }) }
   static override flags = {
-    ...PLANNING,
+    ...PLAN_FLAGS,
     spec: Flags.string({
       summary: 'New server specification, with or without "server.N=".',
       helpValue: "'host:2888:3888;2181'",

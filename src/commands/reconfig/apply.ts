@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
-import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { readMembershipEntries } from '../../config/entries.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
@@ -30,7 +30,7 @@ export default class ReconfigApply extends OnlineChangeCommand {
     file: Args.string({ description: 'file of server, group and weight entries, or - for standard input' }),
   }
   static override flags = {
-    ...LEAVING,
+    ...REMOVAL_FLAGS,
     servers: Flags.string({ summary: 'Server, group and weight entries.', multiple: true, exclusive: ['plan'] }),
     plan: Flags.string({
       summary: 'Plan file saved with -o.',

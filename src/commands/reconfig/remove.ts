@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import { liveContext } from '../../cli/flags/live.ts'
-import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
@@ -23,7 +23,7 @@ export default class ReconfigRemove extends OnlineChangeCommand {
   static override needsServer = true
   static override strict = false
   static override args = { id: Args.string({ description: 'server ids, such as 3 or server.3', required: true }) }
-  static override flags = LEAVING
+  static override flags = REMOVAL_FLAGS
 
   async run(): Promise<CheckedResult> {
     const { argv, flags } = await this.parse(ReconfigRemove)

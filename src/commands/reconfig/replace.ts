@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
-import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
@@ -26,7 +26,7 @@ export default class ReconfigReplace extends OnlineChangeCommand {
   static override needsServer = true
   static override args = { id: Args.string({ description: 'id of the member to remove', required: true }) }
   static override flags = {
-    ...LEAVING,
+    ...REMOVAL_FLAGS,
     with: Flags.string({ summary: 'New server: its id in the inventory, or its full server.N entry.', required: true }),
   }
 

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import { liveContext } from '../../cli/flags/live.ts'
-import { PLANNING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { PLAN_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 
@@ -27,7 +27,7 @@ export default class ReconfigRole extends OnlineChangeCommand {
     id: Args.string({ description: 'server id', required: true }),
     role: Args.string({ description: 'new role', options: [...ROLES], required: true }),
   }
-  static override flags = PLANNING
+  static override flags = PLAN_FLAGS
 
   async run(): Promise<CheckedResult> {
     const { args, flags } = await this.parse(ReconfigRole)

@@ -1,7 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { liveContext } from '../../cli/flags/live.ts'
-import { LEAVING, reconfigOptions } from '../../cli/flags/reconfig.ts'
+import { REMOVAL_FLAGS, reconfigOptions } from '../../cli/flags/reconfig.ts'
 import { type CheckedResult, OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareReconfig } from '../../operations/reconfig/change.ts'
 import { parseVoterCount } from '../../operations/reconfig/requested.ts'
@@ -30,7 +30,7 @@ export default class ReconfigScale extends OnlineChangeCommand {
     })({ required: true }),
   }
   static override flags = {
-    ...LEAVING,
+    ...REMOVAL_FLAGS,
     with: Flags.string({ summary: 'Servers to add: ids in the inventory, or full server.N entries.', multiple: true }),
   }
 

@@ -24,10 +24,10 @@ export default class ReconfigShow extends ZkopsCommand {
 
   async run(): Promise<ReconfigShowResult> {
     const { flags } = await this.parse(ReconfigShow)
-    const shown = await showReconfig(liveOptions(flags), this.signal)
-    this.print(reconfigText(shown, this.stdoutTerminal))
-    const hasProblems = shown.findings.some(({ severity }) => severity !== 'info')
-    process.exitCode = shown.answered === 0 ? ExitCode.Unreachable : hasProblems ? ExitCode.Findings : ExitCode.Ok
-    return shown
+    const result = await showReconfig(liveOptions(flags), this.signal)
+    this.print(reconfigText(result, this.stdoutTerminal))
+    const hasProblems = result.findings.some(({ severity }) => severity !== 'info')
+    process.exitCode = result.answered === 0 ? ExitCode.Unreachable : hasProblems ? ExitCode.Findings : ExitCode.Ok
+    return result
   }
 }

@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
-import { checkTyped } from '../../cli/flags/accept-loss.ts'
+import { requireConfirmation } from '../../cli/flags/accept-loss.ts'
 import { DATA_DIRECTORIES } from '../../cli/flags/data.ts'
 import { RECOVER, recoverOptions } from '../../cli/flags/recover.ts'
 import { planRecover } from '../../operations/recover/recover.ts'
@@ -39,7 +39,7 @@ export default class RecoverApply extends ChangeCommand {
 
   async run(): Promise<(PlanResult | ChangeResult) & { readonly next: readonly string[] }> {
     const { argv, flags } = await this.parse(RecoverApply)
-    if (flags.execute && !flags['dry-run']) checkTyped('--execute', flags.confirm, flags.output)
+    if (flags.execute && !flags['dry-run']) requireConfirmation('--execute', flags.confirm, flags.output)
     const { change, next } = await planRecover({
       ...recoverOptions(flags),
       directories: argv as string[],

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
-import { configKind, wantedFiles } from '../../operations/roll/config.ts'
+import { configBuilder, configKind } from '../../operations/roll/config.ts'
 import type { ConfigDiff } from '../../operations/roll/config-diff.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
 import type { RollResult } from '../../render/roll/roll.ts'
@@ -42,7 +42,7 @@ export default class RollConfig extends OnlineChangeCommand {
 
   async run(): Promise<RollResult & { readonly files: readonly ConfigDiff[] }> {
     const { args, flags } = await this.parse(RollConfig)
-    const wanted = wantedFiles({ path: args.file, set: flags.set ?? [] })
+    const wanted = configBuilder({ path: args.file, set: flags.set ?? [] })
     let files: readonly ConfigDiff[] = []
     const kind = configKind(wanted, (diffs) => {
       files = diffs

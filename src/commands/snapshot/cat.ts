@@ -4,7 +4,7 @@ import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '..
 import { SECRETS } from '../../cli/flags/value.ts'
 import { openInput } from '../../input/open.ts'
 import type { ValueJson } from '../../render/znode/json-types.ts'
-import { shownValue, valueJson } from '../../render/znode/value.ts'
+import { terminalValueText, valueJson } from '../../render/znode/value.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 import { valueAt, withoutSecret } from '../../znodes/value.ts'
 
@@ -39,10 +39,10 @@ export default class SnapshotCat extends ZkopsCommand {
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const stored = await valueAt(source, path, flags.decode)
     const value = flags['show-secrets'] ? stored : withoutSecret(stored)
-    if (flags.decode || this.stdoutTerminal.isTTY) this.print(shownValue(value))
+    if (flags.decode || this.stdoutTerminal.isTTY) this.print(terminalValueText(value))
     else if (value.bytes === null) this.note('The value is null.')
     else if (!this.jsonEnabled()) this.output.write(value.bytes)
-    if (!this.jsonEnabled()) this.reportBehind(source.findings)
+    if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return valueJson(value, source)
   }

@@ -75,7 +75,7 @@ export default class SnapshotDiff extends ZkopsCommand {
       signal: this.signal,
       progress: this.progress,
     }).finally(writer.flush)
-    if (format === 'jsonl' && !this.jsonEnabled()) this.reportBehind(result.findings)
+    if (format === 'jsonl' && !this.jsonEnabled()) this.reportAfterOutput(result.findings)
     else this.print(diffSummaryText(result, style))
     process.exitCode = result.added + result.removed + result.changed === 0 ? ExitCode.Ok : ExitCode.Findings
     return result

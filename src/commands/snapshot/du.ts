@@ -9,13 +9,13 @@ import {
   treeArguments,
   treeExitCode,
 } from '../../cli/flags/tree.ts'
-import { writePage } from '../../datadir/write/write-page.ts'
+import { writeHtmlReport } from '../../datadir/write/write-page.ts'
 import { duSnapshot } from '../../operations/snapshot/du.ts'
 import { diskUsageText } from '../../render/snapshot/du.ts'
 import { usageJson } from '../../render/znode/json.ts'
 import type { UsageJson } from '../../render/znode/json-types.ts'
 
-const LISTED = 10
+const DEFAULT_TOP = 10
 
 export default class SnapshotDu extends ZkopsCommand {
   static override summary = 'Show data size and znode counts by path, without a server.'
@@ -49,7 +49,7 @@ export default class SnapshotDu extends ZkopsCommand {
       default: 1,
     }),
     top: Flags.integer({
-      summary: `Maximum rows per list (default: ${LISTED}, or all prefixes with --json).`,
+      summary: `Maximum rows per list (default: ${DEFAULT_TOP}, or all prefixes with --json).`,
       min: 1,
       max: 10_000,
     }),
@@ -60,19 +60,19 @@ export default class SnapshotDu extends ZkopsCommand {
 
   async run(): Promise<UsageJson> {
     const { args, flags } = await this.parse(SnapshotDu)
-    const found = await duSnapshot({
+    const result = await duSnapshot({
       ...this.input(flags),
       ...treeArguments(args, flags),
       depth: flags.depth,
-      top: flags.top ?? (this.jsonEnabled() ? undefined : LISTED),
+      top: flags.top ?? (this.jsonEnabled() ? undefined : DEFAULT_TOP),
       ncdu: flags.ncdu === undefined ? undefined : { file: flags.ncdu, version: this.config.version },
     })
-    this.print(diskUsageText(found.usage, this.stdoutTerminal.style))
-    if (!this.jsonEnabled()) this.reportBehind(found.findings)
-    await writePage(flags.html, this.config.version, async (pageInfo) =>
-      (await import('../../render/html/snapshot-du.ts')).snapshotDuPage(found, pageInfo),
+    this.print(diskUsageText(result.usage, this.stdoutTerminal.style))
+    if (!this.jsonEnabled()) this.reportAfterOutput(result.findings)
+    await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>
+      (await import('../../render/html/snapshot-du.ts')).snapshotDuPage(result, pageInfo),
     )
-    process.exitCode = treeExitCode(found.findings)
-    return usageJson(found)
+    process.exitCode = treeExitCode(result.findings)
+    return usageJson(result)
   }
 }

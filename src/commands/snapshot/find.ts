@@ -43,7 +43,7 @@ export default class SnapshotFind extends StreamCommand {
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const line = foundLine(flags, source)
     for await (const znode of findZnodes(source, criteria)) this.output.write(line(znode))
-    this.reportBehind(source.findings)
+    this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
   }
 }

@@ -35,7 +35,7 @@ export default class SnapshotLs extends ZkopsCommand {
     const source = await openOfflineTree({ ...input, focus: { path, children: true } })
     const listing = await listChildren(source, path)
     this.print(listingText(listing, flags.long, this.stdoutTerminal.style))
-    if (!this.jsonEnabled()) this.reportBehind(source.findings)
+    if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return listingJson(listing, source)
   }

@@ -43,9 +43,9 @@ export default class SnapshotShell extends StreamCommand {
       try {
         const response = await shell.evaluate(line)
         if (response.kind === 'exit') break
-        const redacts = response.kind === 'value' && !flags['show-secrets']
-        const shown = redacts ? { ...response, value: withoutSecret(response.value) } : response
-        this.output.write(shellText(shown, source, this.stdoutTerminal.style))
+        const shouldRedact = response.kind === 'value' && !flags['show-secrets']
+        const displayResponse = shouldRedact ? { ...response, value: withoutSecret(response.value) } : response
+        this.output.write(shellText(displayResponse, source, this.stdoutTerminal.style))
       } catch (error) {
         if (!(error instanceof ZkopsError) || signal.aborted) throw error
         this.output.flush()

@@ -31,9 +31,9 @@ export default class SnapshotShow extends ZkopsCommand {
 
   async run(): Promise<ShownJson> {
     const { args, flags } = await this.parse(SnapshotShow)
-    const shown = await showSnapshot({ ...this.input(flags), location: args.place })
-    this.print(snapshotShowText(shown, this.stdoutTerminal.style))
-    process.exitCode = treeExitCode(shown.findings)
-    return shownJson(shown)
+    const result = await showSnapshot({ ...this.input(flags), location: args.place })
+    this.print(snapshotShowText(result, this.stdoutTerminal.style))
+    process.exitCode = treeExitCode(result.findings)
+    return shownJson(result)
   }
 }

@@ -31,7 +31,7 @@ export default class SnapshotStat extends ZkopsCommand {
     const source = await openOfflineTree({ ...input, focus: { path, children: false } })
     const znode = await znodeAt(source, path)
     this.print(statText(znode, source, this.stdoutTerminal.style))
-    if (!this.jsonEnabled()) this.reportBehind(source.findings)
+    if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return { ...znodeJson(znode, source), ...treeStateJson(source) }
   }

@@ -48,7 +48,7 @@ export default class SnapshotTree extends ZkopsCommand {
     const source = await openOfflineTree(await openInput({ ...this.input(flags), location }, 'tree'))
     const branch = await treeBelow(source, { ...flags, path })
     this.print(treeText(branch, this.stdoutTerminal.style))
-    if (!this.jsonEnabled()) this.reportBehind(source.findings)
+    if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
     process.exitCode = treeExitCode(source.findings)
     return { ...branchJson(branch), ...treeStateJson(source) }
   }

@@ -80,7 +80,7 @@ export default class ZnodeDiff extends ZkopsCommand {
       ...liveContext(this.signal),
       onDifference: (difference) => this.print(differenceLine(difference, renderOptions)),
     })
-    if (flags.format === 'jsonl' && !this.jsonEnabled()) this.reportBehind(result.findings)
+    if (flags.format === 'jsonl' && !this.jsonEnabled()) this.reportAfterOutput(result.findings)
     else this.print(diffSummaryText(result, renderOptions.style))
     const equal = result.added + result.removed + result.changed + result.notCompared === 0
     process.exitCode = equal ? treeExitCode(result.findings) : ExitCode.Findings

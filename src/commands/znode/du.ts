@@ -52,7 +52,7 @@ export default class ZnodeDu extends ZkopsCommand {
       }
       const usage = await diskUsage(source, { path, depth, top: top ?? TOP })
       this.print(diskUsageText(usage, this.stdoutTerminal.style))
-      this.reportBehind(source.findings)
+      this.reportAfterOutput(source.findings)
       return usageJson({ ...source, usage })
     })
   }

@@ -47,7 +47,7 @@ export default class ZnodeExport extends ZkopsCommand {
     ...LIVE,
   }
 
-  protected override endsWithReader = true
+  protected override exitsOnClosedPipe = true
 
   async run(): Promise<ExportResult> {
     const { args, flags } = await this.parse(ZnodeExport)
@@ -72,7 +72,7 @@ export default class ZnodeExport extends ZkopsCommand {
             from,
             options,
           )
-    if (output === '-') this.reportBehind(result.findings)
+    if (output === '-') this.reportAfterOutput(result.findings)
     else this.print(exportText(result, this.stdoutTerminal.style))
     process.exitCode = treeExitCode(result.findings)
     return result

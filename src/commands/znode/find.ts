@@ -40,7 +40,7 @@ export default class ZnodeFind extends StreamCommand {
       } else {
         for await (const batch of findInBatches(source, criteria)) this.output.write(batch.map(line).join(''))
       }
-      this.reportBehind(source.findings)
+      this.reportAfterOutput(source.findings)
     })
   }
 }

@@ -4,7 +4,7 @@ import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
 import { ZNODE, ZNODE_FLAGS } from '../../cli/flags/znode.ts'
 import type { ValueJson } from '../../render/znode/json-types.ts'
-import { shownValue, valueJson } from '../../render/znode/value.ts'
+import { terminalValueText, valueJson } from '../../render/znode/value.ts'
 import { withLiveTree } from '../../znodes/live/source.ts'
 import { valueAt, withoutSecret } from '../../znodes/value.ts'
 
@@ -37,10 +37,10 @@ export default class ZnodeGet extends ZkopsCommand {
     return withLiveTree(liveOptions(flags), liveContext(this.signal), { path, sync: flags.sync }, async (source) => {
       const stored = await valueAt(source, path, flags.decode)
       const value = flags['show-secrets'] ? stored : withoutSecret(stored)
-      if (flags.decode || this.stdoutTerminal.isTTY) this.print(shownValue(value))
+      if (flags.decode || this.stdoutTerminal.isTTY) this.print(terminalValueText(value))
       else if (value.bytes === null) this.note('The value is null.')
       else if (!this.jsonEnabled()) this.output.write(value.bytes)
-      if (!this.jsonEnabled()) this.reportBehind(source.findings)
+      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
       return valueJson(value, source)
     })
   }

@@ -34,7 +34,7 @@ export default class ZnodeLs extends ZkopsCommand {
     ...ZNODE_FLAGS,
   }
 
-  protected override endsWithReader = true
+  protected override exitsOnClosedPipe = true
 
   async run(): Promise<ListingJson> {
     const { args, flags } = await this.parse(ZnodeLs)
@@ -51,7 +51,7 @@ export default class ZnodeLs extends ZkopsCommand {
           if (this.jsonEnabled()) batch.forEach(children.push)
           else this.output.write(batch.map(line).join(''))
         }
-        if (!this.jsonEnabled()) this.reportBehind(source.findings)
+        if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
         return listingJson({ path, children }, source)
       }
       if (!flags.long && !this.jsonEnabled()) {

@@ -53,8 +53,8 @@ export default class ZnodeRm extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeRm)
     const { recursive, 'keep-root': keepRoot } = flags
     const criteria = criteriaOf<NodeKind>(flags, args.znode)
-    const filtered = Object.entries(criteria).some(([name, value]) => name !== 'below' && value !== undefined)
-    if (!recursive && (keepRoot || filtered)) {
+    const hasFilters = Object.entries(criteria).some(([name, value]) => name !== 'below' && value !== undefined)
+    if (!recursive && (keepRoot || hasFilters)) {
       throw new ZkopsError('usage', `${keepRoot ? '--keep-root requires' : 'filters require'} --recursive`)
     }
     checkConfirmedPath(

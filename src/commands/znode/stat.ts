@@ -29,7 +29,7 @@ export default class ZnodeStat extends ZkopsCommand {
     return withLiveTree(liveOptions(flags), liveContext(this.signal), { path, sync: flags.sync }, async (source) => {
       const znode = await znodeAt(source, path)
       this.print(statText(znode, source, this.stdoutTerminal.style))
-      if (!this.jsonEnabled()) this.reportBehind(source.findings)
+      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
       return { ...znodeJson(znode, source), ...treeStateJson(source) }
     })
   }

@@ -43,7 +43,7 @@ export default class ZnodeTree extends ZkopsCommand {
     return withLiveTree(liveOptions(flags), liveContext(this.signal), walk, async (source) => {
       const branch = await treeBelow(source, { ...flags, path })
       this.print(treeText(branch, this.stdoutTerminal.style))
-      if (!this.jsonEnabled()) this.reportBehind(source.findings)
+      if (!this.jsonEnabled()) this.reportAfterOutput(source.findings)
       return { ...branchJson(branch), ...treeStateJson(source) }
     })
   }

@@ -27,14 +27,14 @@ export function resolveFrom(file: string, path: string): string {
 export function readClientConfig(file: string): ClientConfig {
   const bytes = readSettings(file)
   const isUnicode = /^(efbbbf|fffe|feff)/.test(bytes.toString('hex', 0, 3)) || bytes.subarray(0, 2).includes(0)
-  return parseClientConfig(isUnicode ? Buffer.from(asciiEscaped(decodeText(bytes, file))) : bytes, {
+  return parseClientConfig(isUnicode ? Buffer.from(escapeNonAscii(decodeText(bytes, file))) : bytes, {
     file,
     resolvePath: (path) => resolveFrom(file, path),
     readPassword: (path) => readTextFile(path, LIMITS.password).replace(/\r?\n$/, ''),
   })
 }
 
-const asciiEscaped = (text: string): string =>
+const escapeNonAscii = (text: string): string =>
   text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
 /** Throws `input.*`. */

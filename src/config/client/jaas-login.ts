@@ -45,7 +45,7 @@ export function jaasLogin(text: string, source: JaasSource): JaasLogin {
   if (module === undefined) {
     throw invalid('has neither a username nor a Krb5LoginModule', 'Run "zkops help security" for examples.')
   }
-  const option = (key: string): string | null => expanded(module, key, source.properties, invalid)
+  const option = (key: string): string | null => expandOption(module, key, source.properties, invalid)
   if (kerberos === undefined) {
     const password = option('password')
     if (password === null) throw invalid('has a username but no password', 'Add password="…" to the login module.')
@@ -67,7 +67,7 @@ export function jaasLogin(text: string, source: JaasSource): JaasLogin {
   }
 }
 
-function expanded(
+function expandOption(
   { options }: JaasModule,
   key: string,
   properties: JaasSource['properties'],

@@ -83,8 +83,8 @@ export function parseClientConfig(bytes: Uint8Array, source: PropertiesSource): 
   const jaas = properties.path('java.security.auth.login.config')
   const unknown = keys.filter((key) => key.startsWith(SSL) && !properties.used.has(key) && !NO_EFFECT.test(key))
   // A line without a separator has no value, and its key may end in a password.
-  const named = unknown.map((key) => properties.entries.get(key)!).filter(({ value }) => value !== '')
-  const ignored = named.map(({ key }) => `${key} in ${source.file} is not supported and was ignored.`)
+  const unknownWithValue = unknown.map((key) => properties.entries.get(key)!).filter(({ value }) => value !== '')
+  const ignored = unknownWithValue.map(({ key }) => `${key} in ${source.file} is not supported and was ignored.`)
   return { file: source.file, tls, sasl, jaas, warnings: [...properties.warnings, ...ignored] }
 }
 

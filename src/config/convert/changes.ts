@@ -22,7 +22,7 @@ export interface Draft {
   readonly manualKeys: string[]
 }
 
-export function note(
+export function recordChange(
   draft: Draft,
   change: Omit<ConfigChange, 'takesEffect'> & { readonly takesEffect?: boolean },
 ): void {

@@ -8,7 +8,7 @@ import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import { adminSettings, isAdminOptIn } from '../topology.ts'
 import { consumedAs } from '../verdict/static-keys.ts'
-import { type Draft, note } from './changes.ts'
+import { type Draft, recordChange } from './changes.ts'
 
 /** Keys that were renamed in 3.6. */
 const RENAMED: Readonly<Record<string, string>> = { 'leader.maxConcurrentSnapshots': 'leader.maxConcurrentSnapSyncs' }
@@ -29,7 +29,12 @@ function keepPrometheusPort(member: Member, draft: Draft): void {
   const key = 'metricsProvider.httpPort'
   const before = member.settings.get(key)?.value ?? null
   draft.zooCfg.set(key, DEFAULT_PROMETHEUS_PORT)
-  note(draft, { key, before, after: DEFAULT_PROMETHEUS_PORT, why: '3.10 and later have no default for this port' })
+  recordChange(draft, {
+    key,
+    before,
+    after: DEFAULT_PROMETHEUS_PORT,
+    why: '3.10 and later have no default for this port',
+  })
 }
 
 /** Without any AdminServer setting the port may be closed on purpose, so it is not opened. */
@@ -39,7 +44,7 @@ function keepAdminServer(member: Member, draft: Draft): void {
   if (draft.zooCfg.has(`zookeeper.${key}`)) return
   if (before === null ? adminSettings(member).length === 0 : /^(true|false)$/i.test(before)) return
   draft.zooCfg.set(key, 'true')
-  note(draft, { key, before, after: 'true', why: '3.10 and later start the AdminServer only with this value' })
+  recordChange(draft, { key, before, after: 'true', why: '3.10 and later start the AdminServer only with this value' })
 }
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
@@ -47,7 +52,7 @@ function convertKey(setting: Setting, member: Member, release: Release, draft: D
   const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
   const spec = keySpec(key)
   const renamed = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
-  if (intended !== undefined) useName(setting, intended, member, draft)
+  if (intended !== undefined) correctKeyName(setting, intended, member, draft)
   else if (renamed !== undefined) rename(setting, renamed, `${key} was renamed in 3.6`, member, draft)
   else if (spec?.place === 'flag') moveToFlags(setting, key, 'works only as a JVM flag', true, member, draft)
   else if (Object.hasOwn(PREFERRED_FLAGS, key) && isReadBy(spec!, release)) {
@@ -56,8 +61,8 @@ function convertKey(setting: Setting, member: Member, release: Release, draft: D
     drop(setting, `releases after ${spec.until} do not read this key`, draft)
   } else if (key === 'electionAlg' && release.minor > 5) {
     drop(setting, '3.6 and later support only one election algorithm and reject the others', draft)
-  } else if (key === 'peerType' && release.minor > 4) peerType(setting, member, draft)
-  else strictBoolean(setting, release, draft)
+  } else if (key === 'peerType' && release.minor > 4) dropRedundantPeerType(setting, member, draft)
+  else convertBoolean(setting, release, draft)
 }
 
 /** True only for a removed key. A key that is newer than the release, as in a downgrade, does not count. */
@@ -66,7 +71,7 @@ function isRemoved(spec: KeySpec, release: Release): boolean {
 }
 
 /** Corrects a name that appears only in the documentation, or that has a superfluous prefix. */
-function useName(setting: Setting, intended: KeySpec, member: Member, draft: Draft): void {
+function correctKeyName(setting: Setting, intended: KeySpec, member: Member, draft: Draft): void {
   const why = `no server reads ${setting.key}`
   if (intended.place === 'flag') moveToFlags(setting, intended.name, why, true, member, draft)
   else rename(setting, intended.name, why, member, draft, true)
@@ -83,7 +88,7 @@ function rename(
   const existing = member.settings.has(name)
   draft.zooCfg.set(key, existing ? null : { key: name, value })
   const reason = existing ? `${why}; ${name} is already set` : why
-  note(draft, {
+  recordChange(draft, {
     key,
     before: value,
     after: existing ? null : `${name}=${value}`,
@@ -108,7 +113,7 @@ function moveToFlags(
   const envName = basename(existing?.file ?? member.jvm?.file ?? 'java.env')
   draft.zooCfg.set(key, null)
   if (existing === undefined) draft.flags.set(`-D${property}=`, value)
-  note(draft, {
+  recordChange(draft, {
     key,
     before: value,
     after: existing === undefined ? `${envName}: -D${property}=${value}` : null,
@@ -119,11 +124,11 @@ function moveToFlags(
 
 function drop({ key, value }: Setting, why: string, draft: Draft): void {
   draft.zooCfg.set(key, null)
-  note(draft, { key, before: value, after: null, why })
+  recordChange(draft, { key, before: value, after: null, why })
 }
 
 /** Drops peerType if the server entry, which all members see, already specifies the role. */
-function peerType(setting: Setting, member: Member, draft: Draft): void {
+function dropRedundantPeerType(setting: Setting, member: Member, draft: Draft): void {
   const own = member.ensemble.servers.get(memberId(member) ?? -1n)
   if (own === undefined || setting.value.toLowerCase() !== own.role) return
   drop(setting, `the server entry already specifies ${own.role}`, draft)
@@ -133,10 +138,15 @@ function peerType(setting: Setting, member: Member, draft: Draft): void {
 const ALWAYS_STRICT = ['standaloneEnabled', 'reconfigEnabled']
 
 /** 3.7 and later accept only true and false. Earlier releases treat everything except true as false. */
-function strictBoolean({ key, value }: Setting, release: Release, draft: Draft): void {
+function convertBoolean({ key, value }: Setting, release: Release, draft: Draft): void {
   if (ALWAYS_STRICT.includes(key)) return
   if (release.minor < 7 || consumedAs(key, release) !== 'boolean' || /^(true|false)$/i.test(value)) return
   const after = String(isTrue(value))
   draft.zooCfg.set(key, after)
-  note(draft, { key, before: value, after, why: '3.7 and later reject this value; earlier releases treat it as false' })
+  recordChange(draft, {
+    key,
+    before: value,
+    after,
+    why: '3.7 and later reject this value; earlier releases treat it as false',
+  })
 }

@@ -8,7 +8,7 @@ import { formatEntry } from '../java/properties.ts'
 import { type Member, memberId, type Setting } from '../member.ts'
 import type { Release } from '../release.ts'
 import { hostKind } from '../topology.ts'
-import { type Draft, note } from './changes.ts'
+import { type Draft, recordChange } from './changes.ts'
 
 /** `as-is` keeps the membership in its current file. */
 export type Layout = 'static' | 'dynamic' | 'as-is'
@@ -34,16 +34,16 @@ export function convertMembers(input: MembersInput, draft: Draft): ConvertedMemb
   // Only reconfig may change a dynamic file, because servers adopt each other's membership by its version.
   if (member.dynamic !== null && layout !== 'static') return { dynamic: null, assumed: [] }
   const lines = linesOf(member)
-  const { values, assumed } = withClientParts(input, draft)
+  const { values, assumed } = addClientAddresses(input, draft)
   const after = (setting: Setting) => values.get(setting.key) ?? setting.value
-  if (layout === 'dynamic') return { dynamic: moveOut(input, lines, after, draft), assumed }
-  if (member.dynamic !== null) moveIn(member, lines, after, draft)
+  if (layout === 'dynamic') return { dynamic: moveToDynamicFile(input, lines, after, draft), assumed }
+  if (member.dynamic !== null) moveToStaticFile(member, lines, after, draft)
   else for (const [key, value] of values) draft.zooCfg.set(key, value)
   return { dynamic: null, assumed }
 }
 
 const DYNAMIC = 'zoo.cfg.dynamic'
-const CLIENT = 'since 3.5, the client address is part of the server entry'
+const CLIENT_ADDRESS_REASON = 'since 3.5, the client address is part of the server entry'
 
 function linesOf({ settings, dynamic }: Member): readonly Setting[] {
   return [...settings.values(), ...(dynamic?.settings ?? [])].filter(({ key }) => /^(server\.|group|weight)/.test(key))
@@ -52,32 +52,42 @@ function linesOf({ settings, dynamic }: Member): readonly Setting[] {
 type ConvertValue = (setting: Setting) => string
 
 /** Moves the membership out of zoo.cfg and returns the contents of the dynamic file. */
-function moveOut({ dynamicFile }: MembersInput, lines: readonly Setting[], after: ConvertValue, draft: Draft): string {
+function moveToDynamicFile(
+  { dynamicFile }: MembersInput,
+  lines: readonly Setting[],
+  after: ConvertValue,
+  draft: Draft,
+): string {
   for (const setting of lines) {
     const { key, value } = setting
     draft.zooCfg.set(key, null)
-    const why = `the membership moves to the dynamic file${after(setting) === value ? '' : `; ${CLIENT}`}`
-    note(draft, { key, before: value, after: `${DYNAMIC}: ${key}=${after(setting)}`, why })
+    const why = `the membership moves to the dynamic file${after(setting) === value ? '' : `; ${CLIENT_ADDRESS_REASON}`}`
+    recordChange(draft, { key, before: value, after: `${DYNAMIC}: ${key}=${after(setting)}`, why })
   }
   draft.zooCfg.set('dynamicConfigFile', dynamicFile)
   const why = 'the membership file, which servers rewrite when the membership changes'
-  note(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
+  recordChange(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
   return lines.map((setting) => `${formatEntry(setting.key, after(setting))}\n`).join('')
 }
 
-function moveIn({ settings }: Member, lines: readonly Setting[], after: ConvertValue, draft: Draft): void {
+function moveToStaticFile({ settings }: Member, lines: readonly Setting[], after: ConvertValue, draft: Draft): void {
   draft.zooCfg.set('dynamicConfigFile', null)
   const before = settings.get('dynamicConfigFile')!.value
-  note(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
+  recordChange(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
   for (const setting of lines) {
     const { key, value } = setting
     draft.zooCfg.set(key, after(setting))
-    note(draft, { key, before: `${DYNAMIC}: ${value}`, after: after(setting), why: 'moved from the dynamic file' })
+    recordChange(draft, {
+      key,
+      before: `${DYNAMIC}: ${value}`,
+      after: after(setting),
+      why: 'moved from the dynamic file',
+    })
   }
 }
 
 /** Adds a client address to the server entries that have none. */
-function withClientParts(
+function addClientAddresses(
   { member, others, release, layout }: MembersInput,
   draft: Draft,
 ): { readonly values: ReadonlyMap<string, string>; readonly assumed: readonly bigint[] } {
@@ -94,14 +104,19 @@ function withClientParts(
     if (port === undefined || !/^[1-9]\d*$/.test(port)) continue
     if (own === undefined) assumed.push(server.id)
     const host = own?.settings.get('clientPortAddress')?.value
-    const value = lineWith(
+    const value = appendClientAddress(
       server,
       host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`,
     )
     values.set(server.setting.key, value)
     // An entry that moves is reported only once, as part of the move.
     if (layout !== 'dynamic' && member.dynamic === null) {
-      note(draft, { key: server.setting.key, before: server.setting.value, after: value, why: CLIENT })
+      recordChange(draft, {
+        key: server.setting.key,
+        before: server.setting.value,
+        after: value,
+        why: CLIENT_ADDRESS_REASON,
+      })
     }
   }
   // The member's own entry now has the client address, and a second setting could only conflict with it.
@@ -110,12 +125,12 @@ function withClientParts(
       const before = member.settings.get(key)?.value
       if (before === undefined) continue
       draft.zooCfg.set(key, null)
-      note(draft, { key, before, after: null, why: 'the server entry already specifies this' })
+      recordChange(draft, { key, before, after: null, why: 'the server entry already specifies this' })
     }
   }
   return { values, assumed }
 }
 
-function lineWith({ setting }: ServerLine, client: string): string {
+function appendClientAddress({ setting }: ServerLine, client: string): string {
   return `${setting.value};${client}`
 }

@@ -13,21 +13,23 @@ export interface OrderInput {
 
 export function rollingOrder({ release, lacksClientAddresses, moved, changes }: OrderInput): readonly string[] {
   if (changes.length === 0) return []
-  const fromOld = lacksClientAddresses && release.minor > 4
-  const lines = changes.some(({ key }) => key.startsWith('server.'))
-  const effects = [...new Set(changes.filter(({ takesEffect }) => takesEffect).map(({ key }) => key))]
+  const isUpgradeFrom34 = lacksClientAddresses && release.minor > 4
+  const changesServerEntries = changes.some(({ key }) => key.startsWith('server.'))
+  const newlyEffectiveKeys = [...new Set(changes.filter(({ takesEffect }) => takesEffect).map(({ key }) => key))]
   const before = [
-    ...(fromOld
+    ...(isUpgradeFrom34
       ? [
           'First upgrade every member, one at a time and with its current files, to a release that reads the new files. From 3.4, upgrade to the latest 3.5 or 3.6 before any later release. A 3.4 member that never wrote a snapshot does not start on 3.5 or later (zkops data doctor reports this): set snapshot.trust.empty=true for its first start, and remove it afterwards.',
         ]
       : []),
-    ...(effects.length === 0
+    ...(newlyEffectiveKeys.length === 0
       ? []
-      : [`Review the settings that now take effect, and use the same values on all members: ${effects.join(', ')}.`]),
+      : [
+          `Review the settings that now take effect, and use the same values on all members: ${newlyEffectiveKeys.join(', ')}.`,
+        ]),
   ]
   const after = [
-    ...(lines && release.minor > 4
+    ...(changesServerEntries && release.minor > 4
       ? [
           'When all members run with the new files, verify that they list the same membership (zkops config lint on all files, conf on each member).',
         ]

@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
 import { parseProperties } from '../java/properties.ts'
-import type { Loaded } from './load.ts'
+import type { LoadedMember } from './load.ts'
 
 const DYNAMIC_PATH = '/membership'
 const PLACEHOLDER_CONFIG = parseProperties(
@@ -11,14 +11,14 @@ const PLACEHOLDER_CONFIG = parseProperties(
 const MEMBERSHIP_CODES =
   /^config\.(rejected|duplicate-key|id-range|wildcard-host|shared-port|\w+-voters?|blocking-group)$/
 
-export function isDynamicFile({ member }: Loaded): boolean {
+export function isDynamicFile({ member }: LoadedMember): boolean {
   const keys = [...member.settings.keys()]
   if (basename(member.file) === 'zoo.cfg' || !keys.some((key) => key.startsWith('server.'))) return false
   return keys.every((key) => /^(server\.|group\.|weight\.|version$)/.test(key))
 }
 
 /** Presents the file to the server's parser as the dynamic file of a minimal configuration. */
-export function asDynamicFile(loaded: Loaded): Loaded {
+export function asDynamicFile(loaded: LoadedMember): LoadedMember {
   const { file, properties } = loaded.member
   const files = new Map([
     [file, PLACEHOLDER_CONFIG],

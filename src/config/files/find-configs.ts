@@ -18,7 +18,7 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
   if (inputPath === '-' || !isDirectory(inputPath)) return [{ file: inputPath, name: '' }]
   // An inaccessible directory may contain a zoo.cfg, and the attempt to read it reports the cause.
   if (!isDirectory(`${inputPath}/.`)) return [{ file: join(inputPath, 'zoo.cfg'), name: '' }]
-  const all = [...zooCfgs(inputPath, '', MAX_DEPTH)]
+  const all = [...walkConfigFiles(inputPath, '', MAX_DEPTH)]
   const preferred = CONFIG_NAMES.find((name) => all.some((file) => basename(file) === name))
   const found = all.filter((file) => basename(file) === preferred)
   if (found.length > 1) found.sort(new Intl.Collator('en', { numeric: true }).compare)
@@ -27,7 +27,7 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
     : found.map((name) => ({ file: join(inputPath, name), name: found.length === 1 ? '' : name }))
 }
 
-function* zooCfgs(root: string, directory: string, depth: number): Generator<string> {
+function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
   const entries = entriesOf(join(root, directory))
   for (const entry of entries)
     if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
@@ -36,7 +36,7 @@ function* zooCfgs(root: string, directory: string, depth: number): Generator<str
     // A mounted ConfigMap keeps a second copy of its files in a directory whose name starts with "..".
     if (entry.name.startsWith('..')) continue
     // Symbolic links to directories are not followed, because they could form a cycle.
-    if (entry.isDirectory()) yield* zooCfgs(root, join(directory, entry.name), depth - 1)
+    if (entry.isDirectory()) yield* walkConfigFiles(root, join(directory, entry.name), depth - 1)
   }
 }
 

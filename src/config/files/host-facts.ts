@@ -10,7 +10,7 @@ export function hostFacts(): HostFacts {
   return {
     ramBytes: Math.min(totalmem(), cgroupLimits().memoryBytes),
     swapBytes: Number(swapKib ?? 0) * 1024,
-    swappiness: numberIn('/proc/sys/vm/swappiness'),
+    swappiness: readIntegerFile('/proc/sys/vm/swappiness'),
     openFiles: openFiles(),
   }
 }
@@ -21,7 +21,7 @@ function openFiles(): number | null {
   return hard === undefined ? null : Number(hard)
 }
 
-function numberIn(file: string): number | null {
+function readIntegerFile(file: string): number | null {
   const text = textOrEmptySync(file).trim()
   return /^\d+$/.test(text) ? Number(text) : null
 }

@@ -11,7 +11,7 @@ import type { Problem } from '../verdict/verdict.ts'
 import { readLauncherEnv } from './launcher-env.ts'
 import { type DiskView, diskView, readBytes } from './server-view.ts'
 
-export interface Loaded {
+export interface LoadedMember {
   readonly member: Member
   readonly view: DiskView
   /** The reason why the configuration file itself cannot be read. */
@@ -24,21 +24,21 @@ const EMPTY = parseProperties(new Uint8Array())
 /** `known` replaces the file's contents (standard input). `relocated` maps configured paths to actual ones. */
 export function loadMember(
   file: string,
-  known?: Uint8Array,
+  contents?: Uint8Array,
   relocated?: ReadonlyMap<string, string>,
-  jvm: JvmEnv | null = known === undefined ? readLauncherEnv(dirname(file)) : null,
-): Loaded {
+  jvm: JvmEnv | null = contents === undefined ? readLauncherEnv(dirname(file)) : null,
+): LoadedMember {
   const flags = new Map([...(jvm?.properties ?? [])].map(([name, { value }]) => [name, value]))
-  const bytes = known ?? readBytes(file)
+  const bytes = contents ?? readBytes(file)
   const properties = typeof bytes === 'string' ? EMPTY : parseProperties(bytes)
   const entries = lastEntries(properties)
-  const trimmed = (key: string) => {
+  const trimmedValue = (key: string) => {
     const value = entries.get(key)?.value
     return value === undefined ? undefined : javaTrim(value)
   }
-  const dataDir = trimmed('dataDir')
-  const dynamicFile = trimmed('dynamicConfigFile')
-  const adjacent = known === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
+  const dataDir = trimmedValue('dataDir')
+  const dynamicFile = trimmedValue('dynamicConfigFile')
+  const adjacent = contents === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
   const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
   const view = diskView({
@@ -58,8 +58,8 @@ export function loadMember(
     // Be lenient and accept entries from both files.
     ensemble: readEnsemble([...settings, ...(dynamic?.settings ?? [])]),
     myid: readMyId(dataDir, view),
-    hasNextDynamicFile: known === undefined && existsSync(`${file}.dynamic.next`),
-    writable: known !== undefined || view.writable(file),
+    hasNextDynamicFile: contents === undefined && existsSync(`${file}.dynamic.next`),
+    writable: contents !== undefined || view.writable(file),
   }
   return { member, view, problem: typeof bytes === 'string' ? bytes : null, findings }
 }

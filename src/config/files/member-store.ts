@@ -29,7 +29,7 @@ export function storesOf(member: Member): readonly MemberStore[] {
       const location = settingOf(member, `${prefix}${role}.location`)
       return location === undefined
         ? []
-        : [{ prefix, role, location, outcome: opened(member, prefix + role, location) }]
+        : [{ prefix, role, location, outcome: openConfiguredStore(member, prefix + role, location) }]
     }),
   )
 }
@@ -41,11 +41,11 @@ export function expiringStoresOf(member: Member): readonly MemberStore[] {
   if (location === undefined) return storesOf(member)
   return [
     ...storesOf(member),
-    { prefix: 'ssl.quorum.', role: 'keyStore', location, outcome: opened(member, name, location) },
+    { prefix: 'ssl.quorum.', role: 'keyStore', location, outcome: openConfiguredStore(member, name, location) },
   ]
 }
 
-function opened(member: Member, store: string, { value: file }: Setting): MemberStore['outcome'] {
+function openConfiguredStore(member: Member, store: string, { value: file }: Setting): MemberStore['outcome'] {
   const bytes = readBytes(file, LIMITS.certificate)
   if (typeof bytes === 'string') return { state: 'missing', why: `cannot open ${file} (${bytes})` }
   const password = passwordOf(member, store)

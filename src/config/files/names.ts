@@ -14,11 +14,11 @@ export function hasAbandonedLookups(): boolean {
 
 /** Returns all addresses of each name, IPv4 first, or Java's error message if the name does not resolve. */
 export async function lookUp(hosts: Iterable<string>): Promise<ReadonlyMap<string, readonly string[] | string>> {
-  const wanted = [...new Set(hosts)]
-  if (wanted.length === 0) return new Map()
+  const uniqueHosts = [...new Set(hosts)]
+  if (uniqueHosts.length === 0) return new Map()
   const { lookup } = await import('node:dns')
   const results = new Map<string, readonly string[] | string>()
-  const one = (host: string) =>
+  const lookUpHost = (host: string) =>
     new Promise<void>((resolve) => {
       lookup(host, { all: true, order: 'ipv4first' }, (error, addresses) => {
         results.set(host, error === null ? addresses.map(({ address }) => address) : javaLookupError(host, error))
@@ -29,9 +29,9 @@ export async function lookUp(hosts: Iterable<string>): Promise<ReadonlyMap<strin
   const timeout = new Promise<void>((resolve) => {
     timer = setTimeout(resolve, LOOKUP_TIMEOUT_MS)
   })
-  await Promise.race([Promise.all(wanted.map(one)), timeout])
+  await Promise.race([Promise.all(uniqueHosts.map(lookUpHost)), timeout])
   clearTimeout(timer)
-  for (const host of wanted) {
+  for (const host of uniqueHosts) {
     if (results.has(host)) continue
     abandoned = true
     results.set(host, `${host}: Temporary failure in name resolution`)

@@ -37,13 +37,13 @@ export function openKey(bytes: Uint8Array, password: string, keyPassword: string
 }
 
 function privateKeys(
-  { kind, privateKeys: known }: Extract<OpenedStore, { state: 'opened' }>,
+  { kind, privateKeys: storedKeys }: Extract<OpenedStore, { state: 'opened' }>,
   bytes: Uint8Array,
   storePassword: string,
   passwords: readonly string[],
 ): readonly KeyObject[] {
   if (kind === 'PEM') return [createPrivateKey({ key: Buffer.from(bytes), passphrase: storePassword })]
-  return (known ?? jksKeys(bytes, storePassword)).flatMap((stored) => {
+  return (storedKeys ?? jksKeys(bytes, storePassword)).flatMap((stored) => {
     for (const password of passwords) {
       const key = decryptKey(stored, password)
       if (key !== null) return [key]
@@ -60,16 +60,16 @@ function jksKeys(bytes: Uint8Array, password: string): readonly StoredKey[] {
 function identitiesOf(key: KeyObject, certificates: readonly X509Certificate[]): readonly Identity[] {
   return certificates
     .filter((certificate) => certificate.checkPrivateKey(key))
-    .map((own) => ({
+    .map((leaf) => ({
       state: 'opened',
       key,
-      chain: issuerChain([own, ...certificates.filter((other) => other !== own)]),
+      chain: issuerChain([leaf, ...certificates.filter((other) => other !== leaf)]),
     }))
 }
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
 /** A store may also hold an expired certificate, or one that is only for servers. */
-function isUsable({ chain: [own] }: Identity): boolean {
-  return Date.parse(own!.validTo) > Date.now() && (own!.keyUsage?.includes(CLIENT_AUTH) ?? true)
+function isUsable({ chain: [leaf] }: Identity): boolean {
+  return Date.parse(leaf!.validTo) > Date.now() && (leaf!.keyUsage?.includes(CLIENT_AUTH) ?? true)
 }

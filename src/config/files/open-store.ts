@@ -122,7 +122,7 @@ function openPkcs12(bytes: Uint8Array, password: string): OpenedStore {
   return opened.state === 'opened' ? { ...opened, privateKeys: store.privateKeys } : opened
 }
 
-interface Parts {
+interface StoreContents {
   /** One certificate chain per key. */
   readonly chains: readonly (readonly Uint8Array[])[]
   readonly trusted: readonly Uint8Array[]
@@ -130,13 +130,13 @@ interface Parts {
   readonly hasKey: boolean
 }
 
-function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: Parts): OpenedStore {
-  const known = new Map<string, X509Certificate>()
+function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: StoreContents): OpenedStore {
+  const byFingerprint = new Map<string, X509Certificate>()
   const read = (encoded: Uint8Array): X509Certificate => {
     const certificate = readCertificate(encoded)
-    const same = known.get(certificate.fingerprint256)
-    known.set(certificate.fingerprint256, same ?? certificate)
-    return same ?? certificate
+    const cached = byFingerprint.get(certificate.fingerprint256)
+    byFingerprint.set(certificate.fingerprint256, cached ?? certificate)
+    return cached ?? certificate
   }
   try {
     const all = [...chains.flat(), ...others].map(read)

@@ -25,7 +25,12 @@ export function inventoryProblems(
   problems: readonly SchemaProblem[],
   lineOf: (path: YamlPath) => number,
 ): readonly InventoryProblem[] {
-  const found = (code: InventoryCode, path: YamlPath, message: string, evidence: Raw = {}): InventoryProblem => {
+  const createProblem = (
+    code: InventoryCode,
+    path: YamlPath,
+    message: string,
+    evidence: Raw = {},
+  ): InventoryProblem => {
     const severity = code === 'inventory.unknown-field' ? 'warning' : 'error'
     const { remedy } = INVENTORY_FINDINGS[code]
     const line = lineOf(path)
@@ -35,20 +40,20 @@ export function inventoryProblems(
       finding: { code, severity, message: text, file, key: pathText(path), evidence: { line, ...evidence }, remedy },
     }
   }
-  const of = ({ kind, path, message, suggestedField }: SchemaProblem): InventoryProblem => {
+  const fromSchemaProblem = ({ kind, path, message, suggestedField }: SchemaProblem): InventoryProblem => {
     if (kind === 'unknown' && /^password$/i.test(String(path.at(-1)))) {
-      return found('inventory.password', path, 'passwords are not allowed in the inventory')
+      return createProblem('inventory.password', path, 'passwords are not allowed in the inventory')
     }
     const fullMessage = suggestedField === undefined ? message : `${message}; did you mean ${suggestedField}?`
     const code = { unknown: 'unknown-field', missing: 'missing-field', wrong: 'wrong-value' } as const
-    return found(
+    return createProblem(
       `inventory.${code[kind]}`,
       path,
       fullMessage,
       suggestedField === undefined ? {} : { didYouMean: suggestedField },
     )
   }
-  return [...problems.map(of), ...[...semanticProblems(value)].map((one) => found(...one))]
+  return [...problems.map(fromSchemaProblem), ...[...semanticProblems(value)].map((one) => createProblem(...one))]
 }
 
 type SemanticProblem = readonly [code: InventoryCode, path: YamlPath, message: string]
@@ -67,7 +72,7 @@ function* ensembleProblems(path: YamlPath, { servers, connect, timeout, via, exe
   if (servers === undefined && connect === undefined) {
     yield ['inventory.missing-field', path, 'servers or connect is missing']
   }
-  if (typeof connect === 'string' && isWrong(() => parseConnect(connect))) {
+  if (typeof connect === 'string' && failsToParse(() => parseConnect(connect))) {
     yield ['inventory.wrong-value', [...path, 'connect'], 'expected host:port,…']
   }
   if (
@@ -97,10 +102,10 @@ function* ensembleProblems(path: YamlPath, { servers, connect, timeout, via, exe
 
 function isAddressPair(text: string): boolean {
   const [, host, quorum] = /^(.*):(\d+):\d+$/.exec(text) ?? []
-  return host !== undefined && !isWrong(() => parseAddress(`${host}:${quorum}`))
+  return host !== undefined && !failsToParse(() => parseAddress(`${host}:${quorum}`))
 }
 
-function isWrong(parse: () => unknown): boolean {
+function failsToParse(parse: () => unknown): boolean {
   try {
     parse()
     return false

@@ -194,22 +194,23 @@ function portCredentials({ auth, tls, clientConfig }: RawCredentials): Inventory
   }
 }
 
-function serverOf(own: RawServer, all: Raw<RawServerDefaults>): InventoryServer {
-  const ports = { ...all.ports, ...own.ports }
+function serverOf(rawServer: RawServer, defaults: Raw<RawServerDefaults>): InventoryServer {
+  const ports = { ...defaults.ports, ...rawServer.ports }
   const { quorum, election, client, secure, admin } = ports
-  const inheritedField = (key: 'dataDir' | 'dataLogDir' | 'config' | 'exec') => own[key] ?? all[key] ?? null
-  const filled = (text: string): string => text.replaceAll('{id}', String(own.id)).replaceAll('{host}', own.host)
+  const inheritedField = (key: 'dataDir' | 'dataLogDir' | 'config' | 'exec') => rawServer[key] ?? defaults[key] ?? null
+  const expandPlaceholders = (text: string): string =>
+    text.replaceAll('{id}', String(rawServer.id)).replaceAll('{host}', rawServer.host)
   const path = (key: 'dataDir' | 'dataLogDir' | 'config') =>
-    inheritedField(key) === null ? null : filled(inheritedField(key)!)
-  const logs = own.logs ?? all.logs
-  const via = own.via ?? all.via
-  const command = (key: 'restart' | 'stop' | 'start' | 'disable') => commandOf(own[key] ?? all[key] ?? null)
+    inheritedField(key) === null ? null : expandPlaceholders(inheritedField(key)!)
+  const logs = rawServer.logs ?? defaults.logs
+  const via = rawServer.via ?? defaults.via
+  const command = (key: 'restart' | 'stop' | 'start' | 'disable') => commandOf(rawServer[key] ?? defaults[key] ?? null)
   return {
-    id: own.id,
-    host: own.host,
-    addresses: own.addresses ?? [],
-    clientHost: own.clientHost ?? own.host,
-    ...(own.clientAddress == null ? {} : { clientAddress: own.clientAddress }),
+    id: rawServer.id,
+    host: rawServer.host,
+    addresses: rawServer.addresses ?? [],
+    clientHost: rawServer.clientHost ?? rawServer.host,
+    ...(rawServer.clientAddress == null ? {} : { clientAddress: rawServer.clientAddress }),
     ports: {
       quorum: quorum ?? DEFAULT_PORTS.quorum,
       election: election ?? DEFAULT_PORTS.election,
@@ -217,15 +218,15 @@ function serverOf(own: RawServer, all: Raw<RawServerDefaults>): InventoryServer 
       secure: secure ?? null,
       admin,
     },
-    role: own.role ?? 'participant',
-    zone: own.zone ?? null,
-    group: own.group ?? null,
-    weight: own.weight ?? null,
+    role: rawServer.role ?? 'participant',
+    zone: rawServer.zone ?? null,
+    group: rawServer.group ?? null,
+    weight: rawServer.weight ?? null,
     dataDir: path('dataDir'),
     dataLogDir: path('dataLogDir'),
     config: path('config'),
     exec: inheritedField('exec'),
-    ...(logs == null ? {} : { logs: [logs].flat().map(filled) }),
+    ...(logs == null ? {} : { logs: [logs].flat().map(expandPlaceholders) }),
     ...(via == null ? {} : { via }),
     restart: command('restart'),
     stop: command('stop'),
@@ -234,10 +235,11 @@ function serverOf(own: RawServer, all: Raw<RawServerDefaults>): InventoryServer 
   }
 }
 
-function podFields(own: RawServer, all: RawEnsemble, ensemble: string): Partial<Pod> {
-  const pod = own.pod ?? all.pod
-  const used = pod != null || own.ordinal != null || /\{(pod|ordinal)\}/.test(own.exec ?? all.exec ?? '')
-  return used ? podOf({ ...own, pod }, all.servers ?? [], ensemble) : {}
+function podFields(rawServer: RawServer, defaults: RawEnsemble, ensemble: string): Partial<Pod> {
+  const pod = rawServer.pod ?? defaults.pod
+  const used =
+    pod != null || rawServer.ordinal != null || /\{(pod|ordinal)\}/.test(rawServer.exec ?? defaults.exec ?? '')
+  return used ? podOf({ ...rawServer, pod }, defaults.servers ?? [], ensemble) : {}
 }
 
 function commandOf(raw: string | { readonly here: string } | null): ServerCommand | null {

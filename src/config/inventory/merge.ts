@@ -8,7 +8,7 @@ import { lineDiff } from '../../support/line-diff.ts'
 import { DEFAULT_PORTS, type InventoryServer, inventoryEnsemble, type RawEnsemble } from './inventory.ts'
 import type { YamlText } from './yaml.ts'
 
-export interface KnownEnsemble {
+export interface DiscoveredEnsemble {
   readonly name: string
   readonly zookeeper: string | null
   /** The connect string, for servers that do not report their membership. */
@@ -22,41 +22,41 @@ export interface KnownEnsemble {
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
-const HEAD = ' The ensembles that zkops manages. "zkops schema inventory" describes every field.'
+const HEADER_COMMENT = ' The ensembles that zkops manages. "zkops schema inventory" describes every field.'
 
-export function newInventory(known: KnownEnsemble): string {
+export function newInventory(discovered: DiscoveredEnsemble): string {
   const document = new Document(new YAMLMap())
-  document.commentBefore = HEAD
+  document.commentBefore = HEADER_COMMENT
   document.set('ensembles', document.createNode({}))
-  putEnsemble(document, undefined, known)
+  putEnsemble(document, undefined, discovered)
   return textOf(document, STYLES[0]!)
 }
 
 /** Throws `refused.inventory-alias` if the entry to change is a YAML alias. */
-export function mergedInventory(text: string, { document, value }: YamlText, known: KnownEnsemble): string {
+export function mergedInventory(text: string, { document, value }: YamlText, discovered: DiscoveredEnsemble): string {
   const style = styleOf(text, document)
   const { default: defaultName, ensembles } = value as {
     readonly default?: string
     readonly ensembles: Readonly<Record<string, RawEnsemble>>
   }
   const [only, ...others] = Object.keys(ensembles)
-  putEnsemble(document, ensembles[known.name], known)
+  putEnsemble(document, ensembles[discovered.name], discovered)
   // Make the former sole ensemble the default, so that commands without --ensemble still select it.
-  if (defaultName === undefined && only !== undefined && others.length === 0 && only !== known.name) {
+  if (defaultName === undefined && only !== undefined && others.length === 0 && only !== discovered.name) {
     document.set('default', only)
   }
   return textOf(document, style)
 }
 
-function putEnsemble(document: Document, raw: RawEnsemble | undefined, known: KnownEnsemble): void {
-  const path = ['ensembles', known.name]
-  const common = raw === undefined ? commonFields(known) : {}
+function putEnsemble(document: Document, raw: RawEnsemble | undefined, discovered: DiscoveredEnsemble): void {
+  const path = ['ensembles', discovered.name]
+  const common = raw === undefined ? commonFields(discovered) : {}
   if (raw === undefined) document.setIn(path, document.createNode({}))
   const entry = mapAt(document, path)
-  if (known.zookeeper !== null && raw?.zookeeper === undefined) entry.set('zookeeper', known.zookeeper)
-  if (known.servers.length === 0) {
-    if (known.connect !== null) entry.set('connect', known.connect)
-    for (const [key, one] of Object.entries(known.fields ?? {}))
+  if (discovered.zookeeper !== null && raw?.zookeeper === undefined) entry.set('zookeeper', discovered.zookeeper)
+  if (discovered.servers.length === 0) {
+    if (discovered.connect !== null) entry.set('connect', discovered.connect)
+    for (const [key, one] of Object.entries(discovered.fields ?? {}))
       entry.set(key, document.createNode(one, { flow: true }))
     return
   }
@@ -64,17 +64,17 @@ function putEnsemble(document: Document, raw: RawEnsemble | undefined, known: Kn
   const list = document.getIn([...path, 'servers'])
   if (!isSeq(list)) throw aliasError(path.join('.'))
   const all = { ...raw, ...common }
-  for (const server of known.servers) putServer(document, list, all, server, known.exact === true)
-  for (const [key, one] of Object.entries({ ...common, ...known.fields }))
+  for (const server of discovered.servers) putServer(document, list, all, server, discovered.exact === true)
+  for (const [key, one] of Object.entries({ ...common, ...discovered.fields }))
     entry.set(key, document.createNode(one, { flow: true }))
 }
 
 /** Returns the fields that all servers of a new ensemble share, so that they are written only once. */
-function commonFields({ servers }: KnownEnsemble): Pick<RawEnsemble, 'ports' | 'dataDir' | 'dataLogDir'> {
+function commonFields({ servers }: DiscoveredEnsemble): Pick<RawEnsemble, 'ports' | 'dataDir' | 'dataLogDir'> {
   const [first] = servers
   if (first === undefined || servers.length === 1) return {}
-  const shared = <T>(of: (server: InventoryServer) => T) =>
-    servers.every((one) => of(one) === of(first)) ? of(first) : null
+  const shared = <T>(select: (server: InventoryServer) => T) =>
+    servers.every((one) => select(one) === select(first)) ? select(first) : null
   const ports = Object.fromEntries(
     (['quorum', 'election', 'client', 'secure', 'admin'] as const).flatMap((name) => {
       const port = shared((server) => server.ports[name])
@@ -89,16 +89,22 @@ function commonFields({ servers }: KnownEnsemble): Pick<RawEnsemble, 'ports' | '
   }
 }
 
-function putServer(document: Document, list: YAMLSeq, all: RawEnsemble, wanted: InventoryServer, exact: boolean): void {
-  const { id, host } = wanted
+function putServer(
+  document: Document,
+  list: YAMLSeq,
+  all: RawEnsemble,
+  desired: InventoryServer,
+  exact: boolean,
+): void {
+  const { id, host } = desired
   const at = list.items.findIndex((item) => isMap(item) && Number(item.get('id')) === id)
   const raw = (all.servers ?? []).find((server) => Number(server.id) === id)
   if (raw !== undefined && at === -1) throw aliasError(`servers: ${id}`)
-  const [now] = inventoryEnsemble('', { ...all, servers: [raw ?? { id, host }] }).servers
-  const missing = [...differences(now!, wanted)]
-  if (exact && wanted.ports.client === null && now!.ports.client !== null) missing.push(['ports.client', null])
+  const [current] = inventoryEnsemble('', { ...all, servers: [raw ?? { id, host }] }).servers
+  const missing = [...differences(current!, desired)]
+  if (exact && desired.ports.client === null && current!.ports.client !== null) missing.push(['ports.client', null])
   if (at === -1) {
-    list.add(document.createNode(nested([['id', id], ['host', host], ...missing]), { flow: true }))
+    list.add(document.createNode(nestPorts([['id', id], ['host', host], ...missing]), { flow: true }))
     return
   }
   const entry = list.items[at] as YAMLMap
@@ -117,7 +123,7 @@ function putServer(document: Document, list: YAMLSeq, all: RawEnsemble, wanted: 
 type Field = readonly [key: string, value: unknown]
 
 /** Returns the known fields that are missing or different in the inventory. Null and undefined mean unknown. */
-function differences(now: InventoryServer, wanted: InventoryServer): readonly Field[] {
+function differences(current: InventoryServer, desired: InventoryServer): readonly Field[] {
   const fields = (server: InventoryServer): readonly Field[] => {
     const { host, clientHost, addresses, role, group, weight, ports, dataDir, dataLogDir } = server
     const { quorum, election, client, secure, admin } = ports
@@ -139,13 +145,13 @@ function differences(now: InventoryServer, wanted: InventoryServer): readonly Fi
       config: server.config,
     })
   }
-  const before = new Map(fields(now))
-  return fields(wanted).filter(
+  const before = new Map(fields(current))
+  return fields(desired).filter(
     ([key, value]) => value != null && JSON.stringify(value) !== JSON.stringify(before.get(key)),
   )
 }
 
-function nested(fields: readonly Field[]): Readonly<Record<string, unknown>> {
+function nestPorts(fields: readonly Field[]): Readonly<Record<string, unknown>> {
   const ports = fields.flatMap(([key, value]) => (key.startsWith('ports.') ? [[key.slice(6), value]] : []))
   return {
     ...Object.fromEntries(fields.filter(([key]) => !key.startsWith('ports.'))),

@@ -6,20 +6,20 @@ import { versionOf } from '../../support/version.ts'
 import type { FileSchema } from './schema-problems.ts'
 
 /** Invalid values stay as they are, so that the schema check reports them as written. */
-export function normalized(value: unknown, schema: FileSchema, field = ''): unknown {
-  if (typeof value === 'string') return normalizedText(value, schema, field)
+export function normalizeInventory(value: unknown, schema: FileSchema, field = ''): unknown {
+  if (typeof value === 'string') return normalizeString(value, schema, field)
   const { items, properties = {}, additionalProperties } = schema
-  if (Array.isArray(value)) return items === undefined ? value : value.map((item) => normalized(item, items))
+  if (Array.isArray(value)) return items === undefined ? value : value.map((item) => normalizeInventory(item, items))
   if (!isRecord(value)) return value
   return Object.fromEntries(
     Object.entries(value).map(([name, one]) => {
-      const own = Object.hasOwn(properties, name) ? properties[name] : additionalProperties
-      return [name, typeof own === 'object' ? normalized(one, own, name) : one]
+      const propertySchema = Object.hasOwn(properties, name) ? properties[name] : additionalProperties
+      return [name, typeof propertySchema === 'object' ? normalizeInventory(one, propertySchema, name) : one]
     }),
   )
 }
 
-function normalizedText(text: string, { type, pattern }: FileSchema, field: string): unknown {
+function normalizeString(text: string, { type, pattern }: FileSchema, field: string): unknown {
   const types = [type].flat()
   // Templating tools often quote every value.
   if (!types.includes('string')) return types.includes('integer') && /^\d{1,15}$/.test(text) ? Number(text) : text

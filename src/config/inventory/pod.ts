@@ -20,12 +20,12 @@ export function podOfHost(host: string, all: readonly PodFields[]): string | und
 }
 
 /** Uses explicit fields first, then the host name, then the naming convention of the generated manifests. */
-export function podOf(own: PodFields, all: readonly PodFields[], ensemble: string | null): Pod {
-  const fromHost = podOfHost(own.host, all)
-  const given = own.pod?.replaceAll('{id}', String(own.id))
-  const suffix = (/-(\d+)$/.exec(given ?? '') ?? /-(\d+)$/.exec(fromHost ?? ''))?.[1]
-  const position = new Set(all.map(({ id }) => id).filter((id) => id < own.id)).size
-  const ordinal = own.ordinal ?? (suffix === undefined ? position : Number(suffix))
+export function podOf(server: PodFields, all: readonly PodFields[], ensemble: string | null): Pod {
+  const fromHost = podOfHost(server.host, all)
+  const configuredPod = server.pod?.replaceAll('{id}', String(server.id))
+  const suffix = (/-(\d+)$/.exec(configuredPod ?? '') ?? /-(\d+)$/.exec(fromHost ?? ''))?.[1]
+  const position = new Set(all.map(({ id }) => id).filter((id) => id < server.id)).size
+  const ordinal = server.ordinal ?? (suffix === undefined ? position : Number(suffix))
   const generated = ensemble === null ? null : `${ensemble}-${ordinal}`
-  return { ordinal, pod: given?.replaceAll('{ordinal}', String(ordinal)) ?? fromHost ?? generated }
+  return { ordinal, pod: configuredPod?.replaceAll('{ordinal}', String(ordinal)) ?? fromHost ?? generated }
 }

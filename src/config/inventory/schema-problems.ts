@@ -2,7 +2,7 @@
 import { validate } from '../../schemas/generated/validate-inventory.ts'
 import { didYouMean } from '../../support/did-you-mean.ts'
 
-const TYPE_WORDS = {
+const TYPE_LABELS = {
   null: 'null',
   boolean: 'true or false',
   integer: 'an integer',
@@ -11,7 +11,7 @@ const TYPE_WORDS = {
   array: 'a list',
   object: 'a mapping',
 }
-type TypeName = keyof typeof TYPE_WORDS
+type TypeName = keyof typeof TYPE_LABELS
 
 /** The schema keywords that are used for error messages and normalization. */
 export interface FileSchema {
@@ -77,14 +77,15 @@ function locate(document: unknown, names: readonly string[], positions: Map<unkn
 
 function describe(keyword: string, schema: FileSchema, value: unknown, field = ''): Omit<SchemaProblem, 'path'> {
   if (keyword === 'required') return { kind: 'missing', message: `${field} is missing` }
-  if (keyword !== 'additionalProperties') return { kind: 'wrong', message: wrongValue(keyword, schema, shown(value)) }
+  if (keyword !== 'additionalProperties')
+    return { kind: 'wrong', message: wrongValue(keyword, schema, formatValue(value)) }
   const suggestion = didYouMean(field, Object.keys(schema.properties ?? {}))
   return { kind: 'unknown', message: 'unknown field', suggestedField: suggestion }
 }
 
 function wrongValue(keyword: string, schema: FileSchema, found: string): string {
   const { type = [], minimum, maximum, examples } = schema
-  const types = [type].flat().map((name) => TYPE_WORDS[name])
+  const types = [type].flat().map((name) => TYPE_LABELS[name])
   if (keyword === 'type' || keyword === 'enum') return `expected ${(schema.enum ?? types).join(' or ')}, found ${found}`
   if (keyword === 'minimum' || keyword === 'maximum') {
     return `expected a number from ${minimum} to ${maximum}, found ${found}`
@@ -93,7 +94,7 @@ function wrongValue(keyword: string, schema: FileSchema, found: string): string 
   return `invalid value ${found}${examples === undefined ? '' : `: expected a value such as ${examples[0]}`}`
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'a list' : 'a mapping'
   const text = typeof value === 'string' ? JSON.stringify(value) : String(value)
   return text.length > 60 ? `${text.slice(0, 60)}…` : text

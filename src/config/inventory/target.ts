@@ -60,7 +60,7 @@ export interface LiveOptions extends CredentialOptions {
 }
 
 /** The selected source of the target. */
-export type Choice =
+export type TargetSelection =
   | { readonly kind: 'connect'; readonly connect: Connect }
   | { readonly kind: 'config'; readonly file: string }
   /** A null name selects the only ensemble or the default one. */
@@ -69,7 +69,7 @@ export type Choice =
 const DEFAULT_TIMEOUT_MS = 5000
 
 /** Throws `usage` if more than one source is specified. */
-export function choiceOf(options: LiveOptions, environment: Environment): Choice {
+export function selectTargetSource(options: LiveOptions, environment: Environment): TargetSelection {
   const { inventory, ensemble, connect, config } = options
   const given = Object.entries({ ensemble, connect, config }).filter(([, value]) => value !== undefined)
   if (given.length > 1) {
@@ -102,11 +102,11 @@ export function baseOfConnect({ addresses, chroot }: Connect): TargetBase {
 
 export function baseOfEnsemble(file: string, ensemble: InventoryEnsemble): TargetBase {
   const { name, servers, connect, auth, tls, timeoutMs, thresholds, zookeeper } = ensemble
-  const written = connect === null ? undefined : parseConnect(connect)
+  const parsedConnect = connect === null ? undefined : parseConnect(connect)
   // `exec` is defined per member, so a relayed session cannot use the address of a service in front of the members.
-  const usesMembers = written === undefined || servers.some(({ via }) => via === 'exec')
-  const addresses = usesMembers ? clientAddresses(servers, tls !== null) : written.addresses
-  const chroot = written?.chroot ?? null
+  const usesMembers = parsedConnect === undefined || servers.some(({ via }) => via === 'exec')
+  const addresses = usesMembers ? clientAddresses(servers, tls !== null) : parsedConnect.addresses
+  const chroot = parsedConnect?.chroot ?? null
   const source = { kind: 'inventory', file } as const
   const base = { ensemble: name, source, servers, connect: addresses, chroot, auth, tls, timeoutMs, thresholds }
   const secure = usesMembers ? clientAddresses(servers, true) : []

@@ -46,7 +46,7 @@ export function readYaml(source: string): YamlText | YamlError {
     uniqueKeys: false,
   })
   const [error] = document.errors
-  if (error !== undefined) return pasteError(text) ?? { error: sentence(error), line: lineAt(error.pos[0]) }
+  if (error !== undefined) return pasteError(text) ?? { error: firstLine(error), line: lineAt(error.pos[0]) }
   const duplicateOffset = duplicateKeyOffset(document)
   if (duplicateOffset !== undefined) return { error: 'Map keys must be unique', line: lineAt(duplicateOffset) }
   keepReleasesAsText(document)
@@ -55,7 +55,7 @@ export function readYaml(source: string): YamlText | YamlError {
     return { document, value, lineOf: (path) => lineAt(offsetOf(document, path)) }
   } catch (thrown) {
     // Causes: too many aliases, an unresolved alias, or a merge key (<<) whose value is not a mapping.
-    return { error: sentence(thrown as Error), line: null }
+    return { error: firstLine(thrown as Error), line: null }
   }
 }
 
@@ -109,7 +109,7 @@ function duplicateKeyOffset(document: Document): number | undefined {
   return found
 }
 
-function sentence({ message }: Error): string {
+function firstLine({ message }: Error): string {
   return message.split('\n', 1)[0]!
 }
 

@@ -38,8 +38,8 @@ export function longMapOrder(keys: Iterable<bigint>): bigint[] {
 }
 
 /** Returns the iteration order of a HashSet<String>. */
-export function textSetOrder(texts: Iterable<string>): string[] {
-  return hashMapOrder(texts, stringHash)
+export function stringSetOrder(strings: Iterable<string>): string[] {
+  return hashMapOrder(strings, stringHash)
 }
 
 function hashMapOrder<K>(keys: Iterable<K>, hashOf: (key: K) => number): K[] {

@@ -105,7 +105,7 @@ function* tokenize(input: string): Generator<Token, Token> {
       if (end === 1) throw new JaasSyntaxError('the comment is not closed', line)
     } else if (quote !== undefined) {
       end = stringEnd(text, at, line)
-      yield { kind: 'string', text: unescaped(text.slice(at + 1, end - 1)), line }
+      yield { kind: 'string', text: unescapeString(text.slice(at + 1, end - 1)), line }
     } else if (blank === undefined) {
       yield { kind: (mark ?? 'word') as Token['kind'], text: matched, line }
     }
@@ -124,7 +124,7 @@ function stringEnd(text: string, start: number, line: number): number {
 
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 
-function unescaped(text: string): string {
+function unescapeString(text: string): string {
   return text.replace(/\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|(.))/gs, (_, octal: string | undefined, char: string) =>
     octal === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(Number.parseInt(octal, 8)),
   )

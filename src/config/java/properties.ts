@@ -54,7 +54,7 @@ export function parseProperties(bytes: Uint8Array): PropertiesFile {
   for (const { text, line, start, end } of logicalLines(bytes)) {
     const { keyEnd, valueStart } = splitEntry(text)
     const [rawKey, rawValue] = [text.slice(0, keyEnd), text.slice(valueStart)]
-    const [key, value] = [unescaped(rawKey), unescaped(rawValue)]
+    const [key, value] = [unescapeText(rawKey), unescapeText(rawValue)]
     if (key === undefined || value === undefined) return { bytes, entries, error: { message: MALFORMED, line } }
     entries.push({ key, value, rawKey, rawValue, line, start, end })
   }
@@ -127,18 +127,18 @@ function* logicalLines(bytes: Uint8Array): Generator<LogicalLine> {
       backslash = false
       continue
     }
-    yield { text: joined(pieces, backslash), line: first, start, end: at }
+    yield { text: joinPieces(pieces, backslash), line: first, start, end: at }
     pieces = []
     size = 0
     backslash = false
     skipBlanks = true
     lineStart = { line, start: at }
   }
-  if (size > 0) yield { text: joined(pieces, backslash), line: first, start, end }
+  if (size > 0) yield { text: joinPieces(pieces, backslash), line: first, start, end }
 }
 
 /** If `backslash` is set, the trailing backslash is dropped. */
-function joined(pieces: readonly string[], backslash: boolean): string {
+function joinPieces(pieces: readonly string[], backslash: boolean): string {
   const text = pieces.join('')
   return backslash ? text.slice(0, -1) : text
 }
@@ -191,7 +191,7 @@ export function splitEntry(text: string): { keyEnd: number; valueStart: number }
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', f: '\f' }
 
 /** Undefined for a malformed \uxxxx. */
-function unescaped(text: string): string | undefined {
+function unescapeText(text: string): string | undefined {
   if (!text.includes('\\')) return text
   let out = ''
   for (let at = 0; at < text.length; at++) {
@@ -215,13 +215,13 @@ function unescaped(text: string): string | undefined {
 
 /** Formats a `key=value` line, without a line ending, that parses back unchanged. Only Latin-1 is left unescaped. */
 export function formatEntry(key: string, value: string): string {
-  const text = escaped(value, /\\/g)
-  return `${escaped(key, /[\\=: #!]/g)}=${text.startsWith(' ') ? '\\' : ''}${text}`
+  const text = escapeText(value, /\\/g)
+  return `${escapeText(key, /[\\=: #!]/g)}=${text.startsWith(' ') ? '\\' : ''}${text}`
 }
 
 const CONTROL: Readonly<Record<string, string>> = { '\t': '\\t', '\n': '\\n', '\r': '\\r', '\f': '\\f' }
 
-function escaped(text: string, special: RegExp): string {
+function escapeText(text: string, special: RegExp): string {
   return text.replace(special, '\\$&').replace(/[\u0000-\u001f\u007f]|[^\u0000-\u00ff]/g, (char) => {
     return CONTROL[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
   })

@@ -26,7 +26,7 @@ const clientHost = (base: Member): string | undefined =>
   settingOf(base, 'clientPortAddress')?.value ?? sourceEntries(base)[0]?.client?.host
 
 /** Derives a client address on `host` from the source member. Null if that is TLS-only, undefined if it has none. */
-export function clientAddressLike(base: Member, host: string): string | null | undefined {
+export function deriveClientAddress(base: Member, host: string): string | null | undefined {
   const port = settingOf(base, 'clientPort')?.value ?? sourceEntries(base)[0]?.client?.port.toString()
   if (port === undefined) return settingOf(base, 'secureClientPort') === undefined ? undefined : null
   return isPortable(clientHost(base) ?? '') ? port : hostPort({ host, port: Number(port) })
@@ -50,15 +50,15 @@ export function reboundSettings(base: Member, { addresses, client }: ServerLine)
 
 /** Reports each rewritten address, and each other setting or JVM flag that still names the source's host. */
 export function hostFindings(base: Member, line: ServerLine): readonly Finding[] {
-  const known = [...peerHosts(base), normalizeHost(clientHost(base) ?? '')].filter((host) => !isPortable(host))
+  const sourceHosts = [...peerHosts(base), normalizeHost(clientHost(base) ?? '')].filter((host) => !isPortable(host))
   const rewritten = [...reboundSettings(base, line)].map(([key, to]) => {
     const from = settingOf(base, key)!.value
     const message = `server ${line.id} gets ${key}=${to} instead of ${from}`
     // An address that no entry names may be on a separate network, where the new host's address is unknown.
-    const severity = known.includes(normalizeHost(from)) ? 'info' : 'warning'
+    const severity = sourceHosts.includes(normalizeHost(from)) ? 'info' : 'warning'
     return joinerFinding('joiner.address-rewritten', severity, message, { evidence: { key, from, to } })
   })
-  const otherHosts = known.filter((host) => host !== normalizeHost(line.addresses[0]!.host))
+  const otherHosts = sourceHosts.filter((host) => host !== normalizeHost(line.addresses[0]!.host))
   const copied = [...base.settings.values(), ...base.flags.values()].flatMap(({ key, value }) => {
     const name = key.replace(/^zookeeper\./, '')
     const replaced =

@@ -18,7 +18,7 @@ import { fullLine } from '../profiles/members.ts'
 import { isSince, type Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import { hostKind, isAdminOptIn } from '../topology.ts'
-import { clientAddressLike, reboundSettings } from './host-settings.ts'
+import { deriveClientAddress, reboundSettings } from './host-settings.ts'
 
 export interface Joiner {
   readonly id: bigint
@@ -67,15 +67,15 @@ export const COMPANION_NAMES = [
 export const DYNAMIC_NAME = 'zoo.cfg.dynamic'
 const AUTOCREATE = 'zookeeper.db.autocreate'
 
-export function joinerFiles(own: Joiner, inputs: JoinerInputs): readonly JoinerFile[] {
+export function joinerFiles(joiner: Joiner, inputs: JoinerInputs): readonly JoinerFile[] {
   const { present, joiners, layout } = inputs
   const lines = [...present, ...joiners.map(({ id, value }) => ({ key: `server.${id}`, value }))]
   const members = lines.map(({ key, value }) => `${formatEntry(key, value)}\n`).join('')
   const isStatic = layout === 'static'
   return [
-    { name: 'zoo.cfg', bytes: zooCfg(own, inputs, isStatic ? lines : []) },
+    { name: 'zoo.cfg', bytes: zooCfg(joiner, inputs, isStatic ? lines : []) },
     ...(isStatic ? [] : [{ name: DYNAMIC_NAME, bytes: Buffer.from(members, 'latin1') } as const]),
-    { name: 'myid', bytes: Buffer.from(`${own.id}\n`) },
+    { name: 'myid', bytes: Buffer.from(`${joiner.id}\n`) },
     ...companionFiles(inputs),
   ]
 }
@@ -99,26 +99,27 @@ function zooCfg(
   lines: readonly Pick<Setting, 'key' | 'value'>[],
 ): Uint8Array {
   // The server entry specifies the client address and the role.
-  const own = (key: string) => ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isMembership(key)
-  const wanted = new Map<string, string | null>(reboundSettings(base, line))
-  for (const key of base.settings.keys()) if (own(key)) wanted.set(key, null)
-  if (line.role === 'observer') wanted.set('peerType', 'observer')
-  wanted.set('dynamicConfigFile', lines.length === 0 ? `${paths.confDir}/${DYNAMIC_NAME}` : null)
-  for (const { key, value } of lines) wanted.set(key, release.minor === 4 ? value.split(';', 1)[0]! : value)
+  const isPerMemberKey = (key: string) =>
+    ['clientPort', 'clientPortAddress', 'peerType'].includes(key) || isMembership(key)
+  const edits = new Map<string, string | null>(reboundSettings(base, line))
+  for (const key of base.settings.keys()) if (isPerMemberKey(key)) edits.set(key, null)
+  if (line.role === 'observer') edits.set('peerType', 'observer')
+  edits.set('dynamicConfigFile', lines.length === 0 ? `${paths.confDir}/${DYNAMIC_NAME}` : null)
+  for (const { key, value } of lines) edits.set(key, release.minor === 4 ? value.split(';', 1)[0]! : value)
   if (release.minor === 4 && line.client !== null) {
     const { host, port } = line.client
-    wanted.set('clientPort', String(port))
-    if (hostKind(host) !== 'wildcard') wanted.set('clientPortAddress', host)
+    edits.set('clientPort', String(port))
+    if (hostKind(host) !== 'wildcard') edits.set('clientPortAddress', host)
   }
   // Otherwise, a participant that lists no other member would run standalone.
-  else wanted.set('standaloneEnabled', 'false')
-  if (paths.dataDir !== undefined) wanted.set('dataDir', paths.dataDir)
-  if (paths.logDir !== undefined) wanted.set('dataLogDir', paths.logDir)
-  if (paths.adminPort !== undefined) wanted.set('admin.serverPort', String(paths.adminPort))
+  else edits.set('standaloneEnabled', 'false')
+  if (paths.dataDir !== undefined) edits.set('dataDir', paths.dataDir)
+  if (paths.logDir !== undefined) edits.set('dataLogDir', paths.logDir)
+  if (paths.adminPort !== undefined) edits.set('admin.serverPort', String(paths.adminPort))
   if (paths.adminPort !== undefined && isAdminOptIn(release) && settingOf(base, 'admin.enableServer') === undefined) {
-    wanted.set('admin.enableServer', 'true')
+    edits.set('admin.enableServer', 'true')
   }
-  return rewriteProperties(base.properties, wanted)
+  return rewriteProperties(base.properties, edits)
 }
 
 function companionFiles({ base, release, companions }: JoinerInputs): readonly JoinerFile[] {
@@ -132,10 +133,10 @@ function companionFiles({ base, release, companions }: JoinerInputs): readonly J
 }
 
 /** Completes an entry. A missing client address is derived from `base`, or omitted if `base` accepts only TLS. */
-export function joinerLike(id: bigint, given: string, base: Member): Joiner | undefined {
+export function completeJoiner(id: bigint, given: string, base: Member): Joiner | undefined {
   const plain = joinerOf(id, fullLine(given))
   if (plain === undefined || given.includes(';')) return plain
-  const client = clientAddressLike(base, plain.line.addresses[0]!.host)
+  const client = deriveClientAddress(base, plain.line.addresses[0]!.host)
   if (client !== null) return joinerOf(id, fullLine(given, client))
   const value = plain.value.split(';', 1)[0]!
   return { id, value, line: { ...plain.line, client: null, setting: { ...plain.line.setting, value } } }

@@ -3,7 +3,7 @@
 import { type Refusal, refusal } from '../../support/change.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
-import { meaningOf } from '../keys/meaning.ts'
+import { normalizeSettingValue } from '../keys/meaning.ts'
 import { effectiveOf, type Member, memberId } from '../member.ts'
 import { wildcardEntries } from '../peer-hosts.ts'
 import type { Release } from '../release.ts'
@@ -16,7 +16,13 @@ import { rule as serverListsDiffer } from '../rules/server-lists-differ.ts'
 import { rule as tickDiffers } from '../rules/tick-differs.ts'
 import type { Joiner, JoinerInputs } from './joiner.ts'
 
-const SHARED: readonly Rule[] = [tickDiffers, membersDiffer, reconfigDiffers, juteDiffers, serverListsDiffer]
+const SHARED_SETTING_RULES: readonly Rule[] = [
+  tickDiffers,
+  membersDiffer,
+  reconfigDiffers,
+  juteDiffers,
+  serverListsDiffer,
+]
 
 /** A setting that a running member reports. */
 export interface LiveSetting {
@@ -38,17 +44,17 @@ export function refuseJoiners(
     oldRelease(release) ??
     wildcardHost(inputs) ??
     // An id that appears only in a file has been used before.
-    first(joiners, (joiner) => idTaken(joiner, [...present, ...inputs.base.ensemble.servers.values()])) ??
-    first(joiners, (joiner) => addressTaken(joiner, [...present, ...joiners.map(({ line }) => line)])) ??
+    firstRefusal(joiners, (joiner) => idTaken(joiner, [...present, ...inputs.base.ensemble.servers.values()])) ??
+    firstRefusal(joiners, (joiner) => addressTaken(joiner, [...present, ...joiners.map(({ line }) => line)])) ??
     twoParticipants(joiners) ??
-    (groups.size > 0 ? first(joiners, ungrouped) : undefined) ??
+    (groups.size > 0 ? firstRefusal(joiners, ungroupedVoterRefusal) : undefined) ??
     membersDisagree(members, release) ??
     liveDiffers(inputs.base, live, release) ??
-    first(joiners, (joiner) => sharedDirectories(joiner, inputs, present))
+    firstRefusal(joiners, (joiner) => sharedDirectories(joiner, inputs, present))
   )
 }
 
-function first(joiners: readonly Joiner[], check: (joiner: Joiner) => Refusal | undefined): Refusal | undefined {
+function firstRefusal(joiners: readonly Joiner[], check: (joiner: Joiner) => Refusal | undefined): Refusal | undefined {
   for (const joiner of joiners) {
     const refused = check(joiner)
     if (refused !== undefined) return refused
@@ -111,7 +117,7 @@ function twoParticipants(joiners: readonly Joiner[]): Refusal | undefined {
   return refusal('two-participants', reason, { participants: voters.map(({ id, value }) => `server.${id}=${value}`) })
 }
 
-function ungrouped({ id, line }: Joiner): Refusal | undefined {
+function ungroupedVoterRefusal({ id, line }: Joiner): Refusal | undefined {
   if (line.role === 'observer') return undefined
   const reason = `the ensemble uses groups, and servers reject a voter without a group: join server.${id} as an observer, then set its role and group in one non-incremental reconfiguration`
   return refusal('groups', reason)
@@ -120,7 +126,7 @@ function ungrouped({ id, line }: Joiner): Refusal | undefined {
 /** If the members disagree on a shared setting, there is no value to copy. */
 function membersDisagree(members: readonly Member[], release: Release): Refusal | undefined {
   const context = { release, exactRelease: false, members, verdicts: new Map(), facts: NO_FACTS }
-  const issues = SHARED.flatMap((rule) => [...rule.check(context)])
+  const issues = SHARED_SETTING_RULES.flatMap((rule) => [...rule.check(context)])
   if (issues.length === 0) return undefined
   const differences = issues.map(({ member, message }) => `${member.file}: ${message}`)
   const reason = `the members' files disagree on shared settings, so the settings for the new member are ambiguous: ${differences[0]}`
@@ -130,7 +136,7 @@ function membersDisagree(members: readonly Member[], release: Release): Refusal 
 function liveDiffers(base: Member, live: readonly LiveSetting[], release: Release): Refusal | undefined {
   const differences = live.flatMap(({ member, key, value }) => {
     const file = effectiveOf(base, key, release)
-    const same = file === null || meaningOf(key, file) === meaningOf(key, value)
+    const same = file === null || normalizeSettingValue(key, file) === normalizeSettingValue(key, value)
     return same ? [] : [{ member, key, running: value, file }]
   })
   const [one] = differences

@@ -2,7 +2,7 @@ import { javaPath } from '../java/values.ts'
 import { keySpec } from './table.ts'
 
 /** Normalizes a value, so that values that the server treats as equal compare equal. */
-export function meaningOf(key: string, value: string): string {
+export function normalizeSettingValue(key: string, value: string): string {
   const type = keySpec(key)?.type
   if ((type === 'int' || type === 'long' || type === 'port') && /^[+-]?\d+$/.test(value)) {
     return String(BigInt(value.replace('+', '')))

@@ -74,8 +74,8 @@ export interface Field extends SourceLine {
 export function splitFields(value: ShellValue): readonly Field[] {
   const fields: Fragment[][] = [[]]
   for (const fragment of value) {
-    const texts = fragment.kind === 'opaque' ? [fragment.text] : fragment.text.split(/[ \t\n]+/)
-    for (const [i, text] of texts.entries()) {
+    const pieces = fragment.kind === 'opaque' ? [fragment.text] : fragment.text.split(/[ \t\n]+/)
+    for (const [i, text] of pieces.entries()) {
       if (i > 0) fields.push([])
       if (text !== '') fields.at(-1)!.push({ ...fragment, text })
     }
@@ -84,9 +84,9 @@ export function splitFields(value: ShellValue): readonly Field[] {
 }
 
 function fieldOf(parts: ShellValue): Field {
-  const texts = parts.map(({ text }) => text)
+  const strings = parts.map(({ text }) => text)
   const opaque = parts.findIndex(({ kind }) => kind === 'opaque')
   const { file, line } = parts[0]!
-  const prefix = (opaque === -1 ? texts : texts.slice(0, opaque)).join('')
-  return { file, line, text: texts.join(''), prefix, certain: parts.every(({ kind }) => kind === 'literal') }
+  const prefix = (opaque === -1 ? strings : strings.slice(0, opaque)).join('')
+  return { file, line, text: strings.join(''), prefix, certain: parts.every(({ kind }) => kind === 'literal') }
 }

@@ -133,12 +133,12 @@ export class Shell {
 
   #set(name: string, value: ShellValue | null, at: SourceLine, always: boolean): void {
     if (value !== null) this.assignments.push({ name, value, at })
-    this.variables.set(name, always ? value : eitherValue(this.#get(name, at) ?? [], value ?? [], at))
+    this.variables.set(name, always ? value : mergeConditionalValue(this.#get(name, at) ?? [], value ?? [], at))
   }
 }
 
 /** Merges the values before and after a conditional assignment. Only fragments present in both remain certain. */
-function eitherValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
+function mergeConditionalValue(before: ShellValue, after: ShellValue, at: SourceLine): ShellValue {
   const [old, kept] = [new Set(before), new Set(after)]
   const dropped = before.filter((fragment) => !kept.has(fragment)).map(conditional)
   const separator: ShellValue = dropped.length === 0 ? [] : [{ ...at, kind: 'conditional', text: ' ' }]

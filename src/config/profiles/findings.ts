@@ -158,22 +158,22 @@ function* deviceFindings(
   }
   if (wanted === 'any' || wanted === 'none') return
   const evidence = { dataDir, dataLogDir: logDir, device: logDevice, wanted }
-  const one = (code: keyof typeof GENERATE_FINDINGS, severity: Finding['severity'], message: string) =>
+  const deviceFinding = (code: keyof typeof GENERATE_FINDINGS, severity: Finding['severity'], message: string) =>
     finding(code, severity, message, { evidence })
   const isNested = `${logDir}/`.startsWith(`${dataDir}/`) || `${dataDir}/`.startsWith(`${logDir}/`)
   // A nested directory can be a mount point, but only --detect checks for that.
   const isMounted = dedicated === true || dedicated === null
   if (logDevice === 'shared' || (isNested && !isMounted)) {
-    yield one(
+    yield deviceFinding(
       'generate.log-device-shared',
       'warning',
       `${logDir} shares its device, but the profile requires a dedicated one`,
     )
   } else if (logDevice === 'hdd' || logDevice === 'network') {
     const kind = logDevice === 'hdd' ? 'a spinning disk' : 'a network disk'
-    yield one('generate.log-device-slow', 'warning', `${logDir} is on ${kind}`)
+    yield deviceFinding('generate.log-device-slow', 'warning', `${logDir} is on ${kind}`)
   } else if (logDevice === null && dedicated === undefined) {
-    yield one('generate.log-device-unknown', 'info', `the device type of ${logDir} is unknown`)
+    yield deviceFinding('generate.log-device-unknown', 'info', `the device type of ${logDir} is unknown`)
   } else if (logDevice === null) {
     const message = dedicated
       ? `${logDir} is on a dedicated disk, but the system does not report its type`

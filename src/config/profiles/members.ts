@@ -6,7 +6,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
 
 /** A member as the user specified it. */
-export interface GivenMember {
+export interface MemberSpec {
   /** `ID=HOST…` */
   readonly server: string
   /** Null selects the port that all members use. */
@@ -16,7 +16,7 @@ export interface GivenMember {
 }
 
 /** Creates a member from `ID=HOST…` or from a `server.N` entry of a zoo.cfg. */
-export function memberLine(line: string): GivenMember {
+export function memberLine(line: string): MemberSpec {
   return { server: line.replace(/^\s*server\./, ''), adminPort: null, own: {} }
 }
 
@@ -32,13 +32,13 @@ export function splitServerList(text: string): readonly string[] {
  * Reads the values of --server, and numbers the hosts from 1 if none has an id. If only some have one, `newMembers`
  * rejects the others, because their ids would be a guess.
  */
-export function givenServers(values: readonly string[]): readonly GivenMember[] {
+export function parseServerFlags(values: readonly string[]): readonly MemberSpec[] {
   if (values.some((text) => text.includes('='))) return values.flatMap(splitServerList).map(memberLine)
   const hosts = values.flatMap((text) => text.match(/[^\s,]+/g) ?? [''])
   return hosts.map((host, i) => memberLine(host && `${i + 1}=${host}`))
 }
 
-export interface NewMember extends Pick<GivenMember, 'adminPort' | 'own'> {
+export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own'> {
   readonly id: bigint
   readonly line: ServerLine
   /** The value of the server entry, with an explicit role and client port. */
@@ -55,7 +55,7 @@ const ELECTION_PORT = 3888
 const CLIENT_PORT = 2181
 
 /** Throws `usage` for an entry that no server accepts. */
-export function newMembers(servers: readonly GivenMember[]): readonly NewMember[] {
+export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[] {
   const given = servers.map(({ server: text, adminPort, own }) => {
     const match = /^(\d+)=(.+)$/s.exec(text.trim())
     if (match === null) throw invalidServer(text, 'expected ID=HOST')
@@ -64,8 +64,8 @@ export function newMembers(servers: readonly GivenMember[]): readonly NewMember[
   const sameHost = (host: string) => given.filter((one) => one.host === host)
   const members = given.map((one) => {
     const neighbours = sameHost(one.host)
-    const step = neighbours.indexOf(one)
-    const value = completed(one.value, step)
+    const portOffset = neighbours.indexOf(one)
+    const value = completeEntry(one.value, portOffset)
     const setting = { key: `server.${one.id}`, value, file: '--server', line: 0 }
     const line = readEnsemble([setting]).servers.get(BigInt(one.id))
     if (line === undefined) throw invalidServer(one.text, 'ZooKeeper cannot parse this entry')
@@ -87,7 +87,7 @@ export function newMembers(servers: readonly GivenMember[]): readonly NewMember[
     }
     const { adminPort, own } = one
     const hostMembers = neighbours.length
-    return { id: BigInt(one.id), line, value, onHost: hostMembers > 1 ? step : null, hostMembers, adminPort, own }
+    return { id: BigInt(one.id), line, value, onHost: hostMembers > 1 ? portOffset : null, hostMembers, adminPort, own }
   })
   const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) !== i)
   if (duplicate !== undefined) throw new ZkopsError('usage', `duplicate id ${duplicate.id} in --server`)
@@ -104,15 +104,15 @@ export function membership(members: readonly NewMember[]): string {
 
 /** Fills in the omitted parts of an entry. Pass `clientPort` if the members do not use the default. */
 export function fullLine(value: string, clientPort = String(CLIENT_PORT)): string {
-  return completed(value, 0, clientPort)
+  return completeEntry(value, 0, clientPort)
 }
 
 /** Adds the default ports, role and client address. */
-function completed(value: string, step: number, clientPort = String(CLIENT_PORT + step)): string {
+function completeEntry(value: string, portOffset: number, clientPort = String(CLIENT_PORT + portOffset)): string {
   const [peers, ...clients] = value.split(';')
   const full = peers!.split('|').map((peer) => {
     const withPorts = /^(\[[^\]]*\]|[^:[\]]+)$/.test(peer)
-      ? `${peer}:${QUORUM_PORT + step}:${ELECTION_PORT + step}`
+      ? `${peer}:${QUORUM_PORT + portOffset}:${ELECTION_PORT + portOffset}`
       : peer
     return /:(participant|observer)$/i.test(withPorts) ? withPorts : `${withPorts}:participant`
   })

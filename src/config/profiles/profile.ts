@@ -90,7 +90,7 @@ const FIELDS: Readonly<Record<string, Check>> = {
       ? firstProblem(value.map((one, i) => [String(i), fieldProblem(one, ACCEPTED, ['code', 'why'])]))
       : 'expected a list',
 }
-const NEEDED = Object.keys(FIELDS).filter((field) => field !== 'extends')
+const REQUIRED_FIELDS = Object.keys(FIELDS).filter((field) => field !== 'extends')
 
 const checkSetting: Check = (value) => fieldProblem(value, SETTING, ['value', 'why'])
 
@@ -102,10 +102,10 @@ function firstProblem(checked: readonly (readonly [string, string | undefined])[
 function fieldProblem(
   value: unknown,
   fields: Readonly<Record<string, Check>>,
-  needed: readonly string[],
+  required: readonly string[],
 ): string | undefined {
   if (!isRecord(value)) return `expected fields ${Object.keys(fields).join(', ')}`
-  const missing = needed.find((field) => !Object.hasOwn(value, field))
+  const missing = required.find((field) => !Object.hasOwn(value, field))
   if (missing !== undefined) return `the field ${missing} is missing`
   return firstProblem(
     Object.entries(value).map(([field, one]) => {
@@ -136,7 +136,7 @@ export function mergeProfileParts(parent: ProfilePart, overrides: ProfilePart): 
 /** Throws `input.malformed` if a required field is missing from the merged profile. */
 export function profileOf(name: string, part: ProfilePart, file: string): Profile {
   const missing = [
-    ...NEEDED.filter((field) => !Object.hasOwn(part, field)),
+    ...REQUIRED_FIELDS.filter((field) => !Object.hasOwn(part, field)),
     ...['share', 'most'].flatMap((field) => (Object.hasOwn(part.heap as object, field) ? [] : [`heap.${field}`])),
   ]
   if (missing.length > 0) {

@@ -28,7 +28,7 @@ const WATCH_BYTES = 100
 const SESSION_BYTES = 1024
 const TXN_BYTES = 400
 const SNAPSHOT_OVERHEAD = 76
-const REST_BYTES = 100 * MIB
+const BASE_LIVE_BYTES = 100 * MIB
 export const JVM_BYTES = 512 * MIB
 const NET_BYTES_PER_S = 125e6
 const DISK_BYTES_PER_S = 80e6
@@ -74,13 +74,13 @@ export function heapSize(profile: Profile, facts: SizingFacts): HeapSize {
   const { ramBytes, dataBytes } = facts
   const ram = ramBytes ?? profile.ramBytes
   const free = Math.min(0.75 * ram, ram - (directMemory(profile, facts) ?? 0) - jvmOverhead(ram))
-  const fits = roundDown(free, free < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
+  const availableHeapBytes = roundDown(free, free < HEAP_STEP ? SMALL_STEP : HEAP_STEP)
   // The heap exceeds the default cap only if the data size is known, or the profile is designed for a larger heap.
   const cap = dataBytes === null ? Math.max(MAX_DEFAULT_HEAP, profile.heap.share * profile.ramBytes) : Infinity
-  const maximum = Math.min(fits, Math.max(profile.heap.mostBytes, HEAP_STEP), cap)
+  const maximum = Math.min(availableHeapBytes, Math.max(profile.heap.mostBytes, HEAP_STEP), cap)
   const shareBytes = Math.min(Math.max(roundDown(profile.heap.share * ram, HEAP_STEP), HEAP_STEP), maximum)
   const live = dataBytes === null ? 0 : liveBytes({ ...facts, dataBytes })
-  const wanted = dataBytes === null ? shareBytes : Math.max(up(2 * live, HEAP_STEP), 1024 * MIB)
+  const wanted = dataBytes === null ? shareBytes : Math.max(roundUp(2 * live, HEAP_STEP), 1024 * MIB)
   const value = Math.min(wanted, maximum)
   const rule =
     dataBytes === null
@@ -90,7 +90,7 @@ export function heapSize(profile: Profile, facts: SizingFacts): HeapSize {
     value < profile.heap.share * ram || wanted > maximum
       ? `; at most ${mib(maximum)} ${maximum === cap ? 'without --data-size' : 'here'}`
       : ''
-  const znodeCapacity = Math.max(0, Math.floor((value / 2 - REST_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)))
+  const znodeCapacity = Math.max(0, Math.floor((value / 2 - BASE_LIVE_BYTES) / (BYTES_PER_ZNODE + ZNODE_OVERHEAD)))
   const capacityNote = `enough for about ${znodeCapacity} znodes of ${BYTES_PER_ZNODE} B`
   const startBytes = Math.min(profile.heap.startBytes ?? value, value)
   return {
@@ -107,7 +107,7 @@ type Load = SizingFacts & { readonly dataBytes: number }
 function liveBytes(load: Load): number {
   const { dataBytes, ephemerals, watches, sessions } = load
   const tree = dataBytes + ZNODE_OVERHEAD * znodesOf(load) + EPHEMERAL_OVERHEAD * (ephemerals ?? 0)
-  return tree + WATCH_BYTES * (watches ?? 0) + Math.max(REST_BYTES, SESSION_BYTES * (sessions ?? 0))
+  return tree + WATCH_BYTES * (watches ?? 0) + Math.max(BASE_LIVE_BYTES, SESSION_BYTES * (sessions ?? 0))
 }
 
 function loadText({ dataBytes, znodes, watches, sessions, from }: Load): string {
@@ -181,7 +181,7 @@ export function connectionLimit(base: string, { sessions }: SizingFacts): SizedV
   const limit = Number(base)
   if (sessions === null || limit === 0 || 2 * sessions <= limit) return undefined
   const why = `twice the ${sessions} sessions, because all may connect to one server; the profile sets ${base}`
-  return { value: up(2 * sessions, 1000), why }
+  return { value: roundUp(2 * sessions, 1000), why }
 }
 
 /** Returns the open file limit. Each connection uses one file descriptor. */
@@ -198,18 +198,22 @@ export interface Retention {
 }
 
 /** The disk space for retained snapshots, those created between two purges, and the one being written. */
-export function snapshotSpace(facts: SizingFacts, of: Retention): number | undefined {
+export function snapshotSpace(facts: SizingFacts, retention: Retention): number | undefined {
   const { dataBytes, writesPerSecond } = facts
   if (dataBytes === null || writesPerSecond === null) return undefined
-  const created = Math.ceil((3600 * of.purgeHours * writesPerSecond) / (0.75 * of.snapCount))
-  return snapshotBytes({ ...facts, dataBytes }) * (of.retained + created + 1)
+  const created = Math.ceil((3600 * retention.purgeHours * writesPerSecond) / (0.75 * retention.snapCount))
+  return snapshotBytes({ ...facts, dataBytes }) * (retention.retained + created + 1)
 }
 
 /** The disk space for logs between two purges. If the write rate is unknown, only the retained logs count. */
-export function logSpace({ writesPerSecond, txnBytes }: SizingFacts, of: Retention): number {
+export function logSpace({ writesPerSecond, txnBytes }: SizingFacts, retention: Retention): number {
   const perTxn = txnBytes ?? TXN_BYTES
-  const file = up(0.75 * of.snapCount * perTxn, Math.max(1, of.preAllocBytes))
-  return 3600 * of.purgeHours * (writesPerSecond ?? 0) * perTxn + (of.retained + 1) * file + of.preAllocBytes
+  const file = roundUp(0.75 * retention.snapCount * perTxn, Math.max(1, retention.preAllocBytes))
+  return (
+    3600 * retention.purgeHours * (writesPerSecond ?? 0) * perTxn +
+    (retention.retained + 1) * file +
+    retention.preAllocBytes
+  )
 }
 
 export function mib(bytes: number): string {
@@ -228,6 +232,6 @@ function roundDown(bytes: number, step: number): number {
   return Math.floor(bytes / step) * step
 }
 
-function up(bytes: number, step: number): number {
+function roundUp(bytes: number, step: number): number {
   return Math.ceil(bytes / step) * step
 }

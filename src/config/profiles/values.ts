@@ -41,7 +41,7 @@ export interface ValueInputs extends SpaceInputs {
 }
 
 /** With a limit above this many ticks, a member waits a long time for an unresponsive leader. */
-const MANY_TICKS = 60
+const LONG_INIT_LIMIT_TICKS = 60
 const ADMIN_PORT = 8080
 const METRICS_PORT = 7000
 /** These keys also work in zoo.cfg, but some releases read them too late. */
@@ -56,13 +56,13 @@ export function valuesFor(member: NewMember, paths: MemberPaths, shared: ValueIn
     ...jvmValues(member, inputs),
   ]
   // The profile's explicit settings take precedence over computed ones.
-  const known = values.filter(
+  const supported = values.filter(
     ({ key, place }, i) =>
-      (place !== 'zoo.cfg' || isIn(release, key)) && values.findIndex((one) => one.key === key) === i,
+      (place !== 'zoo.cfg' || isSupportedBy(release, key)) && values.findIndex((one) => one.key === key) === i,
   )
-  const own = [...set].map(([key, value]) => ({ ...targetOfKey(key), value, why: 'Set by --set.' }))
-  const rest = own.filter(({ key }) => !known.some((one) => one.key === key))
-  return [...known.map((one) => own.find(({ key }) => key === one.key) ?? one), ...rest]
+  const overrides = [...set].map(([key, value]) => ({ ...targetOfKey(key), value, why: 'Set by --set.' }))
+  const rest = overrides.filter(({ key }) => !supported.some((one) => one.key === key))
+  return [...supported.map((one) => overrides.find(({ key }) => key === one.key) ?? one), ...rest]
 }
 
 /** Selects the file for a key that the profile or the user sets. */
@@ -73,7 +73,7 @@ export function targetOfKey(key: string): Pick<GeneratedValue, 'key' | 'place'> 
   return isFlag ? { key: `-D${key}=`, place: 'java.env' } : { key, place: 'zoo.cfg' }
 }
 
-function isIn(release: Release, key: string): boolean {
+function isSupportedBy(release: Release, key: string): boolean {
   const spec = keySpec(key)
   return spec === undefined || (isSince(release, spec.since) && (spec.until ?? release.line) >= release.line)
 }
@@ -85,25 +85,25 @@ function fileValues(member: NewMember, paths: MemberPaths, inputs: ValueInputs):
   const init = initLimit(profile, tickTime, facts)
   const heap = heapSize(profile, facts).value
   const resized = [
-    ...resize('snapCount', settings.snapCount && snapCount(settings.snapCount.value, facts)),
-    ...resize('syncLimit', settings.syncLimit && syncLimit(settings.syncLimit.value, tickTime, facts)),
-    ...resize('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
+    ...optionalSizedSetting('snapCount', settings.snapCount && snapCount(settings.snapCount.value, facts)),
+    ...optionalSizedSetting('syncLimit', settings.syncLimit && syncLimit(settings.syncLimit.value, tickTime, facts)),
+    ...optionalSizedSetting('maxCnxns', settings.maxCnxns && connectionLimit(settings.maxCnxns.value, facts)),
   ]
   const given = Object.entries(settings).map(([key, { value, why }]) => ({ ...targetOfKey(key), value, why }))
   return [
     setting('dataDir', paths.dataDir, dataDirReason(inputs)),
     ...(paths.logDir === null ? [] : [setting('dataLogDir', paths.logDir, logDirReason(inputs))]),
     ...given.filter(({ key }) => key === 'tickTime'),
-    ...(settings.initLimit === undefined ? [sized('initLimit', init)] : []),
+    ...(settings.initLimit === undefined ? [sizedSetting('initLimit', init)] : []),
     ...given.flatMap((one) => (one.key === 'tickTime' ? [] : (resized.find(({ key }) => key === one.key) ?? one))),
-    ...(init.value > MANY_TICKS
+    ...(init.value > LONG_INIT_LIMIT_TICKS
       ? [setting('connectToLearnerMasterLimit', '10', 'Detects a dead leader quickly despite the long initLimit.')]
       : []),
     setting('admin.serverPort', String(member.adminPort ?? ADMIN_PORT + (member.onHost ?? 0)), adminReason(member)),
     ...(inputs.metrics ? metricsValues(member) : []),
-    ...resize('globalOutstandingLimit', heapBoundLimit(heap, 1000)),
-    ...resize('maxResponseCacheSize', heapBoundLimit(heap, 400)),
-    ...resize('maxGetChildrenResponseCacheSize', heapBoundLimit(heap, 400)),
+    ...optionalSizedSetting('globalOutstandingLimit', heapBoundLimit(heap, 1000)),
+    ...optionalSizedSetting('maxResponseCacheSize', heapBoundLimit(heap, 400)),
+    ...optionalSizedSetting('maxGetChildrenResponseCacheSize', heapBoundLimit(heap, 400)),
   ]
 }
 
@@ -162,7 +162,7 @@ function jvmValues(member: NewMember, { profile, release, members, facts }: Valu
       `$ZOO_LOG_DIR/heap${suffix}.hprof`,
       'The dump after an OutOfMemoryError. With a fixed name, repeated crashes cannot fill the disk.',
     ),
-    ...(isIn(release, 'db.autocreate')
+    ...(isSupportedBy(release, 'db.autocreate')
       ? [
           flag(
             '-Dzookeeper.db.autocreate=',
@@ -171,7 +171,7 @@ function jvmValues(member: NewMember, { profile, release, members, facts }: Valu
           ),
         ]
       : []),
-    ...(isIn(release, 'datadir.autocreate')
+    ...(isSupportedBy(release, 'datadir.autocreate')
       ? [flag('-Dzookeeper.datadir.autocreate=', 'false', 'Prevents an empty start if the disk is missing.')]
       : []),
     ...(release.minor > 5 && members.some(({ line }) => line.addresses.length > 1)
@@ -228,12 +228,12 @@ function setting(key: string, value: string, why: string): GeneratedValue {
   return { key, value, place: 'zoo.cfg', why }
 }
 
-function sized(key: string, { value, why }: SizedValue): GeneratedValue {
+function sizedSetting(key: string, { value, why }: SizedValue): GeneratedValue {
   return setting(key, String(value), `${why[0]!.toUpperCase()}${why.slice(1)}.`)
 }
 
-function resize(key: string, found: SizedValue | undefined): readonly GeneratedValue[] {
-  return found === undefined ? [] : [sized(key, found)]
+function optionalSizedSetting(key: string, found: SizedValue | undefined): readonly GeneratedValue[] {
+  return found === undefined ? [] : [sizedSetting(key, found)]
 }
 
 function flag(key: string, value: string, why: string): GeneratedValue {

@@ -1,5 +1,5 @@
 import { keySpec } from '../keys/table.ts'
-import { shownValue } from '../member.ts'
+import { displaySettingValue } from '../member.ts'
 import { memberRule } from './rule.ts'
 
 export const rule = memberRule(
@@ -17,7 +17,7 @@ export const rule = memberRule(
     for (const setting of member.settings.values()) {
       const { key, value } = setting
       if (keySpec(key) === undefined || !/\s(#|\/\/)(\s|$)/.test(value)) continue
-      yield { setting, message: `${key} is read as ${JSON.stringify(shownValue(key, value))}` }
+      yield { setting, message: `${key} is read as ${JSON.stringify(displaySettingValue(key, value))}` }
     }
   },
 )

@@ -1,4 +1,4 @@
-import { type Setting, settingsOf, shownValue } from '../member.ts'
+import { displaySettingValue, type Setting, settingsOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
 export const rule = memberRule(
@@ -19,7 +19,7 @@ export const rule = memberRule(
       for (const setting of settings) {
         const first = seen.get(setting.key)
         if (first !== undefined && first.value !== setting.value) {
-          const values = [first, setting].map(({ key, value }) => shownValue(key, value))
+          const values = [first, setting].map(({ key, value }) => displaySettingValue(key, value))
           const message = `${setting.key} is set to ${values[0]} on line ${first.line} and to ${values[1]} on line ${setting.line}; the last value applies`
           yield {
             setting,

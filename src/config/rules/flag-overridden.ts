@@ -1,4 +1,4 @@
-import { shownValue } from '../member.ts'
+import { displaySettingValue } from '../member.ts'
 import { memberRule } from './rule.ts'
 
 export const rule = memberRule(
@@ -16,7 +16,10 @@ export const rule = memberRule(
     for (const setting of member.settings.values()) {
       const flag = member.flags.get(`zookeeper.${setting.key}`)
       if (flag === undefined || flag.value === setting.value) continue
-      const [inFile, inFlag] = [shownValue(setting.key, setting.value), shownValue(setting.key, flag.value)]
+      const [inFile, inFlag] = [
+        displaySettingValue(setting.key, setting.value),
+        displaySettingValue(setting.key, flag.value),
+      ]
       const message = `${setting.key}=${inFile} in the file overrides ${inFlag} in ${flag.file}`
       yield { setting, message, evidence: { file: inFile, flag: inFlag } }
     }

@@ -19,15 +19,15 @@ export const rule = memberRule(
       if (setting?.value.toLowerCase() === 'false')
         yield { setting, message: `${key}=false: any certificate from a trusted CA is accepted for any host` }
     }
-    const wanted = settingOf(member, 'ssl.quorum.hostnameVerification')
+    const quorumSetting = settingOf(member, 'ssl.quorum.hostnameVerification')
     if (
       release.minor >= 9 &&
       !hasBehavior(release, 'verifiesHostsInFipsMode') &&
       isOn(member, 'sslQuorum', release) &&
-      wanted?.value.toLowerCase() === 'true' &&
+      quorumSetting?.value.toLowerCase() === 'true' &&
       isOn(member, 'fips-mode', release)
     ) {
-      yield { setting: wanted, message: 'fips-mode is on, so this setting is not used for the quorum' }
+      yield { setting: quorumSetting, message: 'fips-mode is on, so this setting is not used for the quorum' }
     }
   },
 )

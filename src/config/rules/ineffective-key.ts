@@ -1,5 +1,5 @@
 import { aliasOf, keySpec } from '../keys/table.ts'
-import { shownValue } from '../member.ts'
+import { displaySettingValue } from '../member.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { memberRule } from './rule.ts'
 
@@ -18,7 +18,7 @@ export const rule = memberRule(
   function* (member) {
     for (const setting of member.settings.values()) {
       const { key } = setting
-      const value = shownValue(key, setting.value)
+      const value = displaySettingValue(key, setting.value)
       const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
       if (intended !== undefined) {
         const write =

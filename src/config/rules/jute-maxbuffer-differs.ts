@@ -1,5 +1,5 @@
 import { isFlagKnown } from '../jvm-env.ts'
-import { differing } from './differing.ts'
+import { findMismatches } from './differing.ts'
 import { ensembleRule } from './rule.ts'
 
 export const rule = ensembleRule(
@@ -15,6 +15,6 @@ export const rule = ensembleRule(
   },
   function* ({ members, release }) {
     const known = members.filter(({ jvm }) => isFlagKnown(jvm, '-Djute.maxbuffer='))
-    yield* differing(known, 'jute.maxbuffer', release)
+    yield* findMismatches(known, 'jute.maxbuffer', release)
   },
 )

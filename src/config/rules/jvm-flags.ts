@@ -6,10 +6,10 @@ import { type Issue, memberRule, type Rule } from './rule.ts'
 
 const MAX_REPORTED = 20
 
-function issuesOf(diagnostics: readonly Diagnostic[] | undefined, lead: string): readonly Omit<Issue, 'member'>[] {
+function issuesOf(diagnostics: readonly Diagnostic[] | undefined, prefix: string): readonly Omit<Issue, 'member'>[] {
   return (diagnostics ?? []).slice(0, MAX_REPORTED).map(({ file, line, message }) => ({
     file,
-    message: `${lead}${message}`,
+    message: `${prefix}${message}`,
     evidence: { line },
     remedy: message.includes('CRLF') ? 'Save the file with Unix (LF) line endings.' : undefined,
   }))

@@ -1,4 +1,4 @@
-import { differing } from './differing.ts'
+import { findMismatches } from './differing.ts'
 import { ensembleRule } from './rule.ts'
 
 /** tickTime, reconfigEnabled and jute.maxbuffer have separate rules. */
@@ -25,6 +25,6 @@ export const rule = ensembleRule(
     source: "Administrator's Guide: Configuration Parameters; zkops help reconfig",
   },
   function* ({ members, release }) {
-    for (const key of SHARED_KEYS) yield* differing(members, key, release)
+    for (const key of SHARED_KEYS) yield* findMismatches(members, key, release)
   },
 )

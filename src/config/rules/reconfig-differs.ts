@@ -1,4 +1,4 @@
-import { differing } from './differing.ts'
+import { findMismatches } from './differing.ts'
 import { ensembleRule } from './rule.ts'
 
 export const rule = ensembleRule(
@@ -12,5 +12,5 @@ export const rule = ensembleRule(
     remedy: 'Use the same value on every member.',
     source: 'PrepRequestProcessor',
   },
-  ({ members, release }) => (release.minor < 5 ? [] : differing(members, 'reconfigEnabled', release)),
+  ({ members, release }) => (release.minor < 5 ? [] : findMismatches(members, 'reconfigEnabled', release)),
 )

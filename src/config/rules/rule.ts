@@ -53,18 +53,18 @@ export interface Rule {
   check(context: LintContext): Iterable<Issue>
 }
 
-type Head = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation
+type RuleMetadata = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation
 
-function ruleOf({ id, code, level, ...explanation }: Head, check: Rule['check']): Rule {
+function ruleOf({ id, code, level, ...explanation }: RuleMetadata, check: Rule['check']): Rule {
   return { id, code, level, explanation, check }
 }
 
 /** Creates a rule that checks each member separately. */
 export function memberRule(
-  head: Head,
+  metadata: RuleMetadata,
   check: (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>,
 ): Rule {
-  return ruleOf(head, function* (context) {
+  return ruleOf(metadata, function* (context) {
     for (const member of context.members) {
       for (const issue of check(member, context)) yield { member, ...issue }
     }
@@ -72,13 +72,13 @@ export function memberRule(
 }
 
 /** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule(head: Head, check: Rule['check']): Rule {
-  return ruleOf(head, check)
+export function filesRule(metadata: RuleMetadata, check: Rule['check']): Rule {
+  return ruleOf(metadata, check)
 }
 
 /** Creates a rule that compares members, and therefore needs at least two. */
-export function ensembleRule(head: Head, check: Rule['check']): Rule {
-  return ruleOf(head, (context) => (context.members.length < 2 ? [] : check(context)))
+export function ensembleRule(metadata: RuleMetadata, check: Rule['check']): Rule {
+  return ruleOf(metadata, (context) => (context.members.length < 2 ? [] : check(context)))
 }
 
 /** Returns the members outside the largest group, each with its value. */

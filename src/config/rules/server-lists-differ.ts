@@ -26,7 +26,7 @@ function linesOf({ servers, groups, weights }: Ensemble): readonly string[] {
 }
 
 /** The maximum number of differences that are listed individually. */
-const SHOWN = 20
+const MAX_DIFFERENCES = 20
 
 function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[] {
   const [majorityEntries, ownEntries] = [new Set(linesOf(majorityList)), new Set(linesOf(own))]
@@ -34,7 +34,9 @@ function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[]
     ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
     ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
   ]
-  return all.length <= SHOWN ? all : [...all.slice(0, SHOWN), `and ${all.length - SHOWN} more`]
+  return all.length <= MAX_DIFFERENCES
+    ? all
+    : [...all.slice(0, MAX_DIFFERENCES), `and ${all.length - MAX_DIFFERENCES} more`]
 }
 
 /** True if the two memberships can form quorums that have no member in common. */

@@ -50,11 +50,13 @@ export const rule = filesRule(
       }
     }
     const hosts = advertisedHosts(members)
-    const own = new Map<string, Member>()
+    const resourceOwners = new Map<string, Member>()
     for (const member of members) {
       const id = memberId(member)
-      const written = id === null ? undefined : member.ensemble.servers.get(id)?.addresses[0]?.host
-      const host = (written !== undefined && hostKind(written) === 'wildcard' ? hosts.get(id!) : written)?.toLowerCase()
+      const configuredHost = id === null ? undefined : member.ensemble.servers.get(id)?.addresses[0]?.host
+      const host = (
+        configuredHost !== undefined && hostKind(configuredHost) === 'wildcard' ? hosts.get(id!) : configuredHost
+      )?.toLowerCase()
       if (host === undefined) continue
       for (const key of [
         'clientPort',
@@ -68,8 +70,8 @@ export const rule = filesRule(
         const setting = settingOf(member, key)
         if (setting === undefined || setting.value === '0') continue
         const resource = /Dir$/.test(key) ? setting.value : `port ${setting.value}`
-        const other = own.get(`${host} ${resource}`)
-        own.set(`${host} ${resource}`, member)
+        const other = resourceOwners.get(`${host} ${resource}`)
+        resourceOwners.set(`${host} ${resource}`, member)
         // A duplicate id is a different problem.
         if (other === undefined || memberId(other) === id) continue
         const isRelative = /Dir$/.test(key) && !win32.isAbsolute(setting.value)

@@ -1,4 +1,4 @@
-import { differing } from './differing.ts'
+import { findMismatches } from './differing.ts'
 import { ensembleRule } from './rule.ts'
 
 export const rule = ensembleRule(
@@ -12,5 +12,5 @@ export const rule = ensembleRule(
     remedy: 'Use the same value on every member.',
     source: "Administrator's Guide: tickTime",
   },
-  ({ members, release }) => differing(members, 'tickTime', release),
+  ({ members, release }) => findMismatches(members, 'tickTime', release),
 )

@@ -20,7 +20,7 @@ export const rule = memberRule(
     source: 'QuorumPeerConfig.parseProperties',
   },
   function* (member) {
-    let guesses = MAX_SUGGESTIONS
+    let remainingSuggestions = MAX_SUGGESTIONS
     for (const setting of member.settings.values()) {
       const { key } = setting
       if (keySpec(key) !== undefined || aliasOf(key) !== undefined || key.startsWith('zookeeper.')) continue
@@ -39,7 +39,7 @@ export const rule = memberRule(
       }
       // Providers define their own keys, but TLS keys are still checked for typos.
       if (isKnownKey(key) && !key.startsWith('ssl.')) continue
-      const suggestion = guesses-- > 0 ? didYouMean(key, NAMES) : undefined
+      const suggestion = remainingSuggestions-- > 0 ? didYouMean(key, NAMES) : undefined
       if (suggestion === undefined && isKnownKey(key)) continue
       const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
       const remedy = suggestion === undefined ? undefined : `Rename the key to ${suggestion}, or remove the line.`

@@ -61,6 +61,6 @@ function problemWith(spec: KeySpec, value: string) {
   }
   const number = Number(value)
   if (CHECKED_BY_OTHER_RULES.has(name) || (number >= (min ?? number) && number <= (max ?? number))) return undefined
-  const wanted = min === null ? `at most ${max}` : max === null ? `at least ${min}` : `${min} to ${max}`
-  return { message: `${name}=${value} is out of range: expected ${wanted}`, evidence: { value, min, max } }
+  const expectedRange = min === null ? `at most ${max}` : max === null ? `at least ${min}` : `${min} to ${max}`
+  return { message: `${name}=${value} is out of range: expected ${expectedRange}`, evidence: { value, min, max } }
 }

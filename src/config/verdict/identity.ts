@@ -21,11 +21,12 @@ export function readMyId(
 export function checkOwnClientAddress(
   kind: 'client' | 'secure client',
   id: bigint,
-  fixed: SocketAddress,
+  staticAddress: SocketAddress,
   dynamic: SocketAddress,
 ): void {
-  if (isAnyLocal(fixed) ? fixed.port === dynamic.port : sameSocketAddress(fixed, dynamic)) return
+  if (isAnyLocal(staticAddress) ? staticAddress.port === dynamic.port : sameSocketAddress(staticAddress, dynamic))
+    return
   throw configError(
-    `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(fixed)} is different from ${kind} address found in dynamic file: ${socketAddressText(dynamic)}`,
+    `${kind} address for this server (id = ${id}) in static config file is ${socketAddressText(staticAddress)} is different from ${kind} address found in dynamic file: ${socketAddressText(dynamic)}`,
   )
 }

@@ -102,11 +102,11 @@ function checkGroups(
     if (!groups.has(id)) throw configError(`Server ${id}is not in a group`)
     if (!weights.has(id)) weights.set(id, 1n)
   }
-  weighGroups(groups, weights)
+  computeGroupWeights(groups, weights)
 }
 
 /** computeGroupWeight: an id that is in a group but has no weight causes a NullPointerException. */
-export function weighGroups(groups: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
+export function computeGroupWeights(groups: ReadonlyMap<bigint, bigint>, weights: ReadonlyMap<bigint, bigint>): void {
   const sums = new Map<bigint, bigint | undefined>()
   const nullLong = (method: string) =>
     new JavaError(

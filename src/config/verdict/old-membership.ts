@@ -5,7 +5,7 @@ import type { Resolved } from '../java/inet.ts'
 import { configError, illegalArgument, javaPath } from '../java/values.ts'
 import type { Release } from '../release.ts'
 import { readMyId } from './identity.ts'
-import { isGrouping, numberAfterDot, readGrouping, weighGroups } from './membership.ts'
+import { computeGroupWeights, isGrouping, numberAfterDot, readGrouping } from './membership.ts'
 import { parseServerLine, type ServerSpec } from './server-line.ts'
 import type { Problem } from './verdict.ts'
 
@@ -47,7 +47,7 @@ export class OldMembership {
     if (this.groups.size > 0) {
       if (this.voters.size !== this.groups.size) throw configError('Every server must be in exactly one group')
       for (const id of this.voters.keys()) if (!this.weights.has(id)) this.weights.set(id, 1n)
-      weighGroups(this.groups, this.weights)
+      computeGroupWeights(this.groups, this.weights)
     }
     const dataDir = values.get('dataDir') as string
     const state = myid(dataDir)

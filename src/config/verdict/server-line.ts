@@ -55,7 +55,7 @@ export function parseServerLine(id: bigint, value: string, context: LineContext)
 }
 
 function parseOld(id: bigint, value: string): ServerSpec {
-  const parts = bracketed(value, ']:') ?? javaSplit(value, ':')
+  const parts = splitBracketed(value, ']:') ?? javaSplit(value, ':')
   const host = part(parts, 0)
   const quorumPort = parseInt32(part(parts, 1))
   const electionPort = parts.length > 2 ? parseInt32(parts[2]!) : null
@@ -75,20 +75,20 @@ function parseOld(id: bigint, value: string): ServerSpec {
 function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
   const { minor } = context.release
   const allowsMultiple = minor >= 6
-  const halves = javaSplit(value, ';')
-  const servers = part(halves, 0)
+  const sections = javaSplit(value, ';')
+  const servers = part(sections, 0)
   const list = allowsMultiple ? javaSplit(servers, '|') : [servers]
   const hasSecurePart = minor >= 10
-  const wrongForm = () =>
+  const formatError = () =>
     configError(value + (hasSecurePart ? WRONG_FORM_310 : allowsMultiple ? WRONG_FORM : WRONG_FORM_35))
   const checkForm = (parts: readonly string[]) => {
-    if ((halves.length > 2 && !hasSecurePart) || parts.length < 3 || parts.length > 4) throw wrongForm()
+    if ((sections.length > 2 && !hasSecurePart) || parts.length < 3 || parts.length > 4) throw formatError()
   }
   if (!allowsMultiple) checkForm(hostAndPorts(servers, minor))
-  const hasClient = hasSecurePart ? Boolean(halves[1]) : halves.length === 2
-  const client = hasClient ? clientPart(halves[1]!, wrongForm, context) : null
+  const hasClient = hasSecurePart ? Boolean(sections[1]) : sections.length === 2
+  const client = hasClient ? clientPart(sections[1]!, formatError, context) : null
   const secure =
-    hasSecurePart && halves.length === 3 ? { secureClient: clientPart(halves[2]!, wrongForm, context) } : null
+    hasSecurePart && sections.length === 3 ? { secureClient: clientPart(sections[2]!, formatError, context) } : null
   if (secure !== null) context.onSecureClient?.()
   if (allowsMultiple && !context.multiAddress && list.length > 1) {
     throw configError(`Multiple address feature is disabled, but multiple addresses were specified for sid ${id}`)
@@ -113,11 +113,11 @@ function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
     }
     if (parts.length === 4) {
       const text = parts[3]!
-      const own = roleOf(allowsMultiple ? javaTrim(text) : text)
-      if (own === undefined) throw configError(`Unrecognised peertype: ${text}`)
-      role ??= own
-      if (role !== own) {
-        throw configError(`Multiple addresses should have similar roles: PARTICIPANT vs ${own.toUpperCase()}`)
+      const addressRole = roleOf(allowsMultiple ? javaTrim(text) : text)
+      if (addressRole === undefined) throw configError(`Unrecognised peertype: ${text}`)
+      role ??= addressRole
+      if (role !== addressRole) {
+        throw configError(`Multiple addresses should have similar roles: PARTICIPANT vs ${addressRole.toUpperCase()}`)
       }
     }
     addresses.push({ host, quorumPort, electionPort })
@@ -125,9 +125,9 @@ function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
   return { id, addresses, role: role ?? 'participant', roleGiven: role !== undefined, client, ...secure }
 }
 
-function clientPart(text: string, wrongForm: () => JavaError, { release }: LineContext): ClientPart {
+function clientPart(text: string, formatError: () => JavaError, { release }: LineContext): ClientPart {
   const parts = hostAndPorts(text, release.minor)
-  if (parts.length > 2) throw wrongForm()
+  if (parts.length > 2) throw formatError()
   const host = parts.length === 2 ? parts[0]! : '0.0.0.0'
   // In 3.7 to 3.9, the message prints a field that is still null.
   const port = portOf(part(parts, parts.length - 1), release.minor >= 7 && release.minor <= 9 ? 'null' : host)
@@ -146,14 +146,14 @@ function portOf(text: string, host: string): number {
 /** ConfigUtils.getHostAndPort. */
 function hostAndPorts(text: string, minor: number): readonly string[] {
   if (!text.startsWith('[')) return javaSplit(text, ':')
-  if (minor === 5) return bracketed(text, ']:')!
+  if (minor === 5) return splitBracketed(text, ']:')!
   if (text.indexOf(']') + 2 === text.length) throw configError(`${text} doesn't have a port after colon`)
   if (text.endsWith(']') && text.indexOf(']') === text.length - 1) return [text.replace(/[[\]]/g, '')]
-  return bracketed(text, ']')!
+  return splitBracketed(text, ']')!
 }
 
 /** Splits `[host]:rest` into the host and the parts of the rest. Returns undefined without a leading bracket. */
-function bracketed(text: string, close: ']' | ']:'): readonly string[] | undefined {
+function splitBracketed(text: string, close: ']' | ']:'): readonly string[] | undefined {
   if (!text.startsWith('[')) return undefined
   const at = text.indexOf(close)
   if (at < 0) throw configError(`${text} starts with '[' but has no matching ']:'`)

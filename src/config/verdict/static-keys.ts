@@ -100,12 +100,12 @@ const EARLY_STRICT: Readonly<Record<string, string>> = {
 }
 
 function boolean(key: string, value: string, release: Release): boolean {
-  const early = release.minor < 7 ? EARLY_STRICT[key] : undefined
-  if (release.minor < 7 && early === undefined) return isTrue(value)
+  const strictLabel = release.minor < 7 ? EARLY_STRICT[key] : undefined
+  if (release.minor < 7 && strictLabel === undefined) return isTrue(value)
   // The old check uses toLowerCase, which matches fewer strings than equalsIgnoreCase.
-  const same = early === undefined ? equalsIgnoreCase : (a: string, b: string) => a.toLowerCase() === b
-  if (same(value, 'true')) return true
-  if (same(value, 'false')) return false
-  const label = early ?? key
+  const matchesKeyword = strictLabel === undefined ? equalsIgnoreCase : (a: string, b: string) => a.toLowerCase() === b
+  if (matchesKeyword(value, 'true')) return true
+  if (matchesKeyword(value, 'false')) return false
+  const label = strictLabel ?? key
   throw configError(`Invalid option ${value} for ${label}. Choose 'true' or 'false.'`)
 }

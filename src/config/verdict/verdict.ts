@@ -61,27 +61,27 @@ interface StaticSettings {
 function parse(path: string, view: ServerView, release: Release): StaticSettings {
   const file = view.properties(path)
   if (file === 'missing' || file === 'hidden') throw illegalArgument(`${javaPath(path)} file is missing`)
-  const pairs = pairsOf(loaded(file, path))
+  const pairs = pairsOf(requireLoaded(file, path))
   const old = release.minor === 4 ? new OldMembership() : undefined
-  const fixed = readStaticPart(pairs, view, release, old)
+  const staticSettings = readStaticPart(pairs, view, release, old)
   if (old !== undefined) {
-    old.check(fixed.values, (dataDir) => view.myid(dataDir))
-    return fixed
+    old.check(staticSettings.values, (dataDir) => view.myid(dataDir))
+    return staticSettings
   }
-  const dynamicFile = fixed.values.get('dynamicConfigFile') as string | undefined
+  const dynamicFile = staticSettings.values.get('dynamicConfigFile') as string | undefined
   if (dynamicFile === undefined) {
-    const distributed = setUp(pairs, true, fixed, view, release)
-    if (distributed && fixed.values.get('reconfigEnabled') === true && !view.writable(path)) {
+    const distributed = setupQuorumConfig(pairs, true, staticSettings, view, release)
+    if (distributed && staticSettings.values.get('reconfigEnabled') === true && !view.writable(path)) {
       throw new JavaError('FileNotFoundException', `${javaPath(path)}.bak.tmp (Permission denied)`)
     }
-    return fixed
+    return staticSettings
   }
-  setUp(dynamicPairs(dynamicFile, view), false, fixed, view, release)
+  setupQuorumConfig(dynamicPairs(dynamicFile, view), false, staticSettings, view, release)
   const next = view.properties(`${path}.dynamic.next`)
-  if (typeof next === 'string') return fixed
-  const nextPairs = pairsOf(loaded(next, path))
-  readVerifier(nextPairs, isHierarchical(nextPairs), lineContext(fixed, view, release))
-  return fixed
+  if (typeof next === 'string') return staticSettings
+  const nextPairs = pairsOf(requireLoaded(next, path))
+  readVerifier(nextPairs, isHierarchical(nextPairs), lineContext(staticSettings, view, release))
+  return staticSettings
 }
 
 const PROBLEMS: Readonly<Record<Problem, string>> = {
@@ -92,7 +92,7 @@ const PROBLEMS: Readonly<Record<Problem, string>> = {
   special: 'Not a regular file',
 }
 
-function loaded(file: PropertiesFile | Problem, path: string): PropertiesFile {
+function requireLoaded(file: PropertiesFile | Problem, path: string): PropertiesFile {
   if (typeof file === 'string') {
     throw new JavaError('FileNotFoundException', `${javaPath(path)} (${PROBLEMS[file]})`)
   }
@@ -114,7 +114,7 @@ function pairsOf(file: PropertiesFile): Pairs {
 }
 
 function dynamicPairs(path: string, view: ServerView): Pairs {
-  const file = loaded(view.properties(path), path)
+  const file = requireLoaded(view.properties(path), path)
   const entries = lastEntries(file)
   if (entries.has('version')) throw configError("dynamic file shouldn't have version inside")
   const pairs = pairsOf(file)
@@ -174,12 +174,13 @@ function checkRelativePath(value: string): void {
 }
 
 function checkSasl(values: StaticSettings['values']): void {
-  const on = (name: string) => values.get(`quorum.auth.${name}`) === true
-  const refuse = (off: string, wanted: string) =>
-    illegalArgument(`quorum.auth.${off} is disabled, so cannot enable quorum.auth.${wanted}`)
-  if (!on('enableSasl') && on('serverRequireSasl')) throw refuse('enableSasl', 'serverRequireSasl')
-  if (!on('enableSasl') && on('learnerRequireSasl')) throw refuse('enableSasl', 'learnerRequireSasl')
-  if (!on('learnerRequireSasl') && on('serverRequireSasl')) throw refuse('learnerRequireSasl', 'serverRequireSasl')
+  const isEnabled = (name: string) => values.get(`quorum.auth.${name}`) === true
+  const refuse = (disabledKey: string, enabledKey: string) =>
+    illegalArgument(`quorum.auth.${disabledKey} is disabled, so cannot enable quorum.auth.${enabledKey}`)
+  if (!isEnabled('enableSasl') && isEnabled('serverRequireSasl')) throw refuse('enableSasl', 'serverRequireSasl')
+  if (!isEnabled('enableSasl') && isEnabled('learnerRequireSasl')) throw refuse('enableSasl', 'learnerRequireSasl')
+  if (!isEnabled('learnerRequireSasl') && isEnabled('serverRequireSasl'))
+    throw refuse('learnerRequireSasl', 'serverRequireSasl')
 }
 
 function listener(
@@ -242,11 +243,17 @@ function lineContext({ properties }: StaticSettings, view: ServerView, release: 
 }
 
 /** setupQuorumPeerConfig. Returns whether the server is an ensemble member. */
-function setUp(pairs: Pairs, compatible: boolean, fixed: StaticSettings, view: ServerView, release: Release): boolean {
-  const { values } = fixed
+function setupQuorumConfig(
+  pairs: Pairs,
+  compatible: boolean,
+  staticSettings: StaticSettings,
+  view: ServerView,
+  release: Release,
+): boolean {
+  const { values } = staticSettings
   const standaloneEnabled = values.get('standaloneEnabled') !== false
   const membership = readMembership(pairs, {
-    ...lineContext(fixed, view, release),
+    ...lineContext(staticSettings, view, release),
     compatible,
     standaloneEnabled,
     oraclePath: values.has('oraclePath'),
@@ -257,8 +264,8 @@ function setUp(pairs: Pairs, compatible: boolean, fixed: StaticSettings, view: S
   const id = absent ? -1n : readMyId(state, values.get('dataDir') as string)
   const own = id === -1n ? undefined : membership.servers.get(id)
   for (const [kind, address, part] of [
-    ['client', fixed.clientAddress, own?.client],
-    ['secure client', fixed.secureAddress, own?.secureClient],
+    ['client', staticSettings.clientAddress, own?.client],
+    ['secure client', staticSettings.secureAddress, own?.secureClient],
   ] as const) {
     if (part == null || address === null) continue
     checkOwnClientAddress(kind, id, address, socketAddress(part.host, part.port, view.lookup))

@@ -18,7 +18,7 @@ import { hex64 } from '../../support/hex.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
 /** The audit information for a change. */
-export interface Audited {
+export interface AuditInfo {
   readonly user: string | null
   readonly ip: string | null
   /** Whether the change matched its own line, other lines of its session, or nothing. */
@@ -27,11 +27,11 @@ export interface Audited {
   readonly ambiguous: boolean
 }
 
-export type AuditJoin = (event: ZnodeEvent) => Audited
+export type AuditJoin = (event: ZnodeEvent) => AuditInfo
 
 type Actor = Pick<AuditRecord, 'user' | 'ip' | 'timeMs'>
 
-const NO_MATCH: Audited = { user: null, ip: null, match: 'none', ambiguous: false }
+const NO_MATCH: AuditInfo = { user: null, ip: null, match: 'none', ambiguous: false }
 const EPHEMERAL_END = 'ephemeralZNodeDeletionOnSessionCloseOrExpire'
 const MAX_PER_SESSION = 16
 
@@ -52,11 +52,11 @@ export async function readAudit(
       // This line names the server's own user, not the client.
       if (record.operation === EPHEMERAL_END) continue
       const { user, ip, timeMs, znode } = record
-      const known = listOf(sessions, record.session)
+      const known = getOrCreateList(sessions, record.session)
       if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record)))
         known.push({ user, ip, timeMs })
       if (record.success && znode !== null && watched(znode)) {
-        addToRun(listOf(operations, keyOf(record.session, record.operation, znode)), { user, ip, timeMs })
+        addToRun(getOrCreateList(operations, keyOf(record.session, record.operation, znode)), { user, ip, timeMs })
       }
     }
     if (found === 0) {
@@ -83,7 +83,7 @@ function addToRun(lines: Actor[], actor: Actor): void {
   else lines.push(actor)
 }
 
-function pick(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): Audited {
+function pick(lines: readonly Actor[], { timeMs }: ZnodeEvent, match: 'operation' | 'session'): AuditInfo {
   const distance = (actor: Actor) =>
     actor.timeMs === null ? Number.POSITIVE_INFINITY : clockDistance(actor.timeMs, Number(timeMs))
   let nearest = lines[0]!
@@ -131,7 +131,7 @@ function differs(a: Pick<Actor, 'user' | 'ip'>, b: Pick<Actor, 'user' | 'ip'>): 
   return a.user !== b.user || a.ip !== b.ip
 }
 
-function listOf<Key>(map: Map<Key, Actor[]>, key: Key): Actor[] {
+function getOrCreateList<Key>(map: Map<Key, Actor[]>, key: Key): Actor[] {
   const list = map.get(key)
   if (list !== undefined) return list
   const created: Actor[] = []

@@ -68,16 +68,19 @@ export class DeleteRuns {
     let run = this.bySession.get(session)
     // This znode was created after the run began, so no single point in time has every znode that the run deleted.
     if (run !== undefined && (this.created.get(path) ?? 0n) > run.firstZxid) {
-      if (!run.isEphemeral) this.refilled = joined(this.refilled, run)
+      if (!run.isEphemeral) this.refilled = mergeRuns(this.refilled, run)
       run = undefined
     }
-    this.bySession.set(session, joined(run, next))
+    this.bySession.set(session, mergeRuns(run, next))
   }
 
   private finish(event: ZnodeEvent): void {
     const timeMs = Number(event.timeMs)
-    const own = isByClient(event) ? this.bySession.get(event.session) : undefined
-    const run = own && own.firstZxid < event.zxid && timeMs - own.lastMs <= MAX_PAUSE_MS ? own : undefined
+    const sessionRun = isByClient(event) ? this.bySession.get(event.session) : undefined
+    const run =
+      sessionRun && sessionRun.firstZxid < event.zxid && timeMs - sessionRun.lastMs <= MAX_PAUSE_MS
+        ? sessionRun
+        : undefined
     const startZxid = run?.firstZxid ?? event.zxid
     let startMs = run?.firstMs ?? timeMs - (isByClient(event) ? 0 : CONTAINER_CHECK_MS)
     let earlier: DeleteRun | undefined
@@ -96,7 +99,7 @@ export class DeleteRuns {
 }
 
 /** Appends `next` to `run`, or starts again with `next` after a pause. */
-function joined(run: DeleteRun | undefined, next: DeleteRun): DeleteRun {
+function mergeRuns(run: DeleteRun | undefined, next: DeleteRun): DeleteRun {
   if (run === undefined || next.firstMs - run.lastMs > MAX_PAUSE_MS) return next
   const { firstZxid, firstMs } = run.firstZxid <= next.firstZxid ? run : next
   const isEphemeral = run.isEphemeral && next.isEphemeral

@@ -27,17 +27,17 @@ export function trackEphemerals(session: bigint, maxListed: number) {
   let removed = 0
 
   const remove = (path: string, { header }: Txn, cause: 'explicit' | 'multi' | SessionEnd) => {
-    const { zxid, timeMs, session: by } = header
-    const one = liveEphemerals.get(path) ?? { path, created: null }
+    const { zxid, timeMs, session: txnSession } = header
+    const ephemeral = liveEphemerals.get(path) ?? { path, created: null }
     liveEphemerals.delete(path)
     removed++
     if (removedEphemerals.length < maxListed)
-      removedEphemerals.push({ ...one, removed: { zxid, timeMs, cause, session: by } })
+      removedEphemerals.push({ ...ephemeral, removed: { zxid, timeMs, cause, session: txnSession } })
   }
 
   const operation = ({ body }: AppliedOp, txn: Txn) => {
-    const { zxid, timeMs, type, session: by } = txn.header
-    if (body.kind === 'create' && body.ephemeral && body.path !== null && by === session) {
+    const { zxid, timeMs, type, session: txnSession } = txn.header
+    if (body.kind === 'create' && body.ephemeral && body.path !== null && txnSession === session) {
       const path = textOf(body.path)
       liveEphemerals.set(path, { path, created: { zxid, timeMs }, removed: null })
     }
@@ -48,9 +48,9 @@ export function trackEphemerals(session: bigint, maxListed: number) {
 
   return {
     apply(txn: Txn): void {
-      const { type, session: by, cxid } = txn.header
+      const { type, session: txnSession, cxid } = txn.header
       if (txn.body.kind === 'closeSession') {
-        if (by !== session) return
+        if (txnSession !== session) return
         const listed = (txn.body.paths ?? []).flatMap((path) => (path === null ? [] : [textOf(path)]))
         for (const path of new Set([...listed, ...liveEphemerals.keys()])) remove(path, txn, sessionEnd(cxid))
         return

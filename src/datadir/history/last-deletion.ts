@@ -102,7 +102,7 @@ async function enclosingDelete({ event, run }: SubtreeDeletion, logs: ReadLogsOp
     lastMs = Number(timeMs)
     for (const path of paths) {
       if (zxid >= startZxid) ancestor = incomplete.has(path) ? path : ancestor
-      else for (const above of ancestors) if (isWithin(path, above)) incomplete.add(above)
+      else for (const ancestorPath of ancestors) if (isWithin(path, ancestorPath)) incomplete.add(ancestorPath)
     }
   }
   return { ancestor, lastMs }

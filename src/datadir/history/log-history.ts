@@ -14,7 +14,7 @@ import type { Finding } from '../../support/finding.ts'
 import { checkStoredPath } from '../../support/znode-path.ts'
 import type { PayloadDecoder } from '../read/decode-payloads.ts'
 import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
-import type { Audited, AuditJoin } from './audit.ts'
+import type { AuditInfo, AuditJoin } from './audit.ts'
 import { pathRows } from './path-rows.ts'
 import {
   type HistoryLogEnd,
@@ -44,7 +44,7 @@ export interface LogHistoryOptions extends ReadLogsOptions {
 
 export interface HistoryEvent extends ZnodeEvent {
   /** With audit logs only. */
-  readonly audited?: Audited
+  readonly audited?: AuditInfo
 }
 
 export interface HistoryEvents {
@@ -75,9 +75,9 @@ export async function* logHistory(
   const join = await auditJoin(options, watched)
   // The decoder is imported on demand, because it needs zlib.
   const decoder = options.decode ? { decode: (await import('../../formats/payload/decode.ts')).decodePayload } : {}
-  const mayName = pathRows(path, recursive)
-  const shown = inWindow(window)
-  const sessions = sessionWatch()
+  const findPathRows = pathRows(path, recursive)
+  const isInWindow = inWindow(window)
+  const sessions = createSessionTracker()
   const history = readLogHistory(options, window)
   let count = 0
   for (;;) {
@@ -95,12 +95,12 @@ export async function* logHistory(
     const batch = next.value
     const gapRows = [...batch.holes]
     let events: HistoryEvent[] = []
-    for (const row of rowsToRead(batch, mayName(batch), sessions, znodes)) {
+    for (const row of rowsToRead(batch, findPathRows(batch), sessions, znodes)) {
       const at = batch.table[2 * row]!
       const txn = decodeTxn(batch.bytes, at + 12, at + 12 + batch.table[2 * row + 1]!)
       for (; gapRows.length > 0 && gapRows[0]! <= row; gapRows.shift()) znodes.hole()
       for (const event of znodes.apply(txn, { file: batch.log.file, offset: at + batch.base })) {
-        if (!shown(event.zxid, event.timeMs) || count++ >= limit) continue
+        if (!isInWindow(event.zxid, event.timeMs) || count++ >= limit) continue
         events.push(join === undefined ? event : { ...event, audited: join(event) })
       }
       if (events.length < EVENTS_PER_BATCH) continue
@@ -115,27 +115,27 @@ export async function* logHistory(
 /** Yields, in order, the rows that may contain the path, and closeSession rows for sessions that own watched znodes. */
 function* rowsToRead(
   { view, table, count }: LogBatch,
-  named: readonly number[],
-  sessions: SessionWatch,
+  matchingRows: readonly number[],
+  sessions: SessionTracker,
   znodes: WatchedZnodes,
 ): Generator<number> {
   let next = 0
   for (let row = 0; row < count; row++) {
     const at = table[2 * row]!
-    const isNamed = row === named[next]
-    if (isNamed) next++
+    const matchesPath = row === matchingRows[next]
+    if (matchesPath) next++
     const type = view.getInt32(at + FIELD.type)
     if (type === OP.createSession) sessions.opened(view.getBigInt64(at + FIELD.session))
     else if (type === OP.closeSession) {
       const session = view.getBigInt64(at + FIELD.session)
-      sessions.closed(session, !isBare(view, at, table[2 * row + 1]!), znodes.mayHoldUnknown())
-      if (isNamed || znodes.owns(session)) yield row
-    } else if (isNamed) yield row
+      sessions.closed(session, !lacksPathList(view, at, table[2 * row + 1]!), znodes.mayHoldUnknown())
+      if (matchesPath || znodes.owns(session)) yield row
+    } else if (matchesPath) yield row
   }
 }
 
 /** Whether a closeSession has no path list: its header is followed by nothing, or only a digest (txn/session.ts). */
-function isBare(view: DataView, at: number, length: number): boolean {
+function lacksPathList(view: DataView, at: number, length: number): boolean {
   return length === TXN_HEADER_BYTES || (length === TXN_HEADER_BYTES + 12 && view.getInt32(at + FIELD.body) === 2)
 }
 
@@ -149,14 +149,14 @@ async function auditJoin(
 }
 
 function isWatched(path: string, recursive: boolean): (path: string) => boolean {
-  const below = path === '/' ? '/' : `${path}/`
-  return (name) => name === path || (recursive && name.startsWith(below))
+  const childPrefix = path === '/' ? '/' : `${path}/`
+  return (name) => name === path || (recursive && name.startsWith(childPrefix))
 }
 
-type SessionWatch = ReturnType<typeof sessionWatch>
+type SessionTracker = ReturnType<typeof createSessionTracker>
 
 /** Counts the sessions that began before these logs and ended without a list of their ephemerals. */
-function sessionWatch() {
+function createSessionTracker() {
   const createdInLogs = new Set<bigint>()
   let unlisted = 0
   return {

@@ -50,7 +50,7 @@ export async function* readLogHistory(
   const order = orderCheck(snapshots)
   let fromZxid: bigint | null = null
   let highest: bigint | null = null
-  let highestIn = ''
+  let highestZxidFile = ''
   let repeated = 0
   const takeFindings = (file: string): Finding[] => {
     const repeatFindings = repeated === 0 ? [] : [repeatedFinding(file, repeated)]
@@ -68,7 +68,7 @@ export async function* readLogHistory(
       yield { kind: 'end', findings: takeFindings(file), readable: true }
       break
     }
-    const first = highest === null ? 0 : firstAbove(part, highest, file === highestIn)
+    const first = highest === null ? 0 : firstAbove(part, highest, file === highestZxidFile)
     repeated += first
     if (first === part.count) continue
     // Move the remaining rows to the front, because the output writer counts rows from there.
@@ -79,7 +79,7 @@ export async function* readLogHistory(
     const gapRows = rowsAfterGaps(order.gaps.slice(gaps), batch)
     fromZxid ??= zxidAt(batch, 0)
     highest = zxidAt(batch, batch.count - 1)
-    highestIn = file
+    highestZxidFile = file
     yield { ...batch, holes: gapRows }
   }
   return { fromZxid, toZxid: highest }
@@ -105,9 +105,9 @@ export function inWindow({ fromZxid, toZxid, since, until }: HistoryWindow): (zx
 
 /** The finding for an empty result. */
 export function nothingFinding(what: string, { fromZxid, toZxid }: HistoryRange): Finding {
-  const reach =
+  const coverage =
     fromZxid === null || toZxid === null ? 'they have no records' : `they cover ${hex64(fromZxid)} to ${hex64(toZxid)}`
-  return { code: 'story.nothing', severity: 'info', message: `the logs contain ${what}: ${reach}` }
+  return { code: 'story.nothing', severity: 'info', message: `the logs contain ${what}: ${coverage}` }
 }
 
 /** The finding for a result that the limit has truncated. */

@@ -60,7 +60,7 @@ export type WatchedZnodes = ReturnType<typeof watchZnodes>
 export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }: WatchOptions) {
   const nodes = new Map<string, Node>()
   const owned = new Map<bigint, Set<string>>()
-  const kept = new Map<string, number>()
+  const cachedSizes = new Map<string, number>()
   const acls = aclPool()
   let cachedBytes = 0
   let evictedCount = 0
@@ -89,14 +89,14 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     }
     if (node.data) {
       const size = node.data.length + OVERHEAD_BYTES
-      kept.set(name, size)
+      cachedSizes.set(name, size)
       cachedBytes += size
     }
-    for (const [oldest, size] of kept) {
+    for (const [oldest, size] of cachedSizes) {
       if (cachedBytes <= keptBytes) break
       const { data: _, ...rest } = nodes.get(oldest)!
       nodes.set(oldest, rest)
-      kept.delete(oldest)
+      cachedSizes.delete(oldest)
       cachedBytes -= size
       evictedCount++
     }
@@ -116,15 +116,15 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
       if (sessionPaths?.size === 0) owned.delete(node.owner)
     }
     nodes.delete(name)
-    cachedBytes -= kept.get(name) ?? 0
-    kept.delete(name)
+    cachedBytes -= cachedSizes.get(name) ?? 0
+    cachedSizes.delete(name)
     return node
   }
 
   const create = (
     name: string,
     body: TxnBody & { readonly acl: AclList; readonly data: Uint8Array | null },
-    by: bigint,
+    sessionId: bigint,
   ): Change => {
     isStateKnown = true
     const unrecordedEnd = nodes.has(name)
@@ -132,7 +132,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
     const state = { ...valueParts(body.data), version: 0, acl: acls(body.acl), aversion: 0 }
     const traits = {
       kind,
-      ...(kind === 'ephemeral' ? { owner: by } : {}),
+      ...(kind === 'ephemeral' ? { owner: sessionId } : {}),
       ...(body.kind === 'createTTL' ? { ttlMs: body.ttlMs } : {}),
       version: 0,
     }
@@ -165,7 +165,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
   const operation = (
     type: number,
     body: TxnBody,
-    { session: by, zxid }: TxnHeader,
+    { session: sessionId, zxid }: TxnHeader,
     inMulti: boolean,
   ): Change | undefined => {
     const name = 'path' in body ? nameOf(body.path) : undefined
@@ -174,13 +174,15 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
       case 'create':
       case 'createContainer':
       case 'createTTL':
-        return create(name, body, by)
+        return create(name, body, sessionId)
       case 'setData':
         return set(name, 'data', { ...valueParts(body.data), version: body.version }, zxid)
       case 'setACL':
         return set(name, 'acl', { acl: acls(body.acl), aversion: body.version }, zxid)
       case 'delete':
-        return remove(name, (node) => (type === OP.deleteContainer ? cleanUp(node) : inMulti ? 'multi' : 'explicit'))
+        return remove(name, (node) =>
+          type === OP.deleteContainer ? cleanupCause(node) : inMulti ? 'multi' : 'explicit',
+        )
       default:
         return undefined
     }
@@ -238,7 +240,7 @@ function kindOf(body: TxnBody): ZnodeKind {
   return body.kind === 'create' && body.ephemeral ? 'ephemeral' : 'persistent'
 }
 
-function cleanUp({ kind }: Node): Cause {
+function cleanupCause({ kind }: Node): Cause {
   return kind === 'container' || kind === 'ttl' ? kind : 'container-or-ttl'
 }
 

@@ -37,10 +37,10 @@ export async function runDecoder(
   if (signal.aborted) throw interrupted()
   const child = start(command, contextVariables)
   if (child === null) return { kind: 'program', error: 'the path is too long for an environment variable' }
-  let stopped: string | undefined
+  let stopReason: string | undefined
   const stop = (why: string) => {
-    stopped ??= why
-    endGroup(child)
+    stopReason ??= why
+    killProcessGroup(child)
     // A process that has left the group may keep the pipes open.
     for (const stream of child.stdio) stream?.destroy()
   }
@@ -54,18 +54,18 @@ export async function runDecoder(
   // Copy the payload, because the next batch is read into the same buffer.
   child.stdin.end(Buffer.from(payload))
   try {
-    const { code, killedBy } = await ended(child)
+    const { code, killedBy } = await waitForExit(child)
     if (signal.aborted) throw interrupted()
-    if (stopped !== undefined) return { kind: 'program', error: stopped }
+    if (stopReason !== undefined) return { kind: 'program', error: stopReason }
     if (code === 0) return { kind: 'program', value: parseOutput(stdout()) }
     const reason = firstLine(stderr())
-    if (SHELL_FAILURE_CODES.includes(code)) throw notRun(reason)
+    if (SHELL_FAILURE_CODES.includes(code)) throw cannotRunError(reason)
     const exitReason = code === null ? `killed by ${killedBy}` : `exit ${code}`
     return { kind: 'program', error: reason === '' ? exitReason : `${exitReason}: ${reason}` }
   } finally {
     clearTimeout(timer)
     signal.removeEventListener('abort', onAbort)
-    endGroup(child)
+    killProcessGroup(child)
   }
 }
 
@@ -75,23 +75,23 @@ function start(
   contextVariables: Readonly<Record<string, string>>,
 ): ChildProcessWithoutNullStreams | null {
   // An environment variable cannot contain NUL.
-  const named = Object.entries(contextVariables).map(([name, value]) => [name, value.replaceAll('\0', '\ufffd')])
+  const variables = Object.entries(contextVariables).map(([name, value]) => [name, value.replaceAll('\0', '\ufffd')])
   try {
-    return spawn('sh', ['-c', command], { detached: true, env: { ...process.env, ...Object.fromEntries(named) } })
+    return spawn('sh', ['-c', command], { detached: true, env: { ...process.env, ...Object.fromEntries(variables) } })
   } catch (error) {
     if (systemErrorCode(error) === 'E2BIG') return null
-    throw notRun((error as Error).message, error)
+    throw cannotRunError((error as Error).message, error)
   }
 }
 
-function ended(child: ChildProcessWithoutNullStreams): Promise<{ code: number | null; killedBy: string | null }> {
+function waitForExit(child: ChildProcessWithoutNullStreams): Promise<{ code: number | null; killedBy: string | null }> {
   return new Promise((resolve, reject) => {
-    child.on('error', (error) => reject(notRun(error.message, error)))
+    child.on('error', (error) => reject(cannotRunError(error.message, error)))
     child.on('close', (code, killedBy) => resolve({ code, killedBy }))
   })
 }
 
-function endGroup({ pid }: ChildProcessWithoutNullStreams): void {
+function killProcessGroup({ pid }: ChildProcessWithoutNullStreams): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL')
   } catch {
@@ -99,12 +99,12 @@ function endGroup({ pid }: ChildProcessWithoutNullStreams): void {
   }
 }
 
-/** Keeps the first `limit` bytes, and calls `onMore` if there are more. */
-function collect(stream: NodeJS.ReadableStream, limit: number, onMore: () => void): () => Uint8Array {
+/** Keeps the first `limit` bytes, and calls `onOverflow` if there are more. */
+function collect(stream: NodeJS.ReadableStream, limit: number, onOverflow: () => void): () => Uint8Array {
   const pieces: Buffer[] = []
   let left = limit
   stream.on('data', (piece: Buffer) => {
-    if (piece.length > left) onMore()
+    if (piece.length > left) onOverflow()
     if (left > 0) pieces.push(piece.subarray(0, left))
     left -= Math.min(left, piece.length)
   })
@@ -121,7 +121,7 @@ function firstLine(output: Uint8Array): string {
   return (textOf(output).trim().split('\n', 1)[0] ?? '').slice(0, MAX_ERROR_LENGTH)
 }
 
-function notRun(reason: string, cause?: unknown): ZkopsError {
+function cannotRunError(reason: string, cause?: unknown): ZkopsError {
   return new ZkopsError('environment.program', `cannot run the decoder program: ${reason}`, {
     hint: 'Pass a valid sh command line to --decode-with.',
     cause,

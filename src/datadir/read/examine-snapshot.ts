@@ -24,7 +24,7 @@ import { type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { noProgress } from '../../support/progress.ts'
-import { notACandidate } from '../candidate-snapshot.ts'
+import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import type { SnapshotFile } from '../snapshot-files.ts'
 import { type ReadableSnapshot, type ReadSnapshotOptions, readSnapshot, type SnapshotDone } from './read-snapshot.ts'
 import type { TreeProof } from './tree-proof.ts'
@@ -169,10 +169,15 @@ export function fuzzySpan(
   return toZxid === nameZxid ? null : { fromZxid: nameZxid + 1n, toZxid }
 }
 
-function digestOf({ end }: SnapshotDone, nameZxid: bigint | null, fuzzy: boolean, wanted: boolean): VerifiedDigest {
+function digestOf(
+  { end }: SnapshotDone,
+  nameZxid: bigint | null,
+  fuzzy: boolean,
+  isRequested: boolean,
+): VerifiedDigest {
   const { value: stored, version, zxid } = end.trailer!.digest!
   const { digest, asciiDigest } = end.summary
-  if (!wanted) return { stored, computed: null, version, zxid, match: null }
+  if (!isRequested) return { stored, computed: null, version, zxid, match: null }
   const equal = version === 2 && (stored === digest || stored === asciiDigest)
   const mustMatch = version === 2 && nameZxid !== null && nameZxid !== 0n && zxid === nameZxid && !fuzzy
   const computed = equal ? stored : digest
@@ -271,7 +276,7 @@ function serverFindings(file: string, verdict: 'valid' | 'damaged', { accepts, h
 
 /** A pipe is not opened again, because that would block. */
 function passesAsPlain(snapshot: SnapshotFile): boolean {
-  return snapshot.namedForm === 'none' && statSync(snapshot.file).isFile() && notACandidate(snapshot) === undefined
+  return snapshot.namedForm === 'none' && statSync(snapshot.file).isFile() && snapshotSkipReason(snapshot) === undefined
 }
 
 function reasonOf({ cause, message }: Error): string {

@@ -31,7 +31,7 @@ export function strayFindings(logs: readonly LogFile[]): Finding[] {
   return logs.flatMap(({ file, nameZxid, stray }) => {
     const directory = directoryOf(file)
     if (stray === false || !(liveDirectories.has(directory) || basename(directory) === 'version-2')) return []
-    const only = !logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
+    const isOnlyCopy = !logs.some((other) => other.stray === false && other.nameZxid === nameZxid)
     const servers = stray === 'copy' ? SERVERS['stray-copy'] : SERVERS['stray-copy.compressed']
     const serverBehavior =
       stray === 'copy' ? 'read this copy as a separate log' : 'treat this file as a log and refuse to start'
@@ -39,10 +39,10 @@ export function strayFindings(logs: readonly LogFile[]): Finding[] {
       {
         code: 'log.stray-copy',
         severity: stray === 'copy' ? 'warning' : 'error',
-        message: `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it${only ? ', which leaves a silent gap if no other log has its records' : ''}`,
+        message: `servers of 3.6 and later ${serverBehavior}; 3.4 and 3.5 ignore it${isOnlyCopy ? ', which leaves a silent gap if no other log has its records' : ''}`,
         file,
-        evidence: { onlyCopy: only, servers },
-        remedy: only
+        evidence: { onlyCopy: isOnlyCopy, servers },
+        remedy: isOnlyCopy
           ? `If the file belongs to this history, rename it to ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ' and decompress it' : ''}; otherwise move it out of version-2.`
           : 'Move the file out of version-2.',
       },
@@ -68,7 +68,7 @@ interface LogWithHeader {
 
 /** Reports unexpected headers: a version other than 2, or a database id that is nonzero or differs from other logs. */
 export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
-  const usual = usualDbId(logs)
+  const majorityId = majorityDbId(logs)
   return logs.flatMap(({ file, header: { version, dbId } }) => {
     const findings: Finding[] = []
     if (version !== 2) {
@@ -82,17 +82,17 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
         remedy: 'None needed for the records. Find out what wrote the header.',
       })
     }
-    if (dbId !== 0n || dbId !== usual) {
-      const foreign = dbId !== usual
+    if (dbId !== 0n || dbId !== majorityId) {
+      const foreign = dbId !== majorityId
       findings.push({
         code: 'log.foreign-dbid',
         severity: foreign ? 'error' : 'warning',
         message: foreign
-          ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(usual)}: servers replay the log anyway`
+          ? `the database id is ${hex64(dbId)}, but the other logs have ${hex64(majorityId)}: servers replay the log anyway`
           : `the database id is ${hex64(dbId)}; all servers write 0 and ignore this field`,
         file,
         offset: 8,
-        evidence: { dbId, others: foreign ? usual : null, servers: SERVERS['header-field'] },
+        evidence: { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] },
         remedy: foreign
           ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, move it out of version-2.'
           : 'None needed if all logs have the same origin.',
@@ -103,7 +103,7 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
 }
 
 /** The database id of the majority of logs. Without a majority it is 0, which every server writes. */
-function usualDbId(logs: readonly LogWithHeader[]): bigint {
+function majorityDbId(logs: readonly LogWithHeader[]): bigint {
   const counts = new Map<bigint, number>()
   for (const { header } of logs) counts.set(header.dbId, (counts.get(header.dbId) ?? 0) + 1)
   const majorityEntry = [...counts].find(([, count]) => count * 2 > logs.length)

@@ -7,13 +7,13 @@ import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 
 /** A znode takes less than twice its size in the file, so the tree of a smaller file always fits. */
-const MAY_NOT_FIT_BYTES = MAX_TREE_BYTES / 2
+const SIZE_CHECK_THRESHOLD_BYTES = MAX_TREE_BYTES / 2
 
 /** Returns an error when the snapshot is not intact. Throws `input.too-large`, and `input.*` of the file. */
 export async function loadFile(tree: Tree, file: string, signal: AbortSignal): Promise<LoadedSnapshot | ZkopsError> {
   const source = await openSource(file, signal)
   try {
-    if ((source.sizeBytes ?? 0) >= MAY_NOT_FIT_BYTES) {
+    if ((source.sizeBytes ?? 0) >= SIZE_CHECK_THRESHOLD_BYTES) {
       const { checkTreeSize } = await import('./tree-size.ts')
       await checkTreeSize(file, signal)
     }

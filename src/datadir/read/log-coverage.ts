@@ -82,13 +82,18 @@ export function spanTracker(filter: TxnFilter): SpanTracker {
 function extendSpan(span: LogSpan | null, batch: RecordBatch): LogSpan {
   const timeAt = (row: number): number => Number(batch.view.getBigInt64(batch.table[2 * row]! + FIELD.timeMs))
   const last = batch.count - 1
-  const own = { firstZxid: zxidAt(batch, 0), lastZxid: zxidAt(batch, last), firstMs: timeAt(0), lastMs: timeAt(last) }
-  if (span === null) return own
+  const batchSpan = {
+    firstZxid: zxidAt(batch, 0),
+    lastZxid: zxidAt(batch, last),
+    firstMs: timeAt(0),
+    lastMs: timeAt(last),
+  }
+  if (span === null) return batchSpan
   return {
-    firstZxid: minOf(span.firstZxid, own.firstZxid),
-    lastZxid: maxOf(span.lastZxid, own.lastZxid),
-    firstMs: Math.min(span.firstMs, own.firstMs),
-    lastMs: Math.max(span.lastMs, own.lastMs),
+    firstZxid: minOf(span.firstZxid, batchSpan.firstZxid),
+    lastZxid: maxOf(span.lastZxid, batchSpan.lastZxid),
+    firstMs: Math.min(span.firstMs, batchSpan.firstMs),
+    lastMs: Math.max(span.lastMs, batchSpan.lastMs),
   }
 }
 

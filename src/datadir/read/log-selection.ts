@@ -1,7 +1,7 @@
 /* Turns the zxid, time and session flags of a log command into exact bounds. */
 import { ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
-import { checkReading, type ParsedId } from '../../support/id64.ts'
+import { checkAmbiguousId, type ParsedId } from '../../support/id64.ts'
 import { isoTime, type ParsedTime } from '../../support/time.ts'
 import { logCoverage } from './log-coverage.ts'
 import type { ReadLogsOptions } from './read-logs.ts'
@@ -49,8 +49,8 @@ async function checkIds(flags: SelectionFlags, logs: ReadLogsOptions): Promise<v
   const wanted = { zxids: bounds.flatMap(candidateValues), sessions: candidateValues(flags.session) }
   if (wanted.zxids.length + wanted.sessions.length === 0) return
   const { zxids, sessions } = await logCoverage(logs, wanted)
-  for (const bound of bounds) checkReading(bound, 'zxid', (id) => zxids.has(id))
-  if (flags.session !== undefined) checkReading(flags.session, 'session id', (id) => sessions.has(id))
+  for (const bound of bounds) checkAmbiguousId(bound, 'zxid', (id) => zxids.has(id))
+  if (flags.session !== undefined) checkAmbiguousId(flags.session, 'session id', (id) => sessions.has(id))
 }
 
 function candidateValues(id: ParsedId | undefined): readonly bigint[] {

@@ -8,7 +8,7 @@
 
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
-import { keepStdin } from '../../io/stdin-copy.ts'
+import { spoolStdin } from '../../io/stdin-copy.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -61,7 +61,7 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
         hint: 'Pass its data directory, or pass the log directory with --log-dir.',
       })
     }
-    await keepStdin([inputPath], signal)
+    await spoolStdin([inputPath], signal)
     return openFile(inputPath, options)
   }
   const { until, text, findings, refusal } = await findPointInTime(at, { ...options, logPaths: logs })

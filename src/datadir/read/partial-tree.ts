@@ -50,8 +50,8 @@ export async function loadPartial(
       // The digest is verified, but a replay compares it again, with the znodes that were loaded.
       digest: digest && { ...digest, value: tree.digest() },
       lastZxid,
-      highestZxid: notNegative(summary.maxZxid),
-      highestTimeMs: notNegative(summary.maxTimeMs),
+      highestZxid: clampToZero(summary.maxZxid),
+      highestTimeMs: clampToZero(summary.maxTimeMs),
       childCounts: loader.childCounts,
     }
   }
@@ -63,7 +63,7 @@ function isIntact({ problem, trailer, after, nullAcl, longAcl }: SnapshotEnd): b
   return !trailer.cut && trailer.checksums.every(isValidChecksum) && trailer.bytes === after!.bytes.length
 }
 
-function notNegative(value: bigint | null): bigint {
+function clampToZero(value: bigint | null): bigint {
   return value !== null && value > 0n ? value : 0n
 }
 

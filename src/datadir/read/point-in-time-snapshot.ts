@@ -1,4 +1,4 @@
-import { piecesSource } from '../../io/byte-source.ts'
+import { chunkSource } from '../../io/byte-source.ts'
 import type { DataInput } from '../resolve/input.ts'
 import { snapshotFile } from '../snapshot-files.ts'
 import { treeBytes } from '../write/tree-bytes.ts'
@@ -17,7 +17,7 @@ export async function pointInTimeSnapshot(input: DataInput): Promise<UsableSnaps
     zxid: zxid!,
     blocks: { digest: digests, lastZxid: (snapshot?.lastZxid ?? null) !== null },
   }
-  const open = (signal: AbortSignal) => piecesSource(treeBytes(content, signal))
+  const open = (signal: AbortSignal) => chunkSource(treeBytes(content, signal))
   const file = snapshot?.file ?? logs[0]!
   return { snapshot: { file, nameZxid: zxid, namedForm: null, stray: false, open }, logs, findings }
 }

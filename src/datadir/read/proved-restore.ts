@@ -9,7 +9,7 @@
  * Replaying the logs onto an older snapshot must then produce the same tree. Every digest in that replay is compared.
  */
 import { isCode } from '../../support/errors.ts'
-import { explain } from '../../tree/digest.ts'
+import { explainMismatch } from '../../tree/digest.ts'
 import type { ReplayProof } from '../../tree/replay.ts'
 import { type Restored, type RestoreOptions, restore } from './restore.ts'
 
@@ -18,12 +18,12 @@ export interface VerifiedRestore extends Restored {
   readonly olderReplay: ReplayProof | null
 }
 
-/** With `missing`, older files are also used for a missing digest, not only a wrong one. Throws like `restore`. */
-export async function restoreVerified(options: RestoreOptions, missing = false): Promise<VerifiedRestore> {
+/** With `verifyMissingDigest`, older files are also used for a missing digest, not only a wrong one. Throws like `restore`. */
+export async function restoreVerified(options: RestoreOptions, verifyMissingDigest = false): Promise<VerifiedRestore> {
   const restored = await restore(options)
   const { proof } = restored
   const isWrong = proof.snapshotDigest === 'wrong'
-  const needsVerification = isWrong || (missing && proof.snapshotDigest === 'empty')
+  const needsVerification = isWrong || (verifyMissingDigest && proof.snapshotDigest === 'empty')
   const olderReplay = needsVerification && proof.txns === 0 ? await replayFromOlderSnapshot(restored, options) : null
   return {
     ...restored,
@@ -39,18 +39,19 @@ async function replayFromOlderSnapshot(
 ): Promise<ReplayProof | null> {
   const { zxid, digest } = snapshot!
   if (options.logs.length === 0) return null
-  const earlier = { ...options, tree: {}, until: { zxid }, below: zxid, trustEmpty: false }
-  const before = await restore(earlier).catch((error) => {
+  const olderOptions = { ...options, tree: {}, until: { zxid }, below: zxid, trustEmpty: false }
+  const olderRestore = await restore(olderOptions).catch((error) => {
     if (isCode(error, 'input.no-snapshots')) return null
     throw error
   })
-  if (before === null || before.proof.firstMismatch !== null || before.proof.checked === 0) return null
-  const { kernel } = before.tree
+  if (olderRestore === null || olderRestore.proof.firstMismatch !== null || olderRestore.proof.checked === 0)
+    return null
+  const { kernel } = olderRestore.tree
   if (digest!.zxid === zxid && digest!.value !== kernel.digest()) return null
   const expected = tree.kernel.digestIn(kernel.charset(), false)
-  const cause = expected === kernel.digest() ? null : explain(kernel, expected, zxid)
+  const cause = expected === kernel.digest() ? null : explainMismatch(kernel, expected, zxid)
   if (cause === undefined) return null
   tree.kernel.digestIn(kernel.charset(), true)
-  const explained = cause === null ? before.proof.explained : [...before.proof.explained, { cause, zxid }]
-  return { ...before.proof, explained }
+  const explained = cause === null ? olderRestore.proof.explained : [...olderRestore.proof.explained, { cause, zxid }]
+  return { ...olderRestore.proof, explained }
 }

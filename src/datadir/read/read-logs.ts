@@ -12,7 +12,7 @@ import {
   zxidAt,
 } from '../../formats/txnlog/scan.ts'
 import {
-  brokenFinding,
+  decompressionFinding,
   endFindings,
   isCleanTail,
   mayBeWriteInProgress,
@@ -147,7 +147,7 @@ export async function* readLog(
       }
       const problem = broken()
       if (problem !== null) {
-        yield { ...done, tail: 'damaged', findings: [brokenFinding(log.file, problem, end)] }
+        yield { ...done, tail: 'damaged', findings: [decompressionFinding(log.file, problem, end)] }
         return
       }
       const tail = tailOf(end)

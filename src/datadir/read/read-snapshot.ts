@@ -1,4 +1,4 @@
-import { releaseKernel, takeKernel } from '../../formats/snapshot/kernel/pool.ts'
+import { acquireKernel, releaseKernel } from '../../formats/snapshot/kernel/pool.ts'
 import { type SnapshotEnd, type SnapshotPart, scanSnapshot } from '../../formats/snapshot/scan.ts'
 import type { InputEnd } from '../../formats/snapshot/server.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
@@ -47,7 +47,7 @@ export async function* readSnapshot(
   chunkBytes?: number,
 ): AsyncGenerator<SnapshotPart | SnapshotDone> {
   const source = open?.(signal) ?? (await openSource(file, signal))
-  const kernel = takeKernel()
+  const kernel = acquireKernel()
   try {
     startReading(progress, file, source)
     const { read, broken } = decompressedBytes(source, progress)

@@ -3,7 +3,7 @@
 import type { Refusal } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
-import { checkReading } from '../../support/id64.ts'
+import { checkAmbiguousId } from '../../support/id64.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { isoTime } from '../../support/time.ts'
 import { warn } from '../../support/warn.ts'
@@ -58,7 +58,7 @@ export function disambiguate(given: PointInTime, { exists, spans }: Coverage): R
   if (value === undefined) {
     if (exists(hexReading)) checkAge(timeMs!, hexReading, spans)
   } else if (unixMs === undefined || [value, hexReading].some(exists)) {
-    checkReading({ value, hexReading }, 'zxid', exists)
+    checkAmbiguousId({ value, hexReading }, 'zxid', exists)
   } else if (spanOf(unixMs) !== undefined) {
     warn(`${value} is not a zxid in the data and was read as a Unix time (${isoTime(unixMs)}).`)
     return { pointInTime: { timeMs: unixMs } }

@@ -19,7 +19,7 @@ export interface RestorePoint {
 }
 
 /** Returns a function that counts the records of a batch up to the restore point. */
-export function pointIn({ zxid, timeMs, before }: RestorePoint): (batch: RecordBatch) => number {
+export function recordsUpTo({ zxid, timeMs, before }: RestorePoint): (batch: RecordBatch) => number {
   if (zxid === undefined && timeMs === undefined && before === undefined) return ({ count }) => count
   return (batch) => {
     const { view, table, count } = batch
@@ -42,10 +42,10 @@ export async function hasLaterTxns(
 ): Promise<boolean> {
   const logs = logsFrom(all, zxid + 1n)
   for (const { file } of logs) if ((await rereadableSize(file)) === undefined) return true
-  const ends = pointIn(options.until ?? {})
+  const countIncluded = recordsUpTo(options.until ?? {})
   for await (const part of readLogFiles(kernel, logs, {}, { ...options, progress: noProgress })) {
     if (part.kind === 'end') continue
-    const end = ends(part)
+    const end = countIncluded(part)
     for (let row = 0; row < end; row++) if (zxidAt(part, row) > zxid) return true
     if (end < part.count) break
   }

@@ -14,20 +14,20 @@
 import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { payloadLimit, zxidAt } from '../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../formats/zxid.ts'
-import { keepStdin } from '../../io/stdin-copy.ts'
+import { spoolStdin } from '../../io/stdin-copy.ts'
 import { ascending } from '../../support/bigint.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Progress } from '../../support/progress.ts'
-import { type LoadedSnapshot, loadFresh, withoutConfig } from '../../tree/load.ts'
+import { type LoadedSnapshot, loadFresh, removeConfigZnode } from '../../tree/load.ts'
 import { type ReplayProof, startReplay } from '../../tree/replay.ts'
 import { createTree, type Tree, type TreeOptions } from '../../tree/tree.ts'
 import { findLogs, type LogFile } from '../log-files.ts'
 import { findSnapshots, logsFrom, type SnapshotFile, whyNotAFile } from '../snapshot-files.ts'
 import { loadFile } from './load-file.ts'
 import { type LogBatch, readLogFiles } from './read-logs.ts'
-import { hasLaterTxns, pointIn, type RestorePoint } from './restore-point.ts'
+import { hasLaterTxns, type RestorePoint, recordsUpTo } from './restore-point.ts'
 import { snapshotZxid } from './snapshot-zxid.ts'
 import { loadFocus, type TreeFocus } from './tree-focus.ts'
 import { orderCheck } from './zxid-order.ts'
@@ -109,9 +109,9 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const found = below === undefined ? listed : listed.filter(({ zxid }) => zxid < below)
   for (const candidate of found) {
     if (until.zxid !== undefined && candidate.zxid > until.zxid) continue
-    const noFile = options.snapshots.includes(candidate.file) ? undefined : whyNotAFile(candidate.file)
-    if (noFile !== undefined) {
-      reject(candidate.file, noFile, null, true)
+    const notFileReason = options.snapshots.includes(candidate.file) ? undefined : whyNotAFile(candidate.file)
+    if (notFileReason !== undefined) {
+      reject(candidate.file, notFileReason, null, true)
       continue
     }
     const isFinal = async () => !(await hasLaterTxns(tree.kernel.log, candidate.zxid, logs, options))
@@ -129,10 +129,10 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const { startsBeyond, ...replayed } = await replay(tree, snapshot, logs, options)
     // A running server has logged a transaction in the meantime, and replaying it requires the complete tree.
     if (loaded.childCounts !== undefined && replayed.proof.txns > 0) return restore({ ...options, focus: undefined })
-    const reach = reachOf(snapshot)
+    const reflectedZxid = highestReflectedZxid(snapshot)
     if (startsBeyond) reject(candidate.file, 'the snapshot was written after the requested point')
-    else if (replayed.stopped && reach > replayed.proof.toZxid && !options.allowAhead) {
-      reject(candidate.file, `the snapshot contains changes up to ${hex64(reach)}, after the requested point`)
+    else if (replayed.stopped && reflectedZxid > replayed.proof.toZxid && !options.allowAhead) {
+      reject(candidate.file, `the snapshot contains changes up to ${hex64(reflectedZxid)}, after the requested point`)
     } else return { tree, snapshot, rejected, ...replayed }
   }
   const trusted = rejected.length === 0 && options.trustEmpty
@@ -140,10 +140,10 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     loadFresh(tree, options.freshConfig)
     const { startsBeyond: _, ...replayed } = await replay(tree, null, logs, options)
     // 3.5 begins by writing snapshot.0, so logs without it and without digests are assumed to be from 3.4.
-    if (options.freshConfig === undefined && replayed.proof.checked === 0) withoutConfig(tree)
+    if (options.freshConfig === undefined && replayed.proof.checked === 0) removeConfigZnode(tree)
     return { tree, snapshot: null, rejected, ...replayed }
   }
-  throw new ZkopsError('input.no-snapshots', noSnapshot(found, rejected, until), {
+  throw new ZkopsError('input.no-snapshots', noSnapshotMessage(found, rejected, until), {
     file: rejected.find(({ damaged }) => damaged)?.file,
     hint: 'Pass a later point in time, or a directory with older snapshots.',
   })
@@ -159,7 +159,7 @@ async function candidates(
   reject: (file: string, reason: string, offset: number | null, damaged: boolean) => void,
 ): Promise<readonly DatedSnapshot[]> {
   const found: DatedSnapshot[] = []
-  await keepStdin(snapshots, signal)
+  await spoolStdin(snapshots, signal)
   for (const snapshotPath of snapshots) {
     const files = await findSnapshots(snapshotPath).catch((error) => {
       if (isCode(error, 'input.no-snapshots')) return []
@@ -180,7 +180,11 @@ async function candidates(
 }
 
 /** The highest zxid that a snapshot may reflect. A fuzzy one has changes from after the zxid in its name. */
-export function reachOf({ zxid, digest, highestZxid }: Pick<DatedSnapshot, 'zxid'> & LoadedSnapshot): bigint {
+export function highestReflectedZxid({
+  zxid,
+  digest,
+  highestZxid,
+}: Pick<DatedSnapshot, 'zxid'> & LoadedSnapshot): bigint {
   return [digest?.zxid ?? 0n, highestZxid].reduce((highest, one) => (one > highest ? one : highest), zxid)
 }
 
@@ -199,7 +203,7 @@ async function replay(
   const logs = logsFrom(all, zxid + 1n)
   const run = startReplay(tree, zxid, snapshot?.digest ?? null)
   const findings: Finding[] = []
-  const ends = pointIn(options.until ?? {})
+  const countIncluded = recordsUpTo(options.until ?? {})
   const order = orderCheck([zxid])
   // Gaps that the snapshot covers are not worth reporting.
   const orderFindings = () => order.endOfFile().filter(({ severity }) => severity !== 'info')
@@ -212,7 +216,7 @@ async function replay(
       if (part.tail === 'damaged') break
       continue
     }
-    const end = ends(part)
+    const end = countIncluded(part)
     // Check the batch before applying it, because a growing tree moves the memory that holds the batch.
     if (end > 0) order.batch({ ...part, count: end })
     if (end < part.count) nextZxid = zxidAt(part, end)
@@ -229,7 +233,11 @@ async function replay(
   return { logs, used: [...used], sources, proof: run.proof(), findings, stopped, nextZxid, startsBeyond }
 }
 
-function noSnapshot(found: readonly DatedSnapshot[], rejected: readonly Rejected[], { zxid }: RestorePoint): string {
+function noSnapshotMessage(
+  found: readonly DatedSnapshot[],
+  rejected: readonly Rejected[],
+  { zxid }: RestorePoint,
+): string {
   if (rejected.length > 0) return `no usable snapshot; ${rejected[0]!.file}: ${rejected[0]!.reason}`
   if (found.length === 0) return 'no snapshot found'
   return `all snapshots are newer than ${hex64(zxid ?? 0n)}`

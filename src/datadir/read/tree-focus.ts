@@ -1,6 +1,6 @@
 /* Decides whether a command that reads one znode can stream the snapshot instead of loading the whole tree. */
 import { stat } from 'node:fs/promises'
-import { keptFile } from '../../io/byte-source.ts'
+import { resolveStdinPath } from '../../io/byte-source.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { SnapshotFile } from '../snapshot-files.ts'
@@ -45,7 +45,7 @@ export async function loadFocus(
 
 /** The size of a file that can be read more than once. Undefined for a pipe, and for a file that cannot be opened. */
 export async function rereadableSize(file: string): Promise<number | undefined> {
-  const resolvedFile = keptFile(file)
+  const resolvedFile = resolveStdinPath(file)
   const found = resolvedFile === '-' ? undefined : await stat(resolvedFile).catch(() => undefined)
   return found?.isFile() ? found.size : undefined
 }

@@ -8,7 +8,7 @@ type OrderFinding = Pick<Finding, 'code' | 'severity' | 'message' | 'evidence' |
 /** The finding codes that `missing` returns. */
 export const GAP_CODES: ReadonlySet<string> = new Set(['log.gap', 'log.epoch-step'])
 
-const FIND_LOG =
+const MISSING_LOG_REMEDY =
   'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise find the missing log.'
 const SEPARATE_SNAPSHOTS_HINT =
   'No snapshots were found. If they are in a separate directory, pass it too: a snapshot from the leader (SNAP sync) can explain this gap. '
@@ -17,7 +17,7 @@ const SEPARATE_SNAPSHOTS_HINT =
  * Reports transactions that are missing between two records, or at the beginning of an epoch. One of the `snapshots` at
  * or above the last missing zxid covers the gap, as after a SNAP sync.
  */
-export function missing(after: bigint, before: bigint, snapshots: readonly bigint[]): OrderFinding {
+export function missingTxnsFinding(after: bigint, before: bigint, snapshots: readonly bigint[]): OrderFinding {
   const bridged = snapshots.some((snapshot) => snapshot >= before - 1n)
   const epoch = epochOf(before)
   const newEpoch = epoch > epochOf(after)
@@ -31,7 +31,7 @@ export function missing(after: bigint, before: bigint, snapshots: readonly bigin
     severity: bridged ? 'info' : 'error',
     message: `${what}${bridged ? '; a snapshot covers them' : ''}`,
     evidence: { servers: bridged ? SERVERS['gap.bridged'] : servers },
-    ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${FIND_LOG}` }),
+    ...(bridged ? {} : { remedy: `${snapshots.length === 0 ? SEPARATE_SNAPSHOTS_HINT : ''}${MISSING_LOG_REMEDY}` }),
   }
 }
 

@@ -3,7 +3,7 @@ import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { beginsEpoch, counterOf } from '../../formats/zxid.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { LogBatch } from './read-logs.ts'
-import { duplicate, missing, outOfOrder, overlap, overlapAcrossDirectories } from './zxid-findings.ts'
+import { duplicate, missingTxnsFinding, outOfOrder, overlap, overlapAcrossDirectories } from './zxid-findings.ts'
 
 /** A step between consecutive records other than an increment by one. */
 export interface Gap {
@@ -30,7 +30,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
   let highest: bigint | undefined
 
   const step = (before: { zxid: bigint; file: string }, zxid: bigint, batch: LogBatch, i: number) => {
-    const finding = judge(before, zxid, batch)
+    const finding = classifyStep(before, zxid, batch)
     if (finding === undefined) return
     const at = { file: batch.log.file, offset: batch.table[2 * i]! + batch.base, zxid }
     const evidence = { previous: before.zxid, previousFile: before.file, ...finding.evidence }
@@ -38,7 +38,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
     else suppressed++
   }
 
-  const judge = (before: { zxid: bigint; file: string }, zxid: bigint, { log }: LogBatch) => {
+  const classifyStep = (before: { zxid: bigint; file: string }, zxid: bigint, { log }: LogBatch) => {
     if (zxid > before.zxid) {
       const expectedNormal = beginsEpoch(before.zxid, zxid)
       // After a decrease, only zxids above the highest one so far are new.
@@ -47,7 +47,7 @@ export function orderCheck(snapshots: readonly bigint[]) {
       if (isContiguous && !expectedNormal) return undefined
       if (gaps.length < MAX_GAPS) gaps.push({ after: before.zxid, before: zxid, expectedNormal })
       else gapsOmitted++
-      return expectedNormal ? undefined : missing(last, zxid, snapshots)
+      return expectedNormal ? undefined : missingTxnsFinding(last, zxid, snapshots)
     }
     if (highest === undefined || before.zxid > highest) highest = before.zxid
     if (dirname(before.file) !== dirname(log.file)) {

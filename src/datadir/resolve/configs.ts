@@ -64,7 +64,7 @@ export function findConfig(directory: string, key: 'dataDir' | 'dataLogDir'): Co
 }
 
 /** Finds a configuration whose `key` is this directory at its current path. */
-export function configNaming(directory: string, key: 'dataDir' | 'dataLogDir'): ConfiguredPaths | undefined {
+export function configReferencing(directory: string, key: 'dataDir' | 'dataLogDir'): ConfiguredPaths | undefined {
   const config = findConfig(directory, key)
   return config !== undefined && isSamePath(config[key]!, directory) ? config : undefined
 }

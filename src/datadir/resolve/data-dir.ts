@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { foreignError, foreignProduct } from '../file-kind.ts'
 import { isConfigName, isMemberFile } from '../names.ts'
-import { type ConfiguredPaths, configNaming, findConfig, relocate } from './configs.ts'
+import { type ConfiguredPaths, configReferencing, findConfig, relocate } from './configs.ts'
 import { type Fact, given, inferred, unknown } from './fact.ts'
 import { hasLogName, isSeparateLogDir, type Pair, pairOf, pairStores } from './pairs.ts'
 import { hasData, isSamePath, type Store, storeAt, storesBelow, VERSION_DIR } from './stores.ts'
@@ -43,13 +43,16 @@ export function locateDataDir(
       dataDir: inferred(pair.data.root, `${own.root} is its transaction log directory`),
     }
   }
-  const user = config ?? configNaming(own.root, 'dataLogDir')
+  const owningConfig = config ?? configReferencing(own.root, 'dataLogDir')
   if (
-    user !== undefined &&
-    isSamePath(user.dataLogDir ?? user.dataDir, own.root) &&
-    !isSamePath(user.dataDir, own.root)
+    owningConfig !== undefined &&
+    isSamePath(owningConfig.dataLogDir ?? owningConfig.dataDir, own.root) &&
+    !isSamePath(owningConfig.dataDir, own.root)
   ) {
-    return { ...pair, dataDir: unknown(own.root, `${user.file} names ${own.root} as dataLogDir, not as dataDir`) }
+    return {
+      ...pair,
+      dataDir: unknown(own.root, `${owningConfig.file} names ${own.root} as dataLogDir, not as dataDir`),
+    }
   }
   const isSeparate = configured?.dataLogDir !== undefined && configured.dataLogDir !== configured.dataDir
   const isLikelyLogDir = configured === undefined ? hasLogName(own) || pair.candidates.length > 0 : isSeparate
@@ -81,7 +84,7 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
   const { stores, isComplete } = storesBelow(volume.root)
   const logRoot = logDir === undefined ? undefined : storeAt(logDir).root
   const others = stores.filter(({ root }) => logRoot === undefined || !isSamePath(root, logRoot))
-  const pairs = serversAmong(others)
+  const pairs = findServerPairs(others)
   const undecided = (why: string): Located => {
     const candidates = pairs.map(({ data }) => data)
     return { data: volume, log: undefined, candidates, dataDir: unknown(volume.root, why) }
@@ -96,8 +99,8 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
         ? locateDataDir(pair.data.root, undefined, logDir)
         : undefined
     if (fromLogDir !== undefined && fromLogDir.dataDir.status !== 'given') return fromLogDir
-    const only = unreadable === undefined ? 'only' : 'only readable'
-    return { ...pair, dataDir: inferred(pair.data.root, `the ${only} data directory in ${volume.root}`) }
+    const qualifier = unreadable === undefined ? 'only' : 'only readable'
+    return { ...pair, dataDir: inferred(pair.data.root, `the ${qualifier} data directory in ${volume.root}`) }
   }
   if (unreadable !== undefined) throw unreadable.error
   for (const { path, names } of [volume, ...stores]) {
@@ -111,7 +114,7 @@ function searchVolume(volume: Store, logDir: string | undefined): Located | unde
 }
 
 /** Directories that a server can use take precedence over loose copies of their files. */
-function serversAmong(stores: readonly Store[]): readonly Pair[] {
+function findServerPairs(stores: readonly Store[]): readonly Pair[] {
   const usable = stores.filter((store) => store.isVersioned || store.hasMyid || !hasData(store))
   const pairs = pairStores(usable)
   if (pairs.length > 0) return pairs

@@ -15,7 +15,7 @@ import {
   type ConfiguredPaths,
   configDirectory,
   configIn,
-  configNaming,
+  configReferencing,
   configuredPaths,
   dataDirNear,
   findConfig,
@@ -146,34 +146,35 @@ function locateConfigured(config: ConfiguredPaths): Located {
 function locateLogDir(
   { data, log, candidates }: Located,
   config: ConfiguredPaths | undefined,
-  isNamed: boolean,
+  isExplicit: boolean,
 ): Fact<string> {
-  const stated = isNamed ? given : inferred
+  const makeFact = isExplicit ? given : inferred
   const separate = config?.dataLogDir === config?.dataDir ? undefined : config?.dataLogDir
   if (config !== undefined && separate === undefined) {
     const source = `${config.file} sets no separate dataLogDir`
     // A configuration found nearby may be an unused sample. Only actual logs contradict it; a directory name does not.
-    const isContradicted = !isNamed && data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
-    return isContradicted ? unknown(data.root, `${source}, but only ${log.root} has logs`) : stated(data.root, source)
+    const isContradicted = !isExplicit && data.snapshots.length > 0 && log !== undefined && isSeparateLogDir(log)
+    return isContradicted ? unknown(data.root, `${source}, but only ${log.root} has logs`) : makeFact(data.root, source)
   }
   if (config !== undefined && separate !== undefined) {
-    if (isSamePath(config.dataDir, data.root)) return stated(separate, config.file)
+    if (isSamePath(config.dataDir, data.root)) return makeFact(separate, config.file)
     const moved = storeAt(relocate(separate, config.dataDir, data.root))
-    if (!isNamed && isUnusedRestore(data, moved)) return inferred(data.root, 'dataDir was restored and has no logs yet')
+    if (!isExplicit && isUnusedRestore(data, moved))
+      return inferred(data.root, 'dataDir was restored and has no logs yet')
     // For a copy next to the original, relocation yields the original's log directory, which must not be used.
     if ((moved.isVersioned || moved.error) && moved.snapshots.length === 0 && !isSamePath(moved.root, separate)) {
       return inferred(moved.root, `dataLogDir=${separate} in ${config.file}, relocated like dataDir`)
     }
     if (log === undefined && data.logs.length === 0) {
-      if (isNamed && existsSync(separate)) return given(separate, config.file)
+      if (isExplicit && existsSync(separate)) return given(separate, config.file)
       return unknown(data.root, `${config.file} sets dataLogDir=${separate}, which was not found with ${data.root}`)
     }
   }
   if (log !== undefined) {
-    const user = configNaming(log.root, 'dataLogDir') ?? configNaming(log.root, 'dataDir')
-    return user === undefined || isSamePath(user.dataDir, data.root)
+    const owningConfig = configReferencing(log.root, 'dataLogDir') ?? configReferencing(log.root, 'dataDir')
+    return owningConfig === undefined || isSamePath(owningConfig.dataDir, data.root)
       ? inferred(log.root, `the matching log directory near ${data.root}`)
-      : unknown(data.root, `${log.root} belongs to the server of ${user.file}`)
+      : unknown(data.root, `${log.root} belongs to the server of ${owningConfig.file}`)
   }
   if (data.logs.length > 0) {
     return candidates.length === 0
@@ -190,9 +191,11 @@ function versionDirectory(store: Store, isServerDirectory: boolean): string {
   return store.isVersioned || isCopy ? store.path : join(store.root, VERSION_DIR)
 }
 
-function configFact(config: ConfiguredPaths | undefined, isNamed: boolean): Fact<string | null> {
+function configFact(config: ConfiguredPaths | undefined, isExplicit: boolean): Fact<string | null> {
   if (config === undefined) return unknown(null, 'no configuration was found')
-  return isNamed ? given(config.file, 'the command line') : inferred(config.file, `matching dataDir=${config.dataDir}`)
+  return isExplicit
+    ? given(config.file, 'the command line')
+    : inferred(config.file, `matching dataDir=${config.dataDir}`)
 }
 
 function unknownsOf(
@@ -200,15 +203,15 @@ function unknownsOf(
   dataLogDir: Fact<string>,
   candidates: readonly string[],
 ): readonly Unknown[] {
-  const own = quoted(data.root)
+  const quotedRoot = quoted(data.root)
   const listed = candidates.length === 0 ? '' : ` (found: ${candidates.slice(0, 10).map(quoted).join(', ')})`
   if (dataDir.status === 'unknown') {
     const hint = isSeparateLogDir(data)
-      ? `Pass the server's dataDir as the argument${listed}, with --log-dir ${own}. If this directory is also the dataDir, add only that flag.`
+      ? `Pass the server's dataDir as the argument${listed}, with --log-dir ${quotedRoot}. If this directory is also the dataDir, add only that flag.`
       : `Pass the dataDir of one server as the argument${listed}, or its zoo.cfg with --config.`
     return [{ fact: 'dataDir', why: dataDir.source, flag: isSeparateLogDir(data) ? '--log-dir' : '--config', hint }]
   }
   if (dataLogDir.status !== 'unknown') return []
-  const hint = `Pass the server's dataLogDir with --log-dir${listed}. If the server has no separate dataLogDir, pass --log-dir ${own}.`
+  const hint = `Pass the server's dataLogDir with --log-dir${listed}. If the server has no separate dataLogDir, pass --log-dir ${quotedRoot}.`
   return [{ fact: 'dataLogDir', why: dataLogDir.source, flag: '--log-dir', hint }]
 }

@@ -40,7 +40,7 @@ export function pairStores(stores: readonly Store[]): readonly Pair[] {
   const rest = unpaired(relevant, named).filter(isInUse)
   const byContent = named.length === 0 ? pairByContent(rest) : undefined
   if (byContent !== undefined) return [byContent]
-  const singles = rest.map((store) => single(store, rest))
+  const singles = rest.map((store) => unpairedResult(store, rest))
   const otherLogCandidates = rest.flatMap((store) => likelierLogDirs(store, rest))
   return [...named, ...singles.filter(({ data }) => !otherLogCandidates.includes(data))]
 }
@@ -54,11 +54,11 @@ export function pairOf(own: Store): Pair {
   const found = [...pairByName(near), ...named].find(({ data, log }) => data === own || log === own)
   if (found !== undefined) return found
   const rest = unpaired(stores, named).filter(isInUse)
-  const halves = rest.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
-  const pair = halves.includes(own) ? pairByContent(halves) : undefined
+  const pairable = rest.filter((store) => isSeparateDataDir(store) || isSeparateLogDir(store))
+  const pair = pairable.includes(own) ? pairByContent(pairable) : undefined
   // The user passed only one of the two directories, so their names must also match.
   const isSupported = pair !== undefined && (hasDataName(pair.data) || hasLogName(pair.log!))
-  return isSupported && !looksRestored(pair.data) ? pair : single(own, rest)
+  return isSupported && !looksRestored(pair.data) ? pair : unpairedResult(own, rest)
 }
 
 /** Whether a directory contains logs but no snapshots, epoch files or myid. */
@@ -133,7 +133,7 @@ function pairByContent(stores: readonly Store[]): Pair | undefined {
   return a === b ? { data, log, candidates: [] } : undefined
 }
 
-function single(own: Store, others: readonly Store[]): Pair {
+function unpairedResult(own: Store, others: readonly Store[]): Pair {
   const candidates = others.filter((other) =>
     isSeparateDataDir(own)
       ? isSeparateLogDir(other) && !isUnusedRestore(own, other)

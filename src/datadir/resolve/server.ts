@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
-import { type Loaded, loadMember } from '../../config/files/load.ts'
-import { readable } from '../../config/files/read-member.ts'
+import { type LoadedMember, loadMember } from '../../config/files/load.ts'
+import { requireReadable } from '../../config/files/read-member.ts'
 import { settingOf } from '../../config/member.ts'
 import { NEWEST_RELEASE_LINE, type Release, releaseOf } from '../../config/release.ts'
 import { consumedAs } from '../../config/verdict/static-keys.ts'
@@ -52,7 +52,7 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
 }
 
 /** Loads the configuration, reading myid and the dynamic file from the volume's current location. */
-export function loadConfig({ config, dataDir, relocatedFrom }: Layout): Loaded | null {
+export function loadConfig({ config, dataDir, relocatedFrom }: Layout): LoadedMember | null {
   if (config.value === null) return null
   const { settings } = loadMember(config.value).member
   const relocated = new Map([[`${settings.get('dataDir')?.value}/myid`, myidFile(dataDir.value)]])
@@ -61,17 +61,17 @@ export function loadConfig({ config, dataDir, relocatedFrom }: Layout): Loaded |
     relocated.set(dynamic, relocate(dynamic, relocatedFrom, dataDir.value))
   }
   const loaded = loadMember(config.value, undefined, new Map([...relocated].filter(([, file]) => existsSync(file))))
-  return config.status === 'given' ? readable(loaded) : loaded
+  return config.status === 'given' ? requireReadable(loaded) : loaded
 }
 
-export function resolveRole(layout: Layout, config: Loaded | null, flag: Role | undefined): Fact<Role> {
+export function resolveRole(layout: Layout, config: LoadedMember | null, flag: Role | undefined): Fact<Role> {
   if (flag !== undefined) return given(flag, '--role')
   const fromData = roleFromData(layout)
   if (config === null) return fromData
   const { member } = config
   if (member.dynamic !== null && member.ensemble.servers.size === 0) return fromData
-  const mayRunAlone = settingOf(member, 'standaloneEnabled')?.value.toLowerCase() !== 'false'
-  const role = member.ensemble.servers.size > (mayRunAlone ? 1 : 0) ? 'quorum' : 'standalone'
+  const allowsStandalone = settingOf(member, 'standaloneEnabled')?.value.toLowerCase() !== 'false'
+  const role = member.ensemble.servers.size > (allowsStandalone ? 1 : 0) ? 'quorum' : 'standalone'
   if (layout.config.status === 'given') return given(role, member.file)
   // A configuration that was only found nearby may be an unused sample, so the data takes precedence.
   return fromData.status === 'unknown' || fromData.value === role ? inferred(role, member.file) : fromData
@@ -102,7 +102,7 @@ export function resolveMyid({ dataDir }: Layout): Fact<number | null> {
   }
 }
 
-function resolveJvmFlags(config: Loaded | null, flags: readonly string[]): Fact<readonly string[]> {
+function resolveJvmFlags(config: LoadedMember | null, flags: readonly string[]): Fact<readonly string[]> {
   const names = [...new Set([...(config?.member.flags.keys() ?? []), ...flags.map((flag) => parseProperty(flag)[0])])]
   const jvm = config?.member.jvm ?? null
   if (flags.length > 0) return given(names, jvm === null ? '--jvm-flag' : `--jvm-flag and ${jvm.file}`)
@@ -112,7 +112,7 @@ function resolveJvmFlags(config: Loaded | null, flags: readonly string[]): Fact<
 
 /** Command-line flags override the launcher environment. Properties that are set through zoo.cfg override both. */
 export function systemProperties(
-  config: Loaded | null,
+  config: LoadedMember | null,
   jvmFlags: readonly string[],
   release: Release,
 ): ReadonlyMap<string, string> {

@@ -10,7 +10,7 @@ import type { Start } from './predict.ts'
 import type { ServerPaths } from './server-paths.ts'
 import type { LoaderSettings } from './settings.ts'
 
-const FILES = 'org.apache.zookeeper.server.persistence.FileTxnSnapLog$'
+const EXCEPTION_PREFIX = 'org.apache.zookeeper.server.persistence.FileTxnSnapLog$'
 
 /** FileTxnSnapLog's constructor. */
 export function directoryRefusal(
@@ -22,7 +22,7 @@ export function directoryRefusal(
     [logs, 'data'],
     [snapshots, 'snap'],
   ] as const) {
-    const refused = unusable(listing, what, settings)
+    const refused = unusableDirectoryRefusal(listing, what, settings)
     if (refused !== null) return refused
   }
   if (serverPaths.snapshots === serverPaths.logs || !settings.checksMixed) return null
@@ -30,29 +30,29 @@ export function directoryRefusal(
   if ((logs.names ?? []).some((name) => name.startsWith('snapshot.'))) {
     return {
       code: 'data.mixed',
-      message: `${FILES}LogDirContentCheckException: Log directory has snapshot files. ${hint}`,
+      message: `${EXCEPTION_PREFIX}LogDirContentCheckException: Log directory has snapshot files. ${hint}`,
       file: logs.path,
     }
   }
   if ((snapshots.names ?? []).some((name) => name.startsWith('log.'))) {
     return {
       code: 'data.mixed',
-      message: `${FILES}SnapDirContentCheckException: Snapshot directory has log files. ${hint}`,
+      message: `${EXCEPTION_PREFIX}SnapDirContentCheckException: Snapshot directory has log files. ${hint}`,
       file: snapshots.path,
     }
   }
   return null
 }
 
-function unusable(
+function unusableDirectoryRefusal(
   { path, state, writable }: DirectoryListing,
   what: 'data' | 'snap',
   settings: LoaderSettings,
 ): Refusal | null {
-  const exception = isSince(settings.release, '3.5.0') ? `${FILES}DatadirException` : 'java.io.IOException'
+  const exception = isSince(settings.release, '3.5.0') ? `${EXCEPTION_PREFIX}DatadirException` : 'java.io.IOException'
   if (state === 'missing') {
     if (!settings.createsDirectories) {
-      const message = `${FILES}DatadirException: Missing ${what} directory ${path}, automatic data directory creation is disabled (zookeeper.datadir.autocreate is false). Please create this directory manually.`
+      const message = `${EXCEPTION_PREFIX}DatadirException: Missing ${what} directory ${path}, automatic data directory creation is disabled (zookeeper.datadir.autocreate is false). Please create this directory manually.`
       return { code: 'data.missing', message, file: path }
     }
     if (canCreate(path)) return null
@@ -78,7 +78,7 @@ function canCreate(path: string): boolean {
   }
 }
 
-export function unwritable({ snapshots, logs }: Start['listings']): readonly string[] {
+export function unwritableDirectories({ snapshots, logs }: Start['listings']): readonly string[] {
   const found = [snapshots, logs].filter(({ state, writable }) => state !== 'missing' && !writable)
   return [...new Set(found.map(({ path }) => path))]
 }
@@ -95,7 +95,7 @@ export function mixedDirectories({ snapshots, logs }: Start['listings']): readon
 export function uncheckedFindings({ listings, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
   if (refusal !== null) return []
   const findings = [
-    ...unwritable(listings).map(
+    ...unwritableDirectories(listings).map(
       (file): Finding => ({
         code: 'data.not-writable',
         severity: 'error',

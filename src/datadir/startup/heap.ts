@@ -38,18 +38,18 @@ export function heapRefusal(size: TreeSize, heapBytes: number | null): Refusal |
 export function heapFindings(size: TreeSize, heapBytes: number | null): readonly Finding[] {
   const treeBytes = treeHeapBytes(size)
   if (treeBytes <= HEAP_SHARE * (heapBytes ?? LAUNCHER_HEAP_BYTES)) return []
-  const needs = `the tree of ${size.znodes} znodes needs about ${Math.ceil(treeBytes / MIB)} MiB of heap`
+  const requirement = `the tree of ${size.znodes} znodes needs about ${Math.ceil(treeBytes / MIB)} MiB of heap`
   const common = {
     code: 'data.heap',
     evidence: { heapBytes, treeBytes, znodes: size.znodes, dataBytes: size.dataBytes },
     remedy: `Start the server with ${heapFlag(size)} or more. Otherwise find the largest subtree with zkops snapshot du, and empty it with zkops snapshot build --empty.`,
   }
   if (heapBytes === null) {
-    const message = `${needs}; the server's heap size is unknown and was not checked (pass it with --jvm-flag)`
+    const message = `${requirement}; the server's heap size is unknown and was not checked (pass it with --jvm-flag)`
     return [{ ...common, severity: 'warning', message }]
   }
   const cannotFit = exceedsHeap(size, heapBytes)
   const effect = cannotFit ? 'loading it fails with OutOfMemoryError' : 'the server may run out of memory'
-  const message = `${needs}, and the heap is ${Math.floor(heapBytes / MIB)} MiB: ${effect}`
+  const message = `${requirement}, and the heap is ${Math.floor(heapBytes / MIB)} MiB: ${effect}`
   return [{ ...common, severity: cannotFit ? 'error' : 'warning', message }]
 }

@@ -13,14 +13,14 @@ export interface IntactRecords {
 export function intactRecordsAfter(end: LogEnd): IntactRecords | null {
   if (end.kind === 'no-header') return null
   const { hidden, proof, endOfNonZero } = end.rest
-  const proven = proof !== null && end.kind === 'records'
-  if (hidden === null && !proven) return null
-  const first = proven ? proof.zxid : hidden!.firstZxid
+  const hasVerifiedRecord = proof !== null && end.kind === 'records'
+  if (hidden === null && !hasVerifiedRecord) return null
+  const first = hasVerifiedRecord ? proof.zxid : hidden!.firstZxid
   return {
     first,
     last: hidden?.lastZxid ?? first,
-    records: (proven ? 1 : 0) + (hidden?.count ?? 0),
-    offset: proven ? end.offset : hidden!.offset,
+    records: (hasVerifiedRecord ? 1 : 0) + (hidden?.count ?? 0),
+    offset: hasVerifiedRecord ? end.offset : hidden!.offset,
     end: endOfNonZero,
   }
 }

@@ -96,12 +96,12 @@ export async function judgeSnapshot(snapshot: SnapshotFile, options: JudgeOption
     oversizedNodes !== undefined && serverVerdict({ ...facts, overLimit: 0 }).accepts
       ? oversizedNodes.longest
       : undefined
-  const stops = [
+  const failureOffsets = [
     oversizedNodes?.offset,
     orphans[0]?.offset,
     end.problem?.section === 'nodes' ? end.problem.offset : undefined,
   ]
-  const failsAt = Math.min(...stops.map((offset) => offset ?? Number.POSITIVE_INFINITY))
+  const failsAt = Math.min(...failureOffsets.map((offset) => offset ?? Number.POSITIVE_INFINITY))
   if (verdict.how !== 'skips' && invalid !== undefined && invalid.offset < failsAt) {
     const why = `Invalid ephemeralOwner. [${BigInt.asUintN(64, invalid.owner).toString(16)}]`
     const exception = `java.lang.IllegalArgumentException: ${why}`

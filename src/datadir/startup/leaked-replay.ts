@@ -2,7 +2,7 @@
  * Replays on top of the state that failed snapshots leaked. A closeSession also deletes the leaked paths of its
  * session, even if they now refer to other znodes. Deleting an ephemeral removes its path from the leaked state.
  */
-import { textSetOrder } from '../../config/java/hash-order.ts'
+import { stringSetOrder } from '../../config/java/hash-order.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../../formats/txnlog/filter.ts'
 import type { RecordBatch } from '../../formats/txnlog/scan.ts'
@@ -34,7 +34,7 @@ export function leakedReplay(tree: Tree, leak: Leak): ApplyRows {
 
 /** When a session ends, a server deletes every path that it has recorded for that session. */
 function deleteLeaked(tree: Tree, leak: Leak, session: bigint, zxid: bigint): void {
-  for (const path of textSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
+  for (const path of stringSetOrder(leak.paths.get(session) ?? [])) deletePath(tree, leak, path, zxid)
   leak.paths.delete(session)
 }
 

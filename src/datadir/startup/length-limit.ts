@@ -45,7 +45,7 @@ export async function findOversized(
   if (longest === 0) return null
   const records: OversizedRecord[] = []
   for (const log of logs) {
-    for (const record of await recordsOver(log, longest, options)) {
+    for (const record of await findOversizedRecords(log, longest, options)) {
       if (records.length < MAX_LISTED) records.push(record)
       longest = Math.max(longest, record.bytes)
     }
@@ -58,7 +58,11 @@ function oversizedLength(end: LogEnd | null | undefined): number {
 }
 
 /** The limit is raised only for a record with a valid checksum, so that a corrupt length allocates nothing. */
-async function recordsOver(log: NamedLog, limit: number, options: JudgeOptions): Promise<readonly OversizedRecord[]> {
+async function findOversizedRecords(
+  log: NamedLog,
+  limit: number,
+  options: JudgeOptions,
+): Promise<readonly OversizedRecord[]> {
   const { settings, signal } = options
   const records: OversizedRecord[] = []
   const batches = batchesOf(log, { settings: { ...settings, limit }, signal })
@@ -70,7 +74,9 @@ async function recordsOver(log: NamedLog, limit: number, options: JudgeOptions):
     }
   }
   const longer = oversizedLength(next.value)
-  return longer === 0 ? records : recordsOver(log, Math.max(longer, Math.min(2 * limit, MAX_SAFE_BYTES)), options)
+  return longer === 0
+    ? records
+    : findOversizedRecords(log, Math.max(longer, Math.min(2 * limit, MAX_SAFE_BYTES)), options)
 }
 
 function describe(batch: RecordBatch, row: number, file: string): OversizedRecord {
@@ -87,7 +93,7 @@ function describe(batch: RecordBatch, row: number, file: string): OversizedRecor
   }
 }
 
-export function raiseLimit(bytes: number): string {
+export function raiseLimitRemedy(bytes: number): string {
   return `Start all members with -D${MAXBUFFER}=${bytes} or more.`
 }
 
@@ -100,7 +106,7 @@ export function oversizedFindings(oversized: Oversized | null, { limit }: Loader
     ...position,
     ...(path === undefined ? {} : { path }),
     evidence: { type, session, bytes, limit, longest: oversized.longest },
-    remedy: raiseLimit(oversized.longest),
+    remedy: raiseLimitRemedy(oversized.longest),
   }))
 }
 

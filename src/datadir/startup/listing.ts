@@ -74,7 +74,9 @@ export function isReadOnlyMount(path: string): boolean {
 
 /** Newest first. */
 export function snapshotsIn({ path, names }: DirectoryListing, longNames: boolean): readonly (SnapshotFile & Named)[] {
-  const found = (names ?? []).filter((name) => isSeen(name, longNames)).map((name) => snapshotFile(join(path, name)))
+  const found = (names ?? [])
+    .filter((name) => isRecognizedName(name, longNames))
+    .map((name) => snapshotFile(join(path, name)))
   return found.filter(isNamed).sort((a, b) => ascending(b.nameZxid, a.nameZxid))
 }
 
@@ -98,12 +100,14 @@ export type NamedLog = LogFile & { readonly nameZxid: bigint }
 
 /** Lists the logs in reading order: by the zxid in the name, and in reverse directory order for equal zxids. */
 export function logsIn({ path, names }: DirectoryListing, longNames: boolean): readonly NamedLog[] {
-  const found = (names ?? []).filter((name) => isSeen(name, longNames)).map((name) => logFile(join(path, name)))
+  const found = (names ?? [])
+    .filter((name) => isRecognizedName(name, longNames))
+    .map((name) => logFile(join(path, name)))
   const named = found.filter((log): log is NamedLog => log.nameZxid !== undefined && log.nameZxid >= 0n)
   return named.reverse().sort((a, b) => ascending(a.nameZxid, b.nameZxid))
 }
 
-function isSeen(name: string, longNames: boolean): boolean {
+function isRecognizedName(name: string, longNames: boolean): boolean {
   return longNames || nameParts(name).length === 2
 }
 

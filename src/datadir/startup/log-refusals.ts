@@ -21,7 +21,7 @@ export interface Refusal {
   readonly after?: bigint
 }
 
-export function unopened(error: unknown, { file }: NamedLog): Refusal {
+export function openFailureRefusal(error: unknown, { file }: NamedLog): Refusal {
   if (!(error instanceof ZkopsError)) throw error
   const code = systemErrorCode(error.cause)
   // Without a system error, the path could be opened but is not a file.
@@ -53,8 +53,8 @@ export function unknownType(
   at: Pick<Refusal, 'file' | 'offset' | 'zxid'>,
   { release }: LoaderSettings,
 ): Refusal {
-  const shown = `${isSince(release, '3.9.0') ? '' : '%d'}${type ?? ''}`
-  return { code: 'log.unknown-type', message: `java.io.IOException: Unsupported Txn with type=${shown}`, ...at }
+  const typeText = `${isSince(release, '3.9.0') ? '' : '%d'}${type ?? ''}`
+  return { code: 'log.unknown-type', message: `java.io.IOException: Unsupported Txn with type=${typeText}`, ...at }
 }
 
 /** Servers do not decompress logs, so they fail on the header of a compressed one. */

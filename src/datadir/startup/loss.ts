@@ -16,8 +16,8 @@ import type { JudgeOptions } from './judge-snapshot.ts'
 import { type DirectoryListing, snapshotFilesIn } from './listing.ts'
 import type { Start } from './predict.ts'
 import type { ReadLog } from './replay-logs.ts'
-import { unapplied } from './unapplied.ts'
-import { unread } from './unread-logs.ts'
+import { unappliedLosses } from './unapplied.ts'
+import { unreadLogLosses } from './unread-logs.ts'
 
 export interface Loss {
   readonly file: string
@@ -42,21 +42,21 @@ export async function lossesOf(start: Start, options: JudgeOptions): Promise<rea
   if (refusal !== null || start.lastZxid === null) return []
   const reached = BigInt.asIntN(64, start.lastZxid) < 0n ? 0n : start.lastZxid
   const reachedIn = start.replayed?.reachedIn ?? (() => reached)
-  const isMissing = missingIn(start, reachedIn)
-  const hidden = (start.replayed?.logs ?? []).flatMap((log) => hiddenIn(log, isMissing))
+  const isMissing = missingRangeCheck(start, reachedIn)
+  const hidden = (start.replayed?.logs ?? []).flatMap((log) => skippedRecordLosses(log, isMissing))
   const dropped = [
-    ...unlistable(listings.snapshots),
-    ...(listings.logs.path === listings.snapshots.path ? [] : unlistable(listings.logs)),
+    ...unlistableDirectoryLosses(listings.snapshots),
+    ...(listings.logs.path === listings.snapshots.path ? [] : unlistableDirectoryLosses(listings.logs)),
     ...hidden,
     ...gapLosses(start, hidden),
-    ...(await unread(start, reachedIn, options)),
-    ...claimed(start),
-    ...above(start, reached),
+    ...(await unreadLogLosses(start, reachedIn, options)),
+    ...misnamedSnapshotLosses(start),
+    ...unreachedSnapshotLosses(start, reached),
   ]
-  return [...dropped, ...(await unapplied(start, dropped, options))]
+  return [...dropped, ...(await unappliedLosses(start, dropped, options))]
 }
 
-function unlistable({ path, state, names }: DirectoryListing): readonly Loss[] {
+function unlistableDirectoryLosses({ path, state, names }: DirectoryListing): readonly Loss[] {
   if (state !== 'there' || names !== null) return []
   const why = 'the directory cannot be listed, so a server treats it as empty and overwrites its contents'
   return [{ file: path, ...NO_LOCATION, records: null, firstZxid: null, lastZxid: null, silent: true, why }]
@@ -68,7 +68,7 @@ const NO_LOCATION = { offset: null, bytes: null } as const
 const DESTROYED = 'these records are destroyed, so a server stops reading the log here'
 
 /** Reports the records after the point where the server stops reading a log, unless another log supplied them. */
-function hiddenIn({ log, end, tail, lastZxid }: ReadLog, isMissing: IsMissing): readonly Loss[] {
+function skippedRecordLosses({ log, end, tail, lastZxid }: ReadLog, isMissing: IsMissing): readonly Loss[] {
   if (end.kind !== 'records' || tail !== 'damaged') return []
   const later = intactRecordsAfter(end)
   if (later === null) return []
@@ -100,7 +100,7 @@ export type ReachedIn = (zxid: bigint) => bigint
 /** Whether some of the zxids were not replayed. */
 type IsMissing = (first: bigint, last: bigint) => boolean
 
-function missingIn({ replayed, picked }: Start, reachedIn: ReachedIn): IsMissing {
+function missingRangeCheck({ replayed, picked }: Start, reachedIn: ReachedIn): IsMissing {
   const from = picked?.snapshot?.nameZxid ?? 0n
   return (first, last) =>
     last > from &&
@@ -124,8 +124,8 @@ interface Range {
   readonly last: bigint
 }
 
-function subtractRanges(range: Range, taken: readonly Loss[]): readonly Range[] {
-  return taken.reduce<readonly Range[]>(
+function subtractRanges(range: Range, covered: readonly Loss[]): readonly Range[] {
+  return covered.reduce<readonly Range[]>(
     (left, { firstZxid, lastZxid }) =>
       left.flatMap(({ first, last }) => {
         if (lastZxid! < first || firstZxid! > last) return [{ first, last }]
@@ -144,7 +144,7 @@ function span(first: bigint, last: bigint): Pick<Loss, 'records' | 'firstZxid' |
 }
 
 /** Reports the transactions that are skipped because the zxid in the snapshot's name is higher than in its trailer. */
-function claimed({ picked }: Start): readonly Loss[] {
+function misnamedSnapshotLosses({ picked }: Start): readonly Loss[] {
   const snapshot = picked?.snapshot
   if (!snapshot) return []
   const { file, nameZxid, digest, lastZxid } = snapshot
@@ -154,7 +154,7 @@ function claimed({ picked }: Start): readonly Loss[] {
   return [{ file, ...NO_LOCATION, ...span(known + 1n, nameZxid), silent: true, why }]
 }
 
-function above(start: Start, reached: bigint): readonly Loss[] {
+function unreachedSnapshotLosses(start: Start, reached: bigint): readonly Loss[] {
   const { snapshots, logs } = start.listings
   const files = [...snapshotFilesIn(snapshots), ...(logs.path === snapshots.path ? [] : snapshotFilesIn(logs))]
   return files.flatMap(({ file, nameZxid }) => {

@@ -30,9 +30,9 @@ export async function predictMember(
   const { releases } = await resolveServer(layout, { jvmFlags, signal })
   const release = releaseOf(assumedReleaseLine(releases.value))!
   const serverPaths = { ...findServerPaths({ dir, layout, jvmFlags, role: 'quorum' }, release), snapshots, logs }
-  const exact = loaderSettings(release, 'quorum', serverPaths.properties)
-  const trustEmpty = exact.trustEmpty || releases.value.includes('3.4')
-  const settings = { ...exact, trustEmpty, checksWritable: false, newTypes: true }
+  const strictSettings = loaderSettings(release, 'quorum', serverPaths.properties)
+  const trustEmpty = strictSettings.trustEmpty || releases.value.includes('3.4')
+  const settings = { ...strictSettings, trustEmpty, checksWritable: false, newTypes: true }
   return { start: await predictStart(serverPaths, { settings, signal, progress }), settings }
 }
 
@@ -62,7 +62,7 @@ export async function memberFaults(
 const isEpochRefusal = ({ epochs }: Start): boolean => epochs?.outcome === 'refuses'
 
 /** Returns why the last zxid at startup, and therefore its epoch, cannot be trusted. Undefined if it is verified. */
-export function epochObjection(start: Start): Pick<Finding, 'code' | 'message' | 'file'> | undefined {
+export function untrustedEpochReason(start: Start): Pick<Finding, 'code' | 'message' | 'file'> | undefined {
   const { refusal, empty, picked, replayed } = start
   if (refusal !== null && !isEpochRefusal(start))
     return { ...refusal, message: `${refusal.message}: repair the data first` }

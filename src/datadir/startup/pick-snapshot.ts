@@ -15,7 +15,7 @@ import { openSource } from '../../io/byte-source.ts'
 import { isCode } from '../../support/errors.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
-import { notACandidate } from '../candidate-snapshot.ts'
+import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { startReading } from '../read/decompressed.ts'
 import type { SnapshotFile } from '../snapshot-files.ts'
 import { isInvalid, type JudgeOptions, judgeSnapshot, type Leak } from './judge-snapshot.ts'
@@ -66,7 +66,7 @@ export async function pickSnapshot(
       nodes = 0,
       requiredLength?: number,
     ) => unloaded.push({ file, nameZxid, how, why, nodes, message, requiredLength })
-    const skipped = notACandidate(snapshot)
+    const skipped = snapshotSkipReason(snapshot)
     if (skipped !== undefined) {
       const loggedName = options.settings.longNames ? basename(file) : file
       addUnloaded(skipped.how, skipped.why, skipped.isLogged ? `Invalid snapshot ${loggedName}` : null)
@@ -116,11 +116,11 @@ async function tryLoad(
     // A server chooses the decompression by the file name.
     if (source.compression !== namedForm) return undefined
     startReading(progress, file, source)
-    let done = 0
+    let bytesRead = 0
     const read = async (into: Uint8Array) => {
       try {
         const count = await source.read(into)
-        progress.update((done += count))
+        progress.update((bytesRead += count))
         return count
       } catch (error) {
         // judgeSnapshot has already accepted the damaged end.

@@ -10,17 +10,17 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { longMapOrder, textSetOrder } from '../../config/java/hash-order.ts'
+import { longMapOrder, stringSetOrder } from '../../config/java/hash-order.ts'
 import { hasBehavior } from '../../config/patch-releases.ts'
 import { isSince } from '../../config/release.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { loadFresh } from '../../tree/load.ts'
 import { createTree, type Tree } from '../../tree/tree.ts'
-import { notACandidate } from '../candidate-snapshot.ts'
+import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { makeSnapshotName } from '../names.ts'
 import { directoryRefusal } from './directory-checks.ts'
 import { readEpochFiles } from './epoch/files.ts'
-import { type EpochStart, epochRulesOf, type RefusedEpoch, startWith } from './epoch/start.ts'
+import { type EpochStart, epochRulesOf, type RefusedEpoch, simulateEpochCheck } from './epoch/start.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { deletePath } from './leaked-replay.ts'
 import { findOversized, type Oversized } from './length-limit.ts'
@@ -78,13 +78,13 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
   const listings = { snapshots: listDirectory(serverPaths.snapshots), logs: listDirectory(serverPaths.logs) }
   const base = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
   const refused = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
-  const wrong = directoryRefusal(serverPaths, listings, settings)
-  if (wrong !== null) return { ...base, ...refused, refusal: wrong }
+  const directoryFailure = directoryRefusal(serverPaths, listings, settings)
+  if (directoryFailure !== null) return { ...base, ...refused, refusal: directoryFailure }
 
   const logs = logsIn(listings.logs, settings.longNames)
   const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skipped)
   if (settings.limitOverflows) {
-    const readsSnapshot = snapshots.some((snapshot) => notACandidate(snapshot) === undefined)
+    const readsSnapshot = snapshots.some((snapshot) => snapshotSkipReason(snapshot) === undefined)
     const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
     const refusal = { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
     if (readsSnapshot || (settings.trustEmpty && logs.length > 0)) return { ...base, logs, ...refused, refusal }
@@ -136,7 +136,7 @@ async function finish(
   leak: Leak,
 ): Promise<Loaded> {
   if (settings.role === 'quorum') {
-    const epochs = startWith(
+    const epochs = simulateEpochCheck(
       await readEpochFiles(serverPaths.snapshots),
       lastZxid,
       epochRulesOf(settings.release),
@@ -156,9 +156,13 @@ async function finish(
     return { ...common, refusal, lastZxid: null, digest: null }
   }
   const deleted = endDeadSessions(found.tree, leak, lastZxid)
-  const written = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
-  if (isDirectorySync(written)) {
-    const refusal = { code: 'data.snapshot-blocked', message: 'Severe unrecoverable error, exiting', file: written }
+  const snapshotPath = join(serverPaths.snapshots, makeSnapshotName(lastZxid, settings.snapshotEnding))
+  if (isDirectorySync(snapshotPath)) {
+    const refusal = {
+      code: 'data.snapshot-blocked',
+      message: 'Severe unrecoverable error, exiting',
+      file: snapshotPath,
+    }
     return { ...found, refusal, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED }
   }
   return { ...found, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings), empty: false, deleted }
@@ -174,19 +178,19 @@ function digestOf(tree: Tree, leak: Leak, settings: LoaderSettings): bigint | nu
  */
 function endDeadSessions(tree: Tree, leak: Leak, lastZxid: bigint): Start['deleted'] {
   const { kernel } = tree
-  const own = new Map(
+  const deadSessionPaths = new Map(
     [...kernel.deadEphemerals()].map(
       ([owner, rows]) => [owner, rows.map((row) => textOf(kernel.pathOf(row)))] as const,
     ),
   )
   const alive = kernel.sessions()
-  const left = [...leak.paths.keys()].filter((session) => !alive.has(session))
+  const leakedSessions = [...leak.paths.keys()].filter((session) => !alive.has(session))
   const deleted = { ephemerals: 0, leaked: 0, ttls: 0 }
-  for (const owner of longMapOrder([...own.keys(), ...left])) {
-    const paths = own.get(owner) ?? []
+  for (const owner of longMapOrder([...deadSessionPaths.keys(), ...leakedSessions])) {
+    const paths = deadSessionPaths.get(owner) ?? []
     const kind = BigInt.asUintN(64, owner) >> 40n === 0xff0000n ? 'ttls' : 'ephemerals'
     const sessionPaths = new Set(paths)
-    for (const path of textSetOrder([...paths, ...(leak.paths.get(owner) ?? [])])) {
+    for (const path of stringSetOrder([...paths, ...(leak.paths.get(owner) ?? [])])) {
       if (deletePath(tree, leak, path, lastZxid)) deleted[sessionPaths.has(path) ? kind : 'leaked']++
     }
   }
@@ -204,13 +208,13 @@ function snapshotRefusal(
     return { code: 'data.no-valid-snapshot', message, file: snapshots }
   }
   const { file, why, message } = unloaded.at(-1)!
-  const isBare = message?.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')
+  const hasNoMessage = message?.endsWith('missing acls') && !hasBehavior(release, 'missingAclsMessage')
   const releaseMessage = hasBehavior(release, 'missingAclsSpelling')
     ? message?.replace('Incorrent', 'Incorrect')
     : message
   return {
     code: 'data.snapshot-refused',
-    message: isBare ? 'java.lang.NullPointerException' : (releaseMessage ?? why),
+    message: hasNoMessage ? 'java.lang.NullPointerException' : (releaseMessage ?? why),
     file,
   }
 }

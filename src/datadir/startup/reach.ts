@@ -13,7 +13,7 @@ import { payloadLimit, type RecordBatch } from '../../formats/txnlog/scan.ts'
 import { diskSize } from '../../io/disk-size.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
-import { notACandidate } from '../candidate-snapshot.ts'
+import { snapshotSkipReason } from '../candidate-snapshot.ts'
 import { logEnds } from '../log-ends.ts'
 import { type LogFile, listLogs } from '../log-files.ts'
 import { type ReadLogsOptions, readLog } from '../read/read-logs.ts'
@@ -61,7 +61,7 @@ export async function reachOf(location: DataLocation, options: ReachOptions): Pr
     }
     for await (const part of readLog(kernel, log, i === logs.length - 1, {}, options)) {
       if (part.kind === 'end') findings.push(...part.findings)
-      else lastZxid = maxOf(lastZxid, highestIn(part))
+      else lastZxid = maxOf(lastZxid, highestZxidIn(part))
     }
   }
   return { snapshot, logs, lastZxid, findings, empty: snapshots.length + all.length === 0 }
@@ -72,7 +72,7 @@ async function snapshotOf(
   { depth, juteMaxbuffer, signal, progress }: ReachOptions,
   findings: Finding[],
 ): Promise<NamedSnapshot | null> {
-  const candidates = snapshots.filter((one) => notACandidate(one) === undefined)
+  const candidates = snapshots.filter((one) => snapshotSkipReason(one) === undefined)
   if (depth === 'quick') return candidates[0] ?? null
   const { judgeSnapshot } = await import('./judge-snapshot.ts')
   const { loaderSettings } = await import('./settings.ts')
@@ -94,7 +94,7 @@ async function snapshotOf(
 }
 
 /** The highest zxid of a batch, compared as signed values like in the server. */
-function highestIn({ view, table, count }: RecordBatch): bigint {
+function highestZxidIn({ view, table, count }: RecordBatch): bigint {
   let high = -(2 ** 31)
   let low = 0
   for (let i = 0; i < count; i++) {

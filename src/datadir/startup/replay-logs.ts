@@ -24,7 +24,7 @@ import { logsFrom } from '../snapshot-files.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { leakedReplay } from './leaked-replay.ts'
 import type { NamedLog } from './listing.ts'
-import { aclRefusal, compressedLogRefusal, endRefusal, type Refusal, unopened } from './log-refusals.ts'
+import { aclRefusal, compressedLogRefusal, endRefusal, openFailureRefusal, type Refusal } from './log-refusals.ts'
 import { pathRefusal } from './path-refusal.ts'
 import { rootQuotaRefusal } from './root-quota.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
@@ -100,7 +100,7 @@ export async function replayLogs(
     try {
       source = await openSource(log.file, signal)
     } catch (error) {
-      refusal = unopened(error, log)
+      refusal = openFailureRefusal(error, log)
       break
     }
     const before = kernel.state()
@@ -113,15 +113,15 @@ export async function replayLogs(
         break
       }
       startReading(progress, log.file, source)
-      let done = 0
+      let bytesRead = 0
       const batches = scanLog(
         kernel.log,
         async (into) => {
           const count = await source.read(into)
           for (const { offset, value } of fixes?.get(log.file) ?? []) {
-            if (offset >= done && offset < done + count) into[offset - done] = value
+            if (offset >= bytesRead && offset < bytesRead + count) into[offset - bytesRead] = value
           }
-          progress.update((done += count))
+          progress.update((bytesRead += count))
           return count
         },
         { limit: settings.limit, passCloseSession: !settings.closeLists },
@@ -183,7 +183,13 @@ export async function replayLogs(
     hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
     digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch },
     snapshotDigest:
-      matchesAtStart !== null ? (matchesAtStart ? 'right' : 'wrong') : awaited === null ? null : waited(state),
+      matchesAtStart !== null
+        ? matchesAtStart
+          ? 'right'
+          : 'wrong'
+        : awaited === null
+          ? null
+          : snapshotDigestResult(state),
   }
 }
 
@@ -195,7 +201,7 @@ function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['first
   return { zxid: zxid!, header: [session, cxid, zxid, timeMs, type].join() }
 }
 
-function waited({
+function snapshotDigestResult({
   snapshotDigest,
 }: {
   readonly snapshotDigest: 'waiting' | 'right' | 'wrong'

@@ -1,6 +1,6 @@
 /* The directories that a server would use, and its system properties. */
 
-import type { Loaded } from '../../config/files/load.ts'
+import type { LoadedMember } from '../../config/files/load.ts'
 import { parseJvmFlags } from '../../config/jvm-env.ts'
 import type { Release } from '../../config/release.ts'
 import { rootOf } from '../log-files.ts'
@@ -15,7 +15,7 @@ export interface ServerPaths {
   /** The version-2 directory with the snapshots and epoch files. `logs` is the one with the transaction logs. */
   readonly snapshots: string
   readonly logs: string
-  readonly config: Loaded | null
+  readonly config: LoadedMember | null
   readonly role: Role
   readonly properties: ReadonlyMap<string, string>
   /** The maximum heap, or null if it is unknown. */

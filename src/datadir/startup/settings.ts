@@ -56,18 +56,18 @@ export interface LoaderSettings {
 /** `properties`: Java system properties by full name. */
 export function loaderSettings(release: Release, role: Role, properties: ReadonlyMap<string, string>): LoaderSettings {
   const since = (first: string) => isSince(release, first)
-  const on = (name: string, standard: boolean) => {
+  const booleanProperty = (name: string, defaultValue: boolean) => {
     const value = properties.get(`zookeeper.${name}`)
-    return value === undefined ? standard : isTrue(value)
+    return value === undefined ? defaultValue : isTrue(value)
   }
   const extraSize = properties.get('zookeeper.jute.maxbuffer.extrasize')
   const { maxbuffer, limit, overflows } = juteLimit(release, properties.get('jute.maxbuffer'), extraSize)
   const juteMaxbuffer = limit > payloadLimit(maxbuffer) ? Math.ceil(limit / 2) : maxbuffer
-  const trusts = hasBehavior(release, 'readsTrustEmpty') && on('snapshot.trust.empty', false)
+  const trustsEmptySnapshot = hasBehavior(release, 'readsTrustEmpty') && booleanProperty('snapshot.trust.empty', false)
   const replays = hasBehavior(release, 'trustEmptyReplays')
-  const closeLists = since('3.6.0') && on('closeSessionTxn.enabled', true)
+  const closeLists = since('3.6.0') && booleanProperty('closeSessionTxn.enabled', true)
   const rules = rulesOf(`3.${release.minor}.${release.patch}`)
-  const digests = since('3.6.0') && on('digest.enabled', true)
+  const digests = since('3.6.0') && booleanProperty('digest.enabled', true)
   return {
     release,
     role,
@@ -78,20 +78,20 @@ export function loaderSettings(release: Release, role: Role, properties: Readonl
     checksMixed: hasBehavior(release, 'checksMixed'),
     rules: closeLists ? rules : rules & ~RULE.closeList,
     closeLists,
-    extendedTypes: since('3.5.3') && on('extendedTypesEnabled', false),
+    extendedTypes: since('3.5.3') && booleanProperty('extendedTypesEnabled', false),
     digests,
-    lastZxidBlock: since('3.9.0') && on('serializeLastProcessedZxid.enabled', true),
+    lastZxidBlock: since('3.9.0') && booleanProperty('serializeLastProcessedZxid.enabled', true),
     longNames: since('3.6.0'),
-    trustEmpty: !hasBehavior(release, 'requiresSnapshot') || (trusts && replays),
-    ignoresLogs: trusts && !replays,
-    createsDatabase: !since('3.6.0') || on('db.autocreate', true),
-    createsDirectories: !since('3.5.0') || on('datadir.autocreate', true),
+    trustEmpty: !hasBehavior(release, 'requiresSnapshot') || (trustsEmptySnapshot && replays),
+    ignoresLogs: trustsEmptySnapshot && !replays,
+    createsDatabase: !since('3.6.0') || booleanProperty('db.autocreate', true),
+    createsDirectories: !since('3.5.0') || booleanProperty('datadir.autocreate', true),
     deletesEmptyLog: hasBehavior(release, 'deletesEmptyLog'),
     refusesGaps: hasBehavior(release, 'refusesGaps'),
     looksUpAcls: hasBehavior(release, 'looksUpAcls'),
     ignoresRootQuota: hasBehavior(release, 'ignoresRootQuota'),
     newTypes: since('3.5.1'),
-    snapshotEnding: since('3.6.0') ? endingOf(properties.get('zookeeper.snapshot.compression.method')) : '',
+    snapshotEnding: since('3.6.0') ? compressionSuffix(properties.get('zookeeper.snapshot.compression.method')) : '',
   }
 }
 
@@ -112,6 +112,6 @@ export function needsSnapshot(logs: readonly unknown[], { trustEmpty, ignoresLog
 }
 
 /** SnapStream.StreamMode.fromString. */
-function endingOf(method: string | undefined): string {
+function compressionSuffix(method: string | undefined): string {
   return method === 'gz' || method === 'snappy' ? `.${method}` : ''
 }

@@ -25,13 +25,13 @@ export function treeRisks({ kernel }: Tree, { closeLists, limit }: LoaderSetting
   const countsSessions = closeLists && kernel.counts().ephemerals > 0
   if (countsSessions) for (const session of kernel.sessions().keys()) sizes.register(session)
   const dangling: number[] = []
-  let defined = OPEN_ACL_ID
+  let lastDefinedAclId = OPEN_ACL_ID
   const rows = kernel.rows()
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i]!
     const aclId = kernel.aclId(row)
-    if (aclId !== defined) {
-      if (aclId === OPEN_ACL_ID || acls.has(aclId)) defined = aclId
+    if (aclId !== lastDefinedAclId) {
+      if (aclId === OPEN_ACL_ID || acls.has(aclId)) lastDefinedAclId = aclId
       else dangling.push(row)
     }
     const owner = countsSessions ? kernel.ownerOf(row) : 0n

@@ -8,7 +8,11 @@ import { type LostWrite, WriteAudit } from './write-audit.ts'
 const MAX_RANGES = 1000
 
 /** `known` lists the losses already found. The logs are read again only if the replay suggests further losses. */
-export async function unapplied(start: Start, known: readonly Loss[], options: JudgeOptions): Promise<readonly Loss[]> {
+export async function unappliedLosses(
+  start: Start,
+  known: readonly Loss[],
+  options: JudgeOptions,
+): Promise<readonly Loss[]> {
   const { replayed, picked } = start
   if (replayed === null) return []
   const isUnordered = replayed.repeated > 0

@@ -21,7 +21,11 @@ import type { Loss, ReachedIn } from './loss.ts'
 import type { Start } from './predict.ts'
 
 /** Reports the unopened logs that have records above the zxid reached in their epoch. */
-export async function unread(start: Start, reachedIn: ReachedIn, options: JudgeOptions): Promise<readonly Loss[]> {
+export async function unreadLogLosses(
+  start: Start,
+  reachedIn: ReachedIn,
+  options: JudgeOptions,
+): Promise<readonly Loss[]> {
   const { listings, replayed, picked } = start
   const from = picked?.snapshot?.nameZxid ?? 0n
   const opened = new Set((replayed?.logs ?? []).map(({ log }) => log.file))

@@ -26,17 +26,17 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
   const gaps: ZxidGap[] = []
   let gapsOmitted = 0
   let repeated = 0
-  let any = false
+  let hasReplayed = false
   // The two words of the highest zxid so far.
   let high = Number(start >> 32n)
   let low = Number(start & 0xffffffffn)
   // The highest counter of each epoch except the last.
   const ends = new Map<number, number>()
   const addGap = (first: bigint, last: bigint, file: string, offset: number) => {
-    if (gaps.length < MAX_GAPS) gaps.push({ first, last, file, offset, atStart: !any })
+    if (gaps.length < MAX_GAPS) gaps.push({ first, last, file, offset, atStart: !hasReplayed })
     else gapsOmitted++
   }
-  const fill = (zxid: bigint) => {
+  const removeFromGaps = (zxid: bigint) => {
     const at = gaps.findIndex(({ first, last }) => first <= zxid && zxid <= last)
     if (at === -1) return
     const { first, last, ...rest } = gaps[at]!
@@ -58,7 +58,7 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
         const sameEpoch = zxidHigh === high
         if (sameEpoch ? zxidLow <= low : zxidHigh < high) {
           repeated++
-          if (gaps.length > 0) fill(zxidAt(batch, i))
+          if (gaps.length > 0) removeFromGaps(zxidAt(batch, i))
           const end = sameEpoch ? undefined : ends.get(zxidHigh)
           if (end !== undefined && zxidLow > end + 1) {
             // A misordered log continues an older epoch, but not from where that epoch ended.
@@ -69,7 +69,7 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
           if (sameEpoch ? zxidLow > low + 1 : zxidLow > 1) {
             const zxid = zxidAt(batch, i)
             const before = sameEpoch ? (BigInt(high) << 32n) + BigInt(low) : BigInt(zxidHigh) << 32n
-            if (settings.refusesGaps && any && sameEpoch) {
+            if (settings.refusesGaps && hasReplayed && sameEpoch) {
               const at = { file: log.file, offset: base + record, zxid }
               const message = `java.lang.IllegalStateException: Committed proposal cached out of order: ${hex64(zxid)} is not the next proposal of ${hex64(before)}`
               return { end: i, refusal: { code: 'log.gap', message, ...at, after: before } }
@@ -80,7 +80,7 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
           high = zxidHigh
           low = zxidLow
         }
-        any = true
+        hasReplayed = true
       }
       return { end: known, refusal: known === count ? null : unknownAt(batch, known, log, settings) }
     },

@@ -76,6 +76,8 @@ export function timeAtZxid(samples: readonly ZxidTime[], zxid: bigint): number |
   const after = samples.find((one) => one.zxid >= zxid)
   if (before === undefined || after === undefined) return (before ?? after)?.atMs ?? null
   if (after.zxid === before.zxid) return before.atMs
-  const share = Number(zxid - before.zxid) / Number(after.zxid - before.zxid)
-  return epochOf(before.zxid) === epochOf(after.zxid) ? before.atMs + share * (after.atMs - before.atMs) : before.atMs
+  const fraction = Number(zxid - before.zxid) / Number(after.zxid - before.zxid)
+  return epochOf(before.zxid) === epochOf(after.zxid)
+    ? before.atMs + fraction * (after.atMs - before.atMs)
+    : before.atMs
 }

@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream'
-import { type Compression, released } from '../../io/decompress.ts'
+import { type Compression, releaseAfterUse } from '../../io/decompress.ts'
 
 const PIECE = 256 << 10
 
@@ -14,7 +14,7 @@ export async function* compressPieces(
     const { createGzip } = await import('node:zlib')
     const gzip = createGzip({ chunkSize: PIECE })
     feed(gzip, pieces).catch((error) => gzip.destroy(error))
-    yield* released(gzip)
+    yield* releaseAfterUse(gzip)
   } else {
     const { snappyEncoder } = await import('../../formats/compression/snappy-encode.ts')
     const encoder = snappyEncoder()

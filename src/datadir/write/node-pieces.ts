@@ -36,19 +36,19 @@ export async function* nodePieces(
   aclOf: (row: number) => bigint = kernel.aclId,
   batchBytes = BATCH_BYTES,
 ): AsyncGenerator<Uint8Array> {
-  const all = kernel.counts()
+  const counts = kernel.counts()
   // A small tree needs only a small batch. A UTF-16 unit takes at most three bytes.
-  const upperBoundBytes = all.valueBytes + 3 * all.pathUnits + all.nodes * (8 + AFTER_DATA_BYTES)
-  const isLarge = (upperBoundBytes * rows.length) / all.nodes > 2 * batchBytes
+  const upperBoundBytes = counts.valueBytes + 3 * counts.pathUnits + counts.nodes * (8 + AFTER_DATA_BYTES)
+  const isLarge = (upperBoundBytes * rows.length) / counts.nodes > 2 * batchBytes
   // Compressed files are decompressed from the start for each batch, so they need the largest batches.
   const isParallel = isLarge && coreCount() > 1 && !sources.some((file) => /\.(gz|snappy)$/.test(file))
   const thread = isParallel ? startValueThread() : undefined
   const sizeBytes = isParallel ? Math.ceil(batchBytes / 2) : Math.min(batchBytes, upperBoundBytes)
   const idle = Array.from({ length: isParallel ? BATCHES_WITH_THREAD : 1 }, () => new ValueBatch(sizeBytes))
-  const filling: { batch: ValueBatch; ends: readonly number[]; filled: Promise<void> }[] = []
+  const pendingBatches: { batch: ValueBatch; ends: readonly number[]; filled: Promise<void> }[] = []
   const isPlain = new Map<number, boolean>()
   try {
-    for (let from = 0, neededBytes = 0; from < rows.length || filling.length > 0; ) {
+    for (let from = 0, neededBytes = 0; from < rows.length || pendingBatches.length > 0; ) {
       while (from < rows.length && idle.length > 0) {
         let batch = idle.pop()!
         if (neededBytes > batch.sizeBytes) batch = new ValueBatch(neededBytes)
@@ -59,9 +59,9 @@ export async function* nodePieces(
         const filled = batch.fill(sources, new Map(used.map((one) => [one, isPlain.get(one)!])), signal, thread)
         // The failure is reported when this batch is awaited.
         filled.catch(() => {})
-        filling.push({ batch, ends, filled })
+        pendingBatches.push({ batch, ends, filled })
       }
-      const { batch, ends, filled } = filling.shift()!
+      const { batch, ends, filled } = pendingBatches.shift()!
       await filled
       await setImmediate()
       if (signal.aborted) throw interrupted()
@@ -70,7 +70,7 @@ export async function* nodePieces(
     }
   } finally {
     await thread?.close()
-    await Promise.allSettled(filling.map(({ filled }) => filled))
+    await Promise.allSettled(pendingBatches.map(({ filled }) => filled))
   }
 }
 

@@ -14,8 +14,8 @@ export function raisedEpoch(
   given: number | undefined,
 ): { readonly accepted: bigint; readonly refused: Refusal | null } {
   const accepted = given === undefined ? known + EPOCH_INCREMENT : BigInt(given)
-  const possible = accepted > known && accepted <= MAX_ACCEPTED_EPOCH
-  if (possible) return { accepted, refused: null }
+  const isValid = accepted > known && accepted <= MAX_ACCEPTED_EPOCH
+  if (isValid) return { accepted, refused: null }
   const why = `invalid acceptedEpoch ${accepted}: expected a value above ${known}, the highest known epoch, and at most ${MAX_ACCEPTED_EPOCH}. Pass another --epoch`
   return { accepted, refused: { code: 'refused.epoch', why, counterexample: { known, accepted } } }
 }

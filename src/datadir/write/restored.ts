@@ -9,7 +9,7 @@ import { accessOf, type NewDirectory, newDirectory } from '../new-directory.ts'
 import type { VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
 import { compressPieces } from './compress.ts'
-import type { MemberText } from './member-texts.ts'
+import type { MemberTextFile } from './member-texts.ts'
 import { hasDigestOfTree, type SnapshotContent, treeBytes } from './tree-bytes.ts'
 import { verifyWritten } from './verify-written.ts'
 
@@ -17,7 +17,7 @@ export interface DataDirectory {
   /** Relative to the output; empty for the output itself. */
   readonly subdirectory: string
   /** The files other than the snapshot. */
-  readonly files: readonly (MemberText | OtherFile)[]
+  readonly files: readonly (MemberTextFile | OtherFile)[]
 }
 
 interface OtherFile {
@@ -87,10 +87,10 @@ async function writeSnapshot(
   progress.finish()
   const isAsPlanned = (found: VerifySnapshotResult, treeDigest: bigint) => {
     if (isChecked && BigInt.asIntN(64, treeDigest) !== tree.digest()) return false
-    const counted = found.nodes === rows.length && found.nameZxid === zxid
-    const digested = found.digest !== null || !blocks.digest || zxid === 0n
+    const countsMatch = found.nodes === rows.length && found.nameZxid === zxid
+    const hasExpectedDigest = found.digest !== null || !blocks.digest || zxid === 0n
     // With a Latin-1 JVM, the digest of the servers cannot be recomputed from the file alone.
-    return counted && digested && (found.digest?.match !== false || tree.kernel.charset() === 'latin1')
+    return countsMatch && hasExpectedDigest && (found.digest?.match !== false || tree.kernel.charset() === 'latin1')
   }
   return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
 }

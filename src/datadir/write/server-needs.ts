@@ -6,7 +6,7 @@ import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { plural } from '../../support/plural.ts'
 import type { Tree } from '../../tree/tree.ts'
 
-export interface TreeNeeds {
+export interface TreeRequirements {
   readonly ttls: number
   /** The size of the largest value. */
   readonly largest: number
@@ -19,19 +19,23 @@ export interface RequiredProperty {
   readonly why: string
 }
 
-export const NO_NEEDS: TreeNeeds = { ttls: 0, largest: 0 }
+export const NO_REQUIREMENTS: TreeRequirements = { ttls: 0, largest: 0 }
 
 const MIB = 1 << 20
 /** A request or response also contains the path and the stat. */
 const HEADROOM_BYTES = 64 << 10
 
-export function needsOfTree({ kernel }: Tree): TreeNeeds {
+export function treeRequirements({ kernel }: Tree): TreeRequirements {
   const { ttls, valueBytes } = kernel.counts()
   return { ttls, largest: valueBytes > DEFAULT_JUTE_MAXBUFFER ? kernel.largestValue() : 0 }
 }
 
 /** Adds the znodes of one batch of a snapshot. */
-export function withRows({ ttls, largest }: TreeNeeds, { view, table }: NodeRows, count: number): TreeNeeds {
+export function addRowRequirements(
+  { ttls, largest }: TreeRequirements,
+  { view, table }: NodeRows,
+  count: number,
+): TreeRequirements {
   for (let words = 0; words < count * ROW_WORDS; words += ROW_WORDS) {
     const owner = table[words + ROW.aclAt]! + STAT.ephemeralOwner
     if (view.getUint8(owner) === 0xff && nodeKind(view.getBigInt64(owner)) === 'ttl') ttls++
@@ -40,7 +44,7 @@ export function withRows({ ttls, largest }: TreeNeeds, { view, table }: NodeRows
   return { ttls, largest }
 }
 
-export function requiredProperties({ ttls, largest }: TreeNeeds): readonly RequiredProperty[] {
+export function requiredProperties({ ttls, largest }: TreeRequirements): readonly RequiredProperty[] {
   const required: RequiredProperty[] = []
   if (ttls > 0) {
     const why = `the tree has ${plural(ttls, 'TTL znode')}. Without it, the leader deletes them at startup and the followers keep them`

@@ -40,10 +40,10 @@ export async function* treeBytes(
   { rows, isChecked = false }: SerializeOptions = { rows: tree.walkRows() },
 ): AsyncGenerator<Uint8Array> {
   let pieces: Uint8Array[] = []
-  const take = (): Uint8Array[] => {
-    const taken = pieces
+  const drainPieces = (): Uint8Array[] => {
+    const drained = pieces
     pieces = []
-    return taken
+    return drained
   }
   const acls = [
     ...[...tree.acls()].map(([ref, list]) => [ref, readAcls(juteReader(list))] as const),
@@ -58,7 +58,7 @@ export async function* treeBytes(
   })
   for await (const piece of nodePieces(tree, rows, sources, signal, aclOf)) {
     writer.rawNodes(piece)
-    yield* take()
+    yield* drainPieces()
   }
   const digest = writer.digest()
   if (!isChecked && hasDigestOfTree(tree, rows) && BigInt.asIntN(64, digest) !== tree.digest()) {
@@ -68,5 +68,5 @@ export async function* treeBytes(
   }
   const value = rows.length === tree.counts().nodes ? tree.digest() : digest
   writer.end({ digest: blocks.digest ? { zxid, version: 2, value } : null, lastZxid: blocks.lastZxid ? zxid : null })
-  yield* take()
+  yield* drainPieces()
 }

@@ -1,6 +1,6 @@
 /* Reads the values of many znodes at once, from anywhere in the snapshot and the logs. */
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
-import { keptFile, openSource } from '../../io/byte-source.ts'
+import { openSource, resolveStdinPath } from '../../io/byte-source.ts'
 import { openRanges } from '../../io/range-reader.ts'
 import { fileError, ZkopsError } from '../../support/errors.ts'
 import { Thread } from '../../support/thread.ts'
@@ -71,7 +71,7 @@ export class ValueBatch {
     thread?: ValueThread,
   ): Promise<void> {
     const files = new Map(
-      [...isPlain].filter(([, plain]) => plain).map(([number]) => [number, keptFile(names[number]!)]),
+      [...isPlain].filter(([, plain]) => plain).map(([number]) => [number, resolveStdinPath(names[number]!)]),
     )
     let job: ValueResult = { ...this.#arrays, count: this.#count, files }
     const usesThread = thread !== undefined && thread.load < JOBS_PER_THREAD
@@ -83,7 +83,7 @@ export class ValueBatch {
     this.#count = 0
     if (job.failure !== undefined) {
       const { source, offset, error } = job.failure
-      throw offset === undefined ? fileError(error, names[source]!) : changed(names[source]!, offset)
+      throw offset === undefined ? fileError(error, names[source]!) : inputChangedError(names[source]!, offset)
     }
     for (const [source, plain] of isPlain) if (!plain) await readCompressed(job, source, names[source]!, signal)
   }
@@ -114,7 +114,7 @@ async function readCompressed(job: ValueJob, source: number, file: string, signa
   }
 }
 
-function changed(file: string, offset: number): ZkopsError {
+function inputChangedError(file: string, offset: number): ZkopsError {
   return new ZkopsError('stopped.input-changed', `${file} was truncated while it was being read`, {
     file,
     offset,

@@ -3,7 +3,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
 import { findSnapshots } from '../snapshot-files.ts'
-import { flagOf, NO_NEEDS, requiredProperties, withRows } from './server-needs.ts'
+import { addRowRequirements, flagOf, NO_REQUIREMENTS, requiredProperties } from './server-needs.ts'
 
 /** Reads a snapshot that was just written. Throws `input.*`, `stopped.verify`. */
 export async function verifyWritten(
@@ -12,11 +12,11 @@ export async function verifyWritten(
   options: ReadSnapshotOptions,
 ): Promise<readonly Check[]> {
   const [snapshot] = await findSnapshots(file)
-  let needs = NO_NEEDS
+  let requirements = NO_REQUIREMENTS
   const { result, isIntact, treeDigest } = await examineSnapshot(snapshot!, {
     ...options,
     digest: true,
-    onNodes: (batch) => (needs = withRows(needs, batch, batch.count)),
+    onNodes: (batch) => (requirements = addRowRequirements(requirements, batch, batch.count)),
   })
   const { digest, serverAccepts, findings, nodes } = result
   if (!isIntact || !isAsPlanned(result, treeDigest)) {
@@ -28,15 +28,15 @@ export async function verifyWritten(
   }
   const digestNote =
     digest?.match === true ? ', tree digest matches' : digest?.match === null ? ', digest unchanged' : ''
-  const flags = requiredProperties(needs).map(flagOf).join(' ')
-  const loads =
+  const flags = requiredProperties(requirements).map(flagOf).join(' ')
+  const loadNote =
     flags === '' ? 'a server with default settings loads it' : `a server loads it unchanged only with ${flags}`
   return [
     { check: 'snapshot verify', ok: true, detail: `${nodes} znodes, checksums match${digestNote}` },
     {
       check: 'loads',
       ok: serverAccepts,
-      detail: serverAccepts ? loads : 'requires the settings of the servers that wrote the input',
+      detail: serverAccepts ? loadNote : 'requires the settings of the servers that wrote the input',
     },
   ]
 }

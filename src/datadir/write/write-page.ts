@@ -14,7 +14,7 @@ export const PAGE_START = '<!doctype html><!--zkops-->'
  * Replaces an earlier report, but no other file. Without `file`, nothing is rendered or imported. Throws
  * `refused.target-exists`, `input.*` or `stopped.output`.
  */
-export async function writePage(
+export async function writeHtmlReport(
   file: string | undefined,
   version: string,
   page: (origin: ReportOrigin) => Promise<string>,

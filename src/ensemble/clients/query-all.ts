@@ -5,7 +5,7 @@ import { idOf, type MemberState, type ObservedMember, stateOf } from '../../net/
 import type { QueryOptions, Unreported } from '../../net/observe/query.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
-import { pooled } from '../../support/pool.ts'
+import { mapConcurrent } from '../../support/pool.ts'
 import { accessOf } from '../access.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
@@ -30,14 +30,14 @@ export async function queryEnsemble(options: LiveOptions, signal: AbortSignal): 
   const query = { ...(await accessOf(found.target)), signal }
   const observed = await observeFound(found, { access: query, keeper: true, signal })
   const members = addressableMembers(observed.overview)
-  const isComplete = areAllMembers(observed)
+  const isComplete = areAllMembersKnown(observed)
   return {
     ...observed,
     findings: isComplete ? observed.findings : [...observed.findings, membersUnknown(members.length)],
     members,
     isComplete,
-    all: (question) => pooled(members, CONCURRENCY, (member) => question(member, query)),
-    one: (member, question) => question(member, query),
+    all: (request) => mapConcurrent(members, CONCURRENCY, (member) => request(member, query)),
+    one: (member, request) => request(member, query),
   }
 }
 
@@ -48,7 +48,7 @@ function addressableMembers({ members }: Pick<Overview, 'members'>): readonly Ob
 }
 
 /** The AdminServer's voting view omits observers, and 3.4 does not report the membership at all. */
-export function areAllMembers({ target, overview }: Pick<ObservedTarget, 'target' | 'overview'>): boolean {
+export function areAllMembersKnown({ target, overview }: Pick<ObservedTarget, 'target' | 'overview'>): boolean {
   const { members, membership, leader } = overview
   if (addressableMembers(overview).length < members.length) return false
   if (isStandalone(overview) || target.servers.length > 0) return true

@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { inventoryProblems } from '../../config/inventory/check.ts'
 import { type InventoryEnsemble, inventoryEnsemble, type RawEnsemble } from '../../config/inventory/inventory.ts'
-import { normalized } from '../../config/inventory/normalize.ts'
+import { normalizeInventory } from '../../config/inventory/normalize.ts'
 import { schemaProblems } from '../../config/inventory/schema-problems.ts'
 import { readYaml, type YamlText } from '../../config/inventory/yaml.ts'
 import { schema } from '../../schemas/inventory.ts'
@@ -59,23 +59,23 @@ function refuseForeign(file: string, { SUDO_UID }: SearchContext['environment'])
 
 /** Throws `input.*` if the file is unreadable or invalid outside its ensembles. Other problems become findings. */
 export function readInventory(file: string): Inventory {
-  const yaml = parsed(file)
+  const yaml = parseInventoryFile(file)
   const { value } = yaml
   const problems = inventoryProblems(file, value, schemaProblems(value), yaml.lineOf)
   const errors = problems.filter(({ finding }) => finding.severity === 'error')
-  const outside = errors.find(({ path }) => path[0] !== 'ensembles' || path.length < 2)
-  if (outside !== undefined) throw malformed(file, outside.finding)
+  const globalError = errors.find(({ path }) => path[0] !== 'ensembles' || path.length < 2)
+  if (globalError !== undefined) throw malformed(file, globalError.finding)
   const { default: standard, ensembles } = value as { default?: string; ensembles: Record<string, RawEnsemble> }
   const names = Object.keys(ensembles)
-  const only = standard ?? (names.length === 1 ? names[0]! : null)
+  const defaultName = standard ?? (names.length === 1 ? names[0]! : null)
   return {
     file,
     names,
-    standard: only,
+    standard: defaultName,
     findings: problems.map(({ finding }) => finding),
     yaml,
     ensemble(wanted) {
-      const name = wanted ?? only
+      const name = wanted ?? defaultName
       if (name === null) throw severalEnsembles(file, names)
       if (!names.includes(name)) throw unknownEnsemble(file, name, names)
       const entryError = errors.find(({ path }) => path[1] === name)
@@ -85,10 +85,10 @@ export function readInventory(file: string): Inventory {
   }
 }
 
-function parsed(file: string): YamlText {
+function parseInventoryFile(file: string): YamlText {
   const text = textOf(file)
   const read = text.trim() === '' ? { error: 'expected fields, but the file is empty', line: 1 } : readYaml(text)
-  if (!('error' in read)) return { ...read, value: normalized(read.value, schema) }
+  if (!('error' in read)) return { ...read, value: normalizeInventory(read.value, schema) }
   const where = read.line === null ? file : `${file}, line ${read.line}`
   throw new ZkopsError('input.malformed', `${where}: ${read.error}`, {
     file,
@@ -120,9 +120,10 @@ function severalEnsembles(file: string, names: readonly string[]): ZkopsError {
 }
 
 function unknownEnsemble(file: string, name: string, names: readonly string[]): ZkopsError {
-  const near = didYouMean(name, names)
+  const suggestion = didYouMean(name, names)
   return new ZkopsError('usage.unknown-ensemble', `${file} has no ensemble ${name}`, {
     file,
-    hint: near === undefined ? `Available ensembles: ${names.join(', ') || 'none'}.` : `Did you mean ${near}?`,
+    hint:
+      suggestion === undefined ? `Available ensembles: ${names.join(', ') || 'none'}.` : `Did you mean ${suggestion}?`,
   })
 }

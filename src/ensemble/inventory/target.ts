@@ -8,19 +8,19 @@
  */
 
 import { dirname, join, resolve } from 'node:path'
-import { isReadByOthers } from '../../config/files/read-by-others.ts'
+import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import type { ClientConfigs } from '../../config/inventory/credentials.ts'
 import { INVENTORY_FINDINGS } from '../../config/inventory/findings.ts'
 import type { InventoryAdmin } from '../../config/inventory/inventory.ts'
 import {
   baseOfConnect,
   baseOfEnsemble,
-  type Choice,
-  choiceOf,
   type LiveOptions,
+  selectTargetSource,
   type Target,
   type TargetAuth,
   type TargetBase,
+  type TargetSelection,
   withOptions,
 } from '../../config/inventory/target.ts'
 import { clientSettings } from '../../net/client/settings.ts'
@@ -46,7 +46,11 @@ export async function findTarget(options: LiveOptions, search: SearchContext = s
   const { environment } = search
   // Invalid settings must not be mistaken for a member's failure later.
   clientSettings()
-  const { base, findings, isSandbox } = await baseOf(choiceOf(options, environment), options.inventory, search)
+  const { base, findings, isSandbox } = await baseOf(
+    selectTargetSource(options, environment),
+    options.inventory,
+    search,
+  )
   const configs = await clientConfigsOf(base, options)
   // A sandbox's superuser has its own password. The one in the environment belongs to a real ensemble.
   const target = withOptions(
@@ -84,7 +88,11 @@ interface FoundBase {
 }
 
 /** The file readers are imported lazily, so that a check with --connect starts quickly. */
-async function baseOf(choice: Choice, inventory: string | undefined, search: SearchContext): Promise<FoundBase> {
+async function baseOf(
+  choice: TargetSelection,
+  inventory: string | undefined,
+  search: SearchContext,
+): Promise<FoundBase> {
   if (choice.kind === 'connect') return { base: baseOfConnect(choice.connect), findings: [] }
   if (choice.kind === 'ensemble') return ensembleBase(choice.name, inventory, search)
   const [{ readMember }, { baseOfConfig }] = await Promise.all([
@@ -152,7 +160,7 @@ function absolute(path: string, file: string, home: string): string {
 function passwordFindings(auth: TargetAuth | null): readonly Finding[] {
   if (auth?.password.kind !== 'file') return []
   const { file } = auth.password
-  if (!isReadByOthers(file)) return []
+  if (!isWorldReadable(file)) return []
   const code = 'inventory.password-readable'
   const message = `${file} is readable by all users`
   return [{ code, severity: 'warning', message, file, remedy: INVENTORY_FINDINGS[code].remedy }]

@@ -56,9 +56,9 @@ export function judgeHandshakes(
   now: number = Date.now(),
 ): HandshakeReport {
   const { passed, problems, unchecked } = judgePairs(evidence, restarted, now)
-  const faults = [...groupBy(problems, ({ member, text }) => `${member} ${text}`).values()].map((same) => {
-    const { member, text } = same[0]!
-    const peers = [...new Set(same.map(({ peer }) => peer))].sort((a, b) => a - b)
+  const faults = [...groupBy(problems, ({ member, text }) => `${member} ${text}`).values()].map((group) => {
+    const { member, text } = group[0]!
+    const peers = [...new Set(group.map(({ peer }) => peer))].sort((a, b) => a - b)
     const after = judgePairs(evidence, [...restarted, member], now)
     return {
       member,
@@ -86,12 +86,12 @@ function judgePairs(evidence: readonly QuorumTls[], restarted: readonly number[]
 const connects = (from: QuorumTls, to: QuorumTls): boolean =>
   from !== to && (to.votes || (from.votes && to.id < from.id))
 
-const EITHER_PROTOCOL = 'with portUnification, a probe does not show whether it connects with TLS'
-const NOTHING_KNOWN = { dials: null, accepts: null, chain: null, source: '', trusted: null, unusable: undefined }
+const AMBIGUOUS_PROTOCOL_REASON = 'with portUnification, a probe does not show whether it connects with TLS'
+const UNKNOWN_ENDPOINT = { dials: null, accepts: null, chain: null, source: '', trusted: null, unusable: undefined }
 
 function afterRestart(member: QuorumTls): Endpoint {
   const { disk } = member
-  if (disk === null) return { ...NOTHING_KNOWN, member, restarted: true, unknown: 'its zoo.cfg cannot be read' }
+  if (disk === null) return { ...UNKNOWN_ENDPOINT, member, restarted: true, unknown: 'its zoo.cfg cannot be read' }
   const { sslQuorum, portUnification, keyStore, trustStore } = disk
   const dials = sslQuorum ? 'TLS' : 'plaintext'
   const stores = sslQuorum || portUnification ? [keyStore, trustStore] : []
@@ -114,7 +114,7 @@ function afterRestart(member: QuorumTls): Endpoint {
 /** The trust store in memory cannot be inspected, so the one on disk is used instead. */
 function running(member: QuorumTls): Endpoint {
   const { port, disk } = member
-  const known = { ...NOTHING_KNOWN, member, restarted: false }
+  const known = { ...UNKNOWN_ENDPOINT, member, restarted: false }
   if (port === null) return { ...known, unknown: 'it does not answer, or its election port is unknown' }
   const trusted = disk?.trustStore.state === 'read' ? disk.trustStore.certificates : null
   if (port.protocol === 'unseen') return { ...known, trusted, unknown: 'its election port did not answer a handshake' }
@@ -128,7 +128,11 @@ function running(member: QuorumTls): Endpoint {
     dials: port.protocol === 'tls' ? 'TLS' : null,
     accepts: port.protocol === 'tls' ? ['TLS'] : ['TLS', 'plaintext'],
     unknown:
-      trusted === null ? 'its trust store cannot be read' : port.protocol === 'both' ? EITHER_PROTOCOL : undefined,
+      trusted === null
+        ? 'its trust store cannot be read'
+        : port.protocol === 'both'
+          ? AMBIGUOUS_PROTOCOL_REASON
+          : undefined,
   }
 }
 
@@ -158,7 +162,7 @@ function verify(owner: Endpoint, role: 'server' | 'client', verifier: Endpoint, 
   const { chain, source, unusable } = owner
   if (unusable !== undefined) return [blame(owner, verifier, `could not load its TLS stores (${unusable})`)]
   if (chain?.[0] === undefined) return []
-  const trusted = trustOf(verifier, owner)
+  const trusted = effectiveTrustStore(verifier, owner)
   if (trusted !== null && !isTrusted(chain, trusted)) {
     const issuer = oneLine(chain.at(-1)!.issuer)
     return verifier.restarted
@@ -173,7 +177,7 @@ function verify(owner: Endpoint, role: 'server' | 'client', verifier: Endpoint, 
 }
 
 /** If the store on disk rejects a running peer, it is probably not the store in memory. */
-function trustOf({ restarted, trusted }: Endpoint, owner: Endpoint): Certificates | null {
+function effectiveTrustStore({ restarted, trusted }: Endpoint, owner: Endpoint): Certificates | null {
   const current = presented(owner.member)
   return restarted || trusted === null || current === null || isTrusted(current, trusted) ? trusted : null
 }

@@ -21,7 +21,7 @@ export function networkMembers({ members, membership }: Overview, { servers }: T
       state: stateOf(member),
       client: port === null ? null : { host, port },
       peers: line?.addresses ?? (server === undefined ? [] : peersOf(server)),
-      silent: silenceOf(member),
+      silent: noResponseReason(member),
     }
   })
 }
@@ -38,7 +38,7 @@ function peersOf({ host, ports, addresses }: TargetServer): readonly PeerAddress
 }
 
 /** The error of a four-letter command that got no valid response. A closed port fails with a different code. */
-function silenceOf({ answer, failures }: ObservedMember): string | null {
+function noResponseReason({ answer, failures }: ObservedMember): string | null {
   if (answer !== null) return null
   const failed = failures.find(
     ({ source, code }) => source === '4lw' && ['server.timeout', 'server.answer'].includes(code),

@@ -47,18 +47,18 @@ function sharedAddresses({ member, links, preferred, listeners }: MemberProbe): 
   const addressOf = (host: string): string => normalizeHost(preferred.get(host) ?? host)
   // Members on one machine see each other's listeners, so those bound to this member's own address are preferred.
   const named = member.addressesOf(member.id).map(({ host }) => addressOf(host))
-  const atOwnName = listeners?.filter((address) => named.includes(address)) ?? []
-  const own = atOwnName.length > 0 ? atOwnName : (listeners ?? [])
+  const ownAddressListeners = listeners?.filter((address) => named.includes(address)) ?? []
+  const own = ownAddressListeners.length > 0 ? ownAddressListeners : (listeners ?? [])
   const open = links.filter(({ port, outcome }) => port === 'election' && outcome === 'open')
   return open.flatMap(({ to, host, number }, i) => {
     const address = addressOf(host)
-    const twin = open
+    const duplicate = open
       .slice(0, i)
       .find((one) => one.to !== to && one.number === number && addressOf(one.host) === address)
     const isOwn =
       number === member.electionPort && (own.includes(address) || (isLoopback(address) && listeners?.some(isWildcard)))
-    if (twin === undefined && !isOwn) return []
-    const where = twin === undefined ? 'its own address' : `the same address as ${twin.host},`
+    if (duplicate === undefined && !isOwn) return []
+    const where = duplicate === undefined ? 'its own address' : `the same address as ${duplicate.host},`
     return [{ from: member.id, to: Number(to), problem: `resolves ${host} to ${where} ${address}`, unbound: false }]
   })
 }

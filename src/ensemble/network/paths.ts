@@ -145,13 +145,13 @@ function linksTo(from: PathMember, to: PathMember, masterPort: number | undefine
 /** One sentence for all members that have the same problem. */
 export function faultsText(faults: readonly PathFault[]): string {
   return [...groupBy(faults, ({ problem }) => problem)]
-    .map(([problem, same]) => `${nameList(same.map(({ from }) => String(from)))} ${problem}`)
+    .map(([problem, group]) => `${nameList(group.map(({ from }) => String(from)))} ${problem}`)
     .join('; ')
 }
 
 /** `server 1 (reason), servers 2, 3 (reason)`. */
 export function uncheckedText(unchecked: Iterable<readonly [id: number, why: string]>): string {
   return [...groupBy([...unchecked], ([, why]) => why)]
-    .map(([why, same]) => `${nameList(same.map(([id]) => String(id)))} (${why})`)
+    .map(([why, group]) => `${nameList(group.map(([id]) => String(id)))} (${why})`)
     .join(', ')
 }

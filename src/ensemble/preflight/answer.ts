@@ -36,7 +36,7 @@ export const REFUSALS = {
 
 export type Fault = keyof typeof REFUSALS
 
-interface Faulty {
+interface FaultOutcome {
   readonly answer: 'no'
   readonly fault: Fault
   readonly problem: string
@@ -50,7 +50,7 @@ interface Faulty {
 export type Outcome =
   | { readonly answer: 'yes'; readonly examined: readonly string[]; readonly warning?: string | undefined }
   | { readonly answer: 'unknown'; readonly why: string; readonly warning?: string | undefined }
-  | Faulty
+  | FaultOutcome
 
 /** `server` is null for an answer about the whole ensemble. */
 export type Answer = Outcome & { readonly question: Question; readonly server: number | null }
@@ -58,24 +58,30 @@ export type Answer = Outcome & { readonly question: Question; readonly server: n
 export type FailedAnswer = Extract<Answer, { answer: 'no' }>
 
 /** A member, file or link that a check must examine. `gap` is the reason why it was not examined. */
-export interface Need {
+export interface CheckItem {
   readonly subject: string
   readonly gap?: string | undefined
 }
 
-/** `subject` counts as examined only if `isSeen`. */
-export const need = (subject: string, isSeen: boolean, gap: string): Need => (isSeen ? { subject } : { subject, gap })
+/** `subject` counts as examined only if `isExamined`. */
+export const checkItem = (subject: string, isExamined: boolean, gap: string): CheckItem =>
+  isExamined ? { subject } : { subject, gap }
 
 /** The outcome of a check that found no fault. This is the only function that returns `yes`. */
-export function noFaultIn(needs: readonly Need[], warning?: string): Outcome {
-  const why = needs.length === 0 ? 'nothing was examined' : needs.find(({ gap }) => gap !== undefined)?.gap
+export function passIfExamined(items: readonly CheckItem[], warning?: string): Outcome {
+  const why = items.length === 0 ? 'nothing was examined' : items.find(({ gap }) => gap !== undefined)?.gap
   if (why !== undefined) return { answer: 'unknown', why, warning }
-  return { answer: 'yes', examined: needs.map(({ subject }) => subject), warning }
+  return { answer: 'yes', examined: items.map(({ subject }) => subject), warning }
 }
 
 export const unknown = (why: string): Outcome => ({ answer: 'unknown', why })
 
-export const no = (fault: Fault, problem: string, remedy: string): Faulty => ({ answer: 'no', fault, problem, remedy })
+export const no = (fault: Fault, problem: string, remedy: string): FaultOutcome => ({
+  answer: 'no',
+  fault,
+  problem,
+  remedy,
+})
 
 const faultsOf = (answers: readonly Answer[]): readonly FailedAnswer[] => answers.filter((one) => one.answer === 'no')
 
@@ -112,8 +118,8 @@ export function examinedIfPassed(answers: readonly Answer[]): string | undefined
 
 /** The servers whose answer is unknown, with the reasons: `servers 1, 2 (reason); server 3 (reason)`. */
 export function unknownText(answers: readonly Answer[]): string {
-  const open = answers.filter((one) => one.answer === 'unknown')
-  return [...groupBy(open, ({ why }) => why)]
-    .map(([why, same]) => (serversOf(same).length === 0 ? why : `${nameList(serversOf(same))} (${why})`))
+  const unknowns = answers.filter((one) => one.answer === 'unknown')
+  return [...groupBy(unknowns, ({ why }) => why)]
+    .map(([why, group]) => (serversOf(group).length === 0 ? why : `${nameList(serversOf(group))} (${why})`))
     .join('; ')
 }

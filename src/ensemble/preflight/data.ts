@@ -9,7 +9,7 @@ import type { MemberResponse } from '../../net/observe/model.ts'
 import { epochStartOf } from '../survey/epochs.ts'
 import { type Directory, FULL_DISK_BYTES, type Survey } from '../survey/model.ts'
 import { withoutVersion } from '../survey/survey.ts'
-import { type Need, need, no, noFaultIn, type Outcome, unknown } from './answer.ts'
+import { type CheckItem, checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import { type NextStart, predatesConfig } from './next-start.ts'
 
 export interface DataEvidence {
@@ -32,13 +32,17 @@ const dataNames = (directory: Directory | undefined): readonly string[] | undefi
 export const hasData = (directory: Directory | undefined): boolean => (dataNames(directory)?.length ?? 0) > 0
 
 /** The survey falls back on the directories in use, which may differ from those of the next start. */
-function configuredDirectories({ survey, next }: DataEvidence): readonly Need[] {
+function configuredDirectories({ survey, next }: DataEvidence): readonly CheckItem[] {
   if (typeof next === 'string') return [{ subject: 'zoo.cfg', gap: next }]
   const { settings } = next.config
   return KEYS.map((key) => {
     const path = (settings.get(key) ?? settings.get('dataDir'))?.value ?? key
     const found = survey[key]?.path
-    return need(path, found === path || found?.endsWith(`/${path}`) === true, `the ${key} of zoo.cfg was not examined`)
+    return checkItem(
+      path,
+      found === path || found?.endsWith(`/${path}`) === true,
+      `the ${key} of zoo.cfg was not examined`,
+    )
   })
 }
 
@@ -87,10 +91,10 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   if (moved !== undefined) return moved
   const versionDirs = versionDirectoriesOf(evidence)
   if (versionDirs === undefined || survey.dataDir?.myid !== id) return unknown(NOT_LISTED)
-  const needs = configuredDirectories(evidence)
+  const checkItems = configuredDirectories(evidence)
   const zxid = answer?.zxid ?? undefined
   // A 3.4 server has no files until the first transaction.
-  if (zxid === 0n || zxid === FIRST_EPOCH) return noFaultIn(needs)
+  if (zxid === 0n || zxid === FIRST_EPOCH) return passIfExamined(checkItems)
   if (!hasData(survey.dataDir) && !hasData(survey.dataLogDir)) {
     return no(
       'empty-data',
@@ -113,7 +117,10 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   const isUnchanged = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
   const isStopped = answer === null && survey.state === 'absent'
   const isCurrent = compared[1] === 'same' || isUnchanged || (hasLogs ? isStopped : isInSnapshot)
-  return noFaultIn([...needs, need(versionDirs.logs.path, isCurrent, 'the server does not report its directories')])
+  return passIfExamined([
+    ...checkItems,
+    checkItem(versionDirs.logs.path, isCurrent, 'the server does not report its directories'),
+  ])
 }
 
 /** Applies the startup checks that need only file names, file modes and the epochs. */
@@ -148,20 +155,23 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   // A server skips snapshots it cannot open, and replays from the last log that starts at or before the loaded one.
   const snapshot = snapshots.find(({ file }) => readable.get(file)!.answer !== 'no') ?? snapshots[0]
   const first = logs.findLastIndex(({ nameZxid }) => nameZxid <= (snapshot?.nameZxid ?? 0n))
-  const needs = [...configuredDirectories(evidence)]
+  const checkItems = [...configuredDirectories(evidence)]
   for (const { file } of [...(snapshot ? [snapshot] : []), ...logs.slice(Math.max(0, first))]) {
     const permission = readable.get(file)!
     if (permission.answer === 'no') return rejected(`cannot read ${file}: ${permission.why}`, 'Correct the owner')
-    needs.push(need(file, permission.answer === 'yes', UNKNOWN_USER))
+    checkItems.push(checkItem(file, permission.answer === 'yes', UNKNOWN_USER))
   }
-  if (settings.role === 'standalone') return noFaultIn(needs)
+  if (settings.role === 'standalone') return passIfExamined(checkItems)
   // The epoch files are read after the server's zxid, but before the listing, which an election may have changed.
-  const named = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
+  const fallbackZxid = survey.state === 'absent' ? (snapshot?.nameZxid ?? 0n) : 0n
   // The epoch files are in the snapshot directory, but the survey reads them only from dataDir.
   const isSurveyed = nextDirectories(evidence).snapshots!.path === survey.dataDir!.path
-  const epochs = isSurveyed ? epochStartOf(survey, answer?.zxid ?? named, release) : undefined
+  const epochs = isSurveyed ? epochStartOf(survey, answer?.zxid ?? fallbackZxid, release) : undefined
   if (epochs?.outcome === 'refuses') return rejected(epochs.message)
-  return noFaultIn([...needs, need('the epoch files', epochs !== undefined, 'cannot read the epoch files')])
+  return passIfExamined([
+    ...checkItems,
+    checkItem('the epoch files', epochs !== undefined, 'cannot read the epoch files'),
+  ])
 }
 
 export const UNKNOWN_USER = 'the permissions of the server are unknown'
@@ -183,12 +193,12 @@ export function judgeDisks(evidence: DataEvidence): Outcome {
       return no('disk', `the disk of ${path} on server ${id} is full (${free})`, remedy)
     }
   }
-  const needs = directories.flatMap(({ disk, store }) => [
-    need(`the disk of ${store.path}`, disk !== undefined, 'the free space is not reported'),
-    need(store.path, store.writable.answer === 'yes', UNKNOWN_USER),
+  const checkItems = directories.flatMap(({ disk, store }) => [
+    checkItem(`the disk of ${store.path}`, disk !== undefined, 'the free space is not reported'),
+    checkItem(store.path, store.writable.answer === 'yes', UNKNOWN_USER),
   ])
   const bytes = answer?.metrics.get('approximate_data_size') ?? 0
   const free = Math.min(...directories.flatMap(({ disk }) => disk?.freeBytes ?? []))
   const warning = free < bytes ? `server ${id} has ${free} bytes free and ${bytes} bytes of data` : undefined
-  return noFaultIn([...configuredDirectories(evidence), ...needs], warning)
+  return passIfExamined([...configuredDirectories(evidence), ...checkItems], warning)
 }

@@ -4,7 +4,7 @@ import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import type { Survey } from '../survey/model.ts'
-import { type Answer, need, no, noFaultIn, type Outcome, type Question, unknown } from './answer.ts'
+import { type Answer, checkItem, no, type Outcome, passIfExamined, type Question, unknown } from './answer.ts'
 import { type DataEvidence, hasData, judgeDataDirectory, judgeDataFiles, judgeDisks, UNKNOWN_USER } from './data.ts'
 import { judgeMembership } from './membership.ts'
 import { judgeConfig, type NextStart, nextStartOf } from './next-start.ts'
@@ -64,7 +64,7 @@ export function judgeMember(evidence: MemberEvidence): readonly Answer[] {
     ...(votes && { 'data-directory': withData(judgeDataDirectory) }),
     'data-files': withData(judgeDataFiles),
   }
-  if (storesMembership || (typeof next !== 'string' && movesEntries(next, release))) {
+  if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
     outcomes['config-directory'] = withConfig((one) => judgeConfigDirectory(id, one))
   }
   return Object.entries(outcomes).map(([question, one]) => ({ ...one, question: question as Question, server: id }))
@@ -83,12 +83,14 @@ function myidOf(
 }
 
 /** With reconfigEnabled, a starting server moves its server.N entries to a dynamic file, and exits if it cannot. */
-const movesEntries = ({ config }: NextStart, release: Release): boolean =>
+const migratesToDynamicFile = ({ config }: NextStart, release: Release): boolean =>
   release.minor > 4 && config.dynamic === null && isOn(config, 'reconfigEnabled', release)
 
 function judgeConfigDirectory(id: number, { survey: { configDir }, config }: NextStart): Outcome {
   if (configDir?.writable.answer !== 'no') {
-    return noFaultIn([need(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER)])
+    return passIfExamined([
+      checkItem(`the directory of ${config.file}`, configDir?.writable.answer === 'yes', UNKNOWN_USER),
+    ])
   }
   const problem = `server ${id} cannot store the membership in ${configDir.path}: ${configDir.writable.why}`
   const fault = no('config-read-only', problem, 'Make that directory writable for the server')

@@ -4,12 +4,12 @@ import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
-import { split } from '../../quorum/rolling-change.ts'
+import { findSplitBrain } from '../../quorum/rolling-change.ts'
 import { isCode } from '../../support/errors.ts'
 import { nameList } from '../network/text.ts'
-import { need, no, noFaultIn, type Outcome, unknown } from './answer.ts'
+import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import type { NextStart } from './next-start.ts'
-import { completed, listChange, quorumList } from './server-lists.ts'
+import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
 interface MembershipEvidence {
   readonly id: number
@@ -28,24 +28,26 @@ export function judgeMembership({ id, answer, expected, release }: MembershipEvi
   const { config, list } = next
   const file = config.dynamic?.file ?? config.file
   if (list === undefined) return unknown(`cannot read ${file}`)
-  if (answer?.state === 'standalone') return noFaultIn([{ subject: file }])
-  const mayRunAlone = release.minor === 4 || isOn(config, 'standaloneEnabled', release)
+  if (answer?.state === 'standalone') return passIfExamined([{ subject: file }])
+  const allowsStandalone = release.minor === 4 || isOn(config, 'standaloneEnabled', release)
   const isPartial = expected?.from === 'voting-view'
   // A joiner stores the ensemble's list, which has no entry for it until it is added. A voting view also lacks observers.
   const joins = expected?.servers.has(BigInt(id)) === false && !(isPartial && answer?.state === 'observing')
-  if (list !== null && joins && !isQuorum(list, new Set([BigInt(id)]))) return noFaultIn([{ subject: file }])
-  if (list === null || (mayRunAlone && votersOf(list).length <= 1)) {
+  if (list !== null && joins && !isQuorum(list, new Set([BigInt(id)]))) return passIfExamined([{ subject: file }])
+  if (list === null || (allowsStandalone && votersOf(list).length <= 1)) {
     const what = list === null ? 'has no server.N entries' : 'lists only one voter'
-    const result = mayRunAlone ? 'start standalone and accept writes of its own' : 'not start'
+    const result = allowsStandalone ? 'start standalone and accept writes of its own' : 'not start'
     return no('membership', `server ${id} would ${result}, because ${file} ${what}`, RESTORE)
   }
   if (expected === null) return unknown('the membership in use is not reported')
   if (!list.servers.has(BigInt(id))) {
     return no('membership', `server ${id} would not start, because ${file} has no server.${id}`, 'Restore the entry')
   }
-  const needs = [need(file, !isPartial || list.groups.size === 0, 'the groups and weights in use are not reported')]
+  const checkItems = [
+    checkItem(file, !isPartial || list.groups.size === 0, 'the groups and weights in use are not reported'),
+  ]
   const change = listChange(list, expected)
-  if (change === undefined) return noFaultIn(needs)
+  if (change === undefined) return passIfExamined(checkItems)
   const problem = `${file} of server ${id} lists ${change}`
   const starts = !isQuorum(list, new Set([BigInt(id)]))
   if (!adoptsMembership(next, expected, release)) {
@@ -53,14 +55,14 @@ export function judgeMembership({ id, answer, expected, release }: MembershipEvi
     return { ...no('membership', problem, remedy), starts }
   }
   try {
-    const quorums = split(quorumList(completed(expected, list)), quorumList(list))?.quorums
+    const quorums = findSplitBrain(quorumList(completeVotingView(expected, list)), quorumList(list))?.quorums
     if (quorums === undefined) {
-      return noFaultIn(needs, `${problem}, so the server depends on a running peer for the membership`)
+      return passIfExamined(checkItems, `${problem}, so the server depends on a running peer for the membership`)
     }
     const [current, own] = quorums.map((ids) => nameList(ids.map(String)))
     return { ...no('membership', `${problem}, so ${own} could elect a leader beside ${current}`, RESTORE), starts }
   } catch (error) {
     if (!isCode(error, 'usage')) throw error
-    return noFaultIn([{ subject: file, gap: error.message }], problem)
+    return passIfExamined([{ subject: file, gap: error.message }], problem)
   }
 }

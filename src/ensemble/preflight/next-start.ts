@@ -10,7 +10,7 @@ import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { utf8 } from '../../net/remote/frame.ts'
 import { systemProperties } from '../survey/flags.ts'
 import type { RemoteFile, Survey } from '../survey/model.ts'
-import { need, no, noFaultIn, type Outcome, unknown } from './answer.ts'
+import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 
 export interface NextStart {
   readonly survey: Survey
@@ -35,12 +35,12 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
   if (bytes === undefined) return `cannot read ${onDisk.path}`
   const file = onDisk.path
   const properties = parseProperties(bytes)
-  const own = settingsOf(file, properties)
-  const settings = new Map(own.map((setting) => [setting.key, setting]))
+  const staticSettings = settingsOf(file, properties)
+  const settings = new Map(staticSettings.map((setting) => [setting.key, setting]))
   const dynamicFile = settings.get('dynamicConfigFile')?.value
   const dynamic = dynamicFile === undefined ? null : dynamicOf(dynamicFile, survey)
   const stored = dynamic == null || dynamic === 'missing' ? undefined : settingsOf(dynamicFile!, dynamic)
-  const entries = dynamic === null ? own : stored
+  const entries = dynamic === null ? staticSettings : stored
   const flags = [...systemProperties([...survey.launcherFlags, ...survey.flags])]
   const config: Member = {
     file,
@@ -91,7 +91,7 @@ function dynamicOf(path: string, { files: { dynamic }, process }: Survey): NextS
 /** These errors depend on the class path, or on JVM flags that a start script may add. */
 const DEPENDS_ON_JVM = /class was not found|Multiple address feature is disabled|No auth provider configured/
 /** Every name resolves to this placeholder, so errors that mention it are ignored. It is never contacted. */
-export const SOME_ADDRESS = '192.0.2.1'
+export const PLACEHOLDER_ADDRESS = '192.0.2.1'
 
 /**
  * Checks whether the release's parser accepts the files. `myid` is the first line of that file: null if the file is
@@ -109,15 +109,15 @@ export function judgeConfig(next: NextStart, id: number, release: Release, myid:
       return proposed === undefined ? 'missing' : parseProperties(proposed)
     },
     myid: () => (myid === null ? 'missing' : { line: myid ?? String(id) }),
-    lookup: () => ({ address: SOME_ADDRESS }),
+    lookup: () => ({ address: PLACEHOLDER_ADDRESS }),
     // Write permission is checked separately.
     writable: () => true,
   }
   const { serverError } = predictVerdict(config.file, view, release)
   if (serverError === null)
-    return noFaultIn([{ subject: config.file }, need('myid', myid !== undefined, 'cannot read myid')])
+    return passIfExamined([{ subject: config.file }, checkItem('myid', myid !== undefined, 'cannot read myid')])
   if (DEPENDS_ON_JVM.test(serverError)) return unknown('the result depends on the class path or JVM flags')
-  if (serverError.includes(SOME_ADDRESS)) return unknown('the result depends on name resolution')
+  if (serverError.includes(PLACEHOLDER_ADDRESS)) return unknown('the result depends on name resolution')
   const problem = `server ${id} would not start, because ZooKeeper ${release.name} rejects ${config.file}: ${serverError}`
   return no('config.rejected', problem, 'Correct the file')
 }

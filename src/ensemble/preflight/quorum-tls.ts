@@ -1,7 +1,7 @@
 /* Whether quorum TLS handshakes succeed in every state that a change passes through. Pure. */
 import { type HandshakeFault, judgeHandshakes } from '../network/handshakes.ts'
 import type { QuorumTls } from '../network/quorum-tls.ts'
-import { type Answer, no, noFaultIn, type Outcome } from './answer.ts'
+import { type Answer, no, type Outcome, passIfExamined } from './answer.ts'
 
 export interface Restart {
   readonly id: number
@@ -37,7 +37,7 @@ export function judgeQuorumTls(evidence: readonly QuorumTls[], restarts: readonl
     const states = ids.length === 0 ? [[]] : ids.map((_, i) => ids.slice(0, i + 1))
     const gaps = states.map((restarted) => judgeHandshakes(evidence, restarted).unchecked)
     const answers = evidence.map(({ id }) =>
-      answerFor(id, noFaultIn(gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })))),
+      answerFor(id, passIfExamined(gaps.map((unchecked) => ({ subject: `server ${id}`, gap: unchecked.get(id) })))),
     )
     // Starting a member that is not serving cannot cause a loss of quorum.
     const [risk] = steps.flatMap((step) => step.faults)

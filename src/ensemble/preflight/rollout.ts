@@ -9,7 +9,7 @@ import { nameList } from '../network/text.ts'
 import type { Survey } from '../survey/model.ts'
 import { no, type Outcome } from './answer.ts'
 import { predatesConfig, SLACK_MS } from './next-start.ts'
-import { completed, listChange, quorumList } from './server-lists.ts'
+import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
 export interface Rollout {
   /** The list that the leader uses. */
@@ -48,7 +48,7 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
   const others = members.flatMap(({ id, running }) =>
     running !== null && to.servers.has(BigInt(id)) && listChange(to, running) !== undefined ? [{ id, running }] : [],
   )
-  const change = { from: quorumList(completed(from, to)), to: quorumList(to), leader }
+  const change = { from: quorumList(completeVotingView(from, to)), to: quorumList(to), leader }
   const ids = [...change.to.servers.keys()]
   if (listChange(to, from) === undefined) {
     if (from.from === 'file') return judgeNewcomers(members, to)
@@ -56,19 +56,19 @@ export function judgeRollout(members: readonly RolloutMember[], from: Membership
     const order = [...new Set([...others.map(({ id }) => id), ...ids.filter((id) => id !== leader), leader])]
     return others.length === 0 ? {} : { rollout: { from, to, order, files } }
   }
-  const alsoRunning = others.map(({ running }) => quorumList(completed(running, to)))
+  const alsoRunning = others.map(({ running }) => quorumList(completeVotingView(running, to)))
   const verdict = judgeRollingChange({ ...change, alsoRunning })
   const steps = verdict.safe ? verdict.order.filter(({ action, id }) => action !== 'stop' || id === leader) : undefined
   const order = steps?.map(({ id }) => id) ?? [...ids.filter((id) => id !== leader), leader]
-  const rollout = { from: completed(from, to), to, order, files }
+  const rollout = { from: completeVotingView(from, to), to, order, files }
   if (verdict.safe) return { rollout }
   const fault = unsafe(verdict, listText(change.from), listText(change.to))
   // A list with both a dead voter and its replacement has no quorum while a third voter restarts.
   const isDown = (id: bigint): boolean => !members.some((one) => one.answers && BigInt(one.id) === id)
   const dead = votersOf(from).find(({ id }) => !to.servers.has(id) && isDown(id))
   if (dead === undefined || votersOf(to).every(({ id }) => from.servers.has(id))) return { rollout, unsafe: fault }
-  const takeOver = `If server ${dead.id} is lost for good, restore the old list and give its id to the new host. Otherwise start it`
-  return { rollout, unsafe: { ...fault, remedy: `${takeOver}. ${fault.remedy}` } }
+  const replacementHint = `If server ${dead.id} is lost for good, restore the old list and give its id to the new host. Otherwise start it`
+  return { rollout, unsafe: { ...fault, remedy: `${replacementHint}. ${fault.remedy}` } }
 }
 
 /** Whether every remaining member has this list in its file. The file of a new member may be inaccessible. */

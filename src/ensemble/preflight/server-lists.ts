@@ -20,7 +20,7 @@ export function quorumList({ servers, groups, weights }: Ensemble): QuorumList {
 }
 
 /** A voting view omits observers and groups, so they are copied from `complete`. */
-export function completed(list: Membership, complete: Membership): Membership {
+export function completeVotingView(list: Membership, complete: Membership): Membership {
   if (list.from !== 'voting-view') return list
   const observers = [...complete.servers].filter(([, { role }]) => role === 'observer')
   return {
@@ -32,7 +32,7 @@ export function completed(list: Membership, complete: Membership): Membership {
 }
 
 /** `certain` compares hosts unless one is a name and the other an IP address, which a server may report by name. */
-type Hosts = 'certain' | 'none'
+type HostComparison = 'certain' | 'none'
 
 export interface AddressChange {
   readonly key: string
@@ -41,7 +41,11 @@ export interface AddressChange {
 }
 
 /** Returns the entries that are in both lists but have different addresses. */
-export function addressChanges(deployed: Membership, running: Membership, hosts: Hosts): readonly AddressChange[] {
+export function addressChanges(
+  deployed: Membership,
+  running: Membership,
+  hosts: HostComparison,
+): readonly AddressChange[] {
   // The reported addresses come from the server's own file only if the list is static.
   if (running.version || running.from === 'file') return []
   return [...deployed.servers].flatMap(([id, { addresses }]) => {
@@ -50,8 +54,12 @@ export function addressChanges(deployed: Membership, running: Membership, hosts:
     const isMixed = new Set(names.map((name) => isIP(name) === 0)).size > 1
     const portsOnly = hosts === 'none' || isMixed || names.some((name) => hostKind(name) === 'wildcard')
     const text = (all: typeof addresses): string => all.map(peerAddress).sort().join('|')
-    const [written, used] = pair.map((all) => text(portsOnly ? all.map((one) => ({ ...one, host: '' })) : all))
-    return written === used ? [] : [{ key: `server.${id}`, deployed: text(pair[0]!), running: text(pair[1]!) }]
+    const [deployedText, runningText] = pair.map((all) =>
+      text(portsOnly ? all.map((one) => ({ ...one, host: '' })) : all),
+    )
+    return deployedText === runningText
+      ? []
+      : [{ key: `server.${id}`, deployed: text(pair[0]!), running: text(pair[1]!) }]
   })
 }
 
@@ -59,8 +67,12 @@ export function addressChanges(deployed: Membership, running: Membership, hosts:
  * Describes how the list `deployed` differs from `running`. By default, hosts are checked only by the network probes.
  * Ports are compared here, because nothing listens on the quorum port of a follower.
  */
-export function listChange(deployed: Membership, running: Membership, hosts: Hosts = 'none'): string | undefined {
-  const [next, now] = [deployed, completed(running, deployed)].map((list) => listText(quorumList(list)))
+export function listChange(
+  deployed: Membership,
+  running: Membership,
+  hosts: HostComparison = 'none',
+): string | undefined {
+  const [next, now] = [deployed, completeVotingView(running, deployed)].map((list) => listText(quorumList(list)))
   if (next !== now) return `the servers ${next} instead of ${now}`
   const [moved] = addressChanges(deployed, running, hosts)
   return moved && `${moved.key}=${moved.deployed} instead of ${moved.running}`

@@ -2,7 +2,7 @@
 import { isOn, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Survey } from '../survey/model.ts'
-import { need, no, noFaultIn, type Outcome } from './answer.ts'
+import { checkItem, no, type Outcome, passIfExamined } from './answer.ts'
 import { UNKNOWN_USER } from './data.ts'
 import { isAfterStart, type NextStart } from './next-start.ts'
 
@@ -33,8 +33,10 @@ export function judgeAccess(id: number, survey: Survey, next: NextStart | string
   }
   const problem = unreadable(id, survey, paths)
   if (problem !== undefined) return no('config.rejected', problem, 'Make the file readable for the server')
-  if (typeof next === 'string') return noFaultIn([{ subject: 'zoo.cfg', gap: next }])
-  return noFaultIn(paths.map((path) => need(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)))
+  if (typeof next === 'string') return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
+  return passIfExamined(
+    paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)),
+  )
 }
 
 /** Most JVM flags and passwords cannot be validated in advance, so a file passes only if unchanged since startup. */
@@ -50,9 +52,9 @@ export function judgeLauncher(id: number, next: NextStart): Outcome {
   }
   const paths = [...new Set([...survey.launchers.map(({ path }) => path), ...jaasFiles(next)])]
   const changed = paths.filter(isChanged)
-  return noFaultIn([
-    need('the process', isRunning, 'its process was not found'),
-    need('the time of its start', changed.length === 0, `${changed.join(', ')} changed after the start`),
-    ...paths.map((path) => need(path, survey.paths.has(path), `cannot find ${path}`)),
+  return passIfExamined([
+    checkItem('the process', isRunning, 'its process was not found'),
+    checkItem('the time of its start', changed.length === 0, `${changed.join(', ')} changed after the start`),
+    ...paths.map((path) => checkItem(path, survey.paths.has(path), `cannot find ${path}`)),
   ])
 }

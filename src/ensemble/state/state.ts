@@ -38,7 +38,7 @@ export interface StoredIdentity {
   readonly role: 'participant' | 'observer' | null
 }
 
-/** One sample of the members' values: the metrics in `TREND_NUMBERS`, `counter` and `epoch`. */
+/** One sample of the members' values: the metrics in `TREND_METRICS`, `counter` and `epoch`. */
 export interface TrendPoint {
   readonly at: string
   readonly members: Readonly<Record<string, Readonly<Record<string, number>>>>
@@ -79,7 +79,7 @@ export async function readHealthState(file: string, target: string): Promise<Rea
     if (code === 'ENOENT') return { state: null, problem: null }
     return { state: null, problem: `cannot read ${file} (${code ?? (error as Error).message})` }
   }
-  const state = parsed(text)
+  const state = parseState(text)
   if (state === undefined) return { state: null, problem: `${file} is not a health check state file` }
   if (state.form !== FORMAT_VERSION) {
     const problem = `${file} has state format version ${JSON.stringify(state.form).slice(0, 40)}, but this zkops supports only version ${FORMAT_VERSION}`
@@ -96,20 +96,20 @@ function withoutFutureEntries(state: HealthState, now: Date): HealthState {
   return {
     ...state,
     leaderChanges: leaderChanges.filter(isPast),
-    members: mapped(members, (memory) => ({
-      ...memory,
-      grown: mapped(memory.grown ?? {}, (all) => all.filter(({ since }) => isPast(since))),
+    members: mapValues(members, (sample) => ({
+      ...sample,
+      grown: mapValues(sample.grown ?? {}, (all) => all.filter(({ since }) => isPast(since))),
     })),
     trend: trend.filter(({ at }) => isPast(at)),
-    breaches: mapped(breaches, ({ since, runs }) => ({ since: isPast(since) ? since : now.toISOString(), runs })),
+    breaches: mapValues(breaches, ({ since, runs }) => ({ since: isPast(since) ? since : now.toISOString(), runs })),
   }
 }
 
-function mapped<T>(values: Readonly<Record<string, T>>, of: (value: T) => T): Readonly<Record<string, T>> {
-  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, of(value)]))
+function mapValues<T>(values: Readonly<Record<string, T>>, transform: (value: T) => T): Readonly<Record<string, T>> {
+  return Object.fromEntries(Object.entries(values).map(([key, value]) => [key, transform(value)]))
 }
 
-function parsed(text: string): HealthState | undefined {
+function parseState(text: string): HealthState | undefined {
   try {
     const value = JSON.parse(text) as Partial<HealthState>
     if (value.form == null) return undefined
@@ -120,19 +120,19 @@ function parsed(text: string): HealthState | undefined {
 }
 
 function isValidState({ at, members, places, breaches, leaderChanges, trend = [] }: Partial<HealthState>): boolean {
-  const maps = isMapOf(members, isMemory) && isMapOf(places, isMap) && isMapOf(breaches, isBreach)
+  const maps = isMapOf(members, isStoredSample) && isMapOf(places, isMap) && isMapOf(breaches, isBreach)
   return maps && isTimestamp(at) && Array.isArray(leaderChanges) && Array.isArray(trend) && trend.every(isPoint)
 }
 
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
-const isMapOf = (value: unknown, fits: (one: unknown) => boolean): boolean =>
-  isMap(value) && Object.values(value).every(fits)
+const isMapOf = (value: unknown, isValid: (one: unknown) => boolean): boolean =>
+  isMap(value) && Object.values(value).every(isValid)
 
 const isTimestamp = (value: unknown): boolean => typeof value === 'string' && !Number.isNaN(Date.parse(value))
 
-function isMemory(value: unknown): boolean {
+function isStoredSample(value: unknown): boolean {
   if (!isMap(value) || !isMap(value.metrics)) return false
   const { at, grown = {} } = value
   if ((at !== undefined && !isTimestamp(at)) || !isMapOf(grown, isGrowth)) return false

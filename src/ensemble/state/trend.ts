@@ -5,19 +5,19 @@ import type { ObservedMember } from '../../net/observe/model.ts'
 import { memberKey, type Overview } from '../overview.ts'
 import type { HealthState, TrendPoint } from './state.ts'
 
-const TREND_NUMBERS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
+const TREND_METRICS = ['approximate_data_size', 'znode_count', 'ephemerals_count', 'watch_count'] as const
 
-const EVERY_MS = 3_600_000
+const SAMPLE_INTERVAL_MS = 3_600_000
 const MAX_POINTS = 168
 
 export function trendPoint({ at, members }: Overview): TrendPoint {
-  return { at: at.toISOString(), members: Object.fromEntries(members.flatMap(numbersOf)) }
+  return { at: at.toISOString(), members: Object.fromEntries(members.flatMap(metricsOf)) }
 }
 
-function numbersOf(member: ObservedMember): readonly (readonly [string, Readonly<Record<string, number>>])[] {
+function metricsOf(member: ObservedMember): readonly (readonly [string, Readonly<Record<string, number>>])[] {
   const { answer } = member
   if (answer === null) return []
-  const numbers = TREND_NUMBERS.flatMap((name) => {
+  const numbers = TREND_METRICS.flatMap((name) => {
     const value = answer.metrics.get(name)
     return value === undefined ? [] : [[name, value] as const]
   })
@@ -31,6 +31,6 @@ export function nextTrend(overview: Overview, before: HealthState | null): reado
   const now = overview.at.getTime()
   const points = before?.trend ?? []
   const last = points.at(-1)
-  if (last !== undefined && now - Date.parse(last.at) < EVERY_MS) return points
+  if (last !== undefined && now - Date.parse(last.at) < SAMPLE_INTERVAL_MS) return points
   return [...points, trendPoint(overview)].slice(-MAX_POINTS)
 }

@@ -2,7 +2,7 @@
 import { JavaError, parseInt64 } from '../../config/java/values.ts'
 import type { Release } from '../../config/release.ts'
 import type { EpochValue } from '../../datadir/startup/epoch/files.ts'
-import { type EpochStart, epochRulesOf, startWith } from '../../datadir/startup/epoch/start.ts'
+import { type EpochStart, epochRulesOf, simulateEpochCheck } from '../../datadir/startup/epoch/start.ts'
 import type { Survey } from './model.ts'
 
 /** `content` is undefined for a missing file. */
@@ -25,5 +25,5 @@ export function epochStartOf({ files, dataDir }: Survey, lastZxid: bigint, relea
   const has = (wanted: string): boolean => dataDir?.dataFiles?.some(({ name }) => name === wanted) === true
   if (current === undefined || accepted === undefined || has('currentEpoch.tmp')) return undefined
   const epochs = { current, accepted, currentTmp: epochIn(undefined), updating: has('updatingEpoch'), leftovers: [] }
-  return startWith(epochs, lastZxid, epochRulesOf(release), `${dataDir?.path}/version-2`)
+  return simulateEpochCheck(epochs, lastZxid, epochRulesOf(release), `${dataDir?.path}/version-2`)
 }

@@ -36,8 +36,8 @@ export function flagsOfCommand(words: readonly string[]): readonly string[] {
 
 /** Adds the flags that Java takes from its environment, from the lowest precedence to the highest. */
 export function withEnvironment(flags: readonly string[], variables: ReadonlyMap<string, string>): readonly string[] {
-  const of = (name: string): readonly string[] => variables.get(name)?.match(FLAG) ?? []
-  return [...of('JAVA_TOOL_OPTIONS'), ...of('JDK_JAVA_OPTIONS'), ...flags, ...of('_JAVA_OPTIONS')]
+  const flagsFrom = (name: string): readonly string[] => variables.get(name)?.match(FLAG) ?? []
+  return [...flagsFrom('JAVA_TOOL_OPTIONS'), ...flagsFrom('JDK_JAVA_OPTIONS'), ...flags, ...flagsFrom('_JAVA_OPTIONS')]
 }
 
 /** The `-D` flags by name. The last one wins. */

@@ -78,15 +78,15 @@ export function permissionsOf(sections: readonly Section[], server: Credentials 
   }
   const granted = new Set(section('grants')?.detail === String(server?.uid) ? grants!.split('\n') : [])
 
-  const judge = (path: string, rights: number, inode?: Omit<Inode, 'changedMs'>): Permission => {
+  const checkAccess = (path: string, rights: number, inode?: Omit<Inode, 'changedMs'>): Permission => {
     if (server === undefined) return UNKNOWN
     const steps = [
-      ...ancestorsOf(path).map((above) => permits(server, above, inodes.get(above), SEARCH)),
+      ...ancestorsOf(path).map((ancestor) => permits(server, ancestor, inodes.get(ancestor), SEARCH)),
       permits(server, 'it', inode ?? inodes.get(path), rights),
     ]
     const denied = steps.find(({ answer }) => answer === 'no')
-    const isProven = steps.every((step) => step === ALLOWED) || granted.has(`${rights & WRITE ? 'w' : 'r'} ${path}`)
-    return denied ?? (isProven ? ALLOWED : UNKNOWN)
+    const isConfirmed = steps.every((step) => step === ALLOWED) || granted.has(`${rights & WRITE ? 'w' : 'r'} ${path}`)
+    return denied ?? (isConfirmed ? ALLOWED : UNKNOWN)
   }
   const mountOf = (realPath: string): Mount | undefined =>
     server?.mounts
@@ -96,11 +96,11 @@ export function permissionsOf(sections: readonly Section[], server: Credentials 
   return {
     inodes,
     mountOf,
-    read: (path, inode) => judge(path, READ, inode),
+    read: (path, inode) => checkAccess(path, READ, inode),
     write(directory, realPath, alsoList) {
       const mount = mountOf(realPath)
       if (mount?.readOnly) return { answer: 'no', why: `${mount.point || '/'} is mounted read-only for the server` }
-      return judge(directory, WRITE | SEARCH | (alsoList ? READ : 0))
+      return checkAccess(directory, WRITE | SEARCH | (alsoList ? READ : 0))
     },
   }
 }

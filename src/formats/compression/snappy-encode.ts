@@ -17,7 +17,7 @@ export function snappyEncoder(): SnappyEncoder {
   const view = new DataView(output.buffer)
   let used = 0
   let started = false
-  const take = function* (): Generator<Uint8Array> {
+  const flushBlock = function* (): Generator<Uint8Array> {
     if (!started) yield Buffer.concat([SNAPPY_MAGIC, Uint8Array.of(0, 0, 0, 1, 0, 0, 0, 1)])
     started = true
     if (used === 0) return
@@ -33,10 +33,10 @@ export function snappyEncoder(): SnappyEncoder {
         block.set(part, used)
         used += part.length
         at += part.length
-        if (used === block.length) yield* take()
+        if (used === block.length) yield* flushBlock()
       }
     },
-    end: take,
+    end: flushBlock,
   }
 }
 

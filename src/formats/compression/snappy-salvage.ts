@@ -23,7 +23,7 @@ const BLOCK_BYTES = 32 << 10
 /** A larger block length is treated as damage. */
 const MAX_BLOCK = 1 << 20
 /** The lookahead, enough for two blocks. */
-const AHEAD = 2 * (MAX_BLOCK + 4)
+const LOOKAHEAD_BYTES = 2 * (MAX_BLOCK + 4)
 
 export interface SnappySalvage {
   push(piece: Uint8Array): Generator<SalvagedPiece>
@@ -55,16 +55,16 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     }
   }
   const isHeader = (at: number) => SNAPPY_MAGIC.every((byte, i) => pending[at + i] === byte)
-  const isInput = (at: number) => (ended && at === pending.length) || isHeader(at) || blockAt(at) !== undefined
-  const isCompleteHeader = () => isHeader(0) && pending.length >= HEADER_BYTES && isInput(HEADER_BYTES)
+  const isValidBoundary = (at: number) => (ended && at === pending.length) || isHeader(at) || blockAt(at) !== undefined
+  const isCompleteHeader = () => isHeader(0) && pending.length >= HEADER_BYTES && isValidBoundary(HEADER_BYTES)
   /** Finds the next block after the damaged one at the start of `pending`. */
   const nextBlock = (): number => {
     const length = lengthAt(0)
-    if (length !== undefined && isInput(4 + length)) return 4 + length
+    if (length !== undefined && isValidBoundary(4 + length)) return 4 + length
     for (let at = 1; at + 4 < pending.length; at++) {
       if (pending[at] !== 0) continue
       const block = blockAt(at)
-      if (block !== undefined && (block.length === BLOCK_BYTES || isInput(at + 4 + lengthAt(at)!))) return at
+      if (block !== undefined && (block.length === BLOCK_BYTES || isValidBoundary(at + 4 + lengthAt(at)!))) return at
     }
     return pending.length - (ended ? 0 : Math.min(pending.length, 3))
   }
@@ -73,7 +73,7 @@ export function snappySalvage(expectedPrefix: Uint8Array): SnappySalvage {
     offset += count
   }
   function* decodePending(): Generator<SalvagedPiece> {
-    while (pending.length > 0 && (ended || pending.length >= AHEAD)) {
+    while (pending.length > 0 && (ended || pending.length >= LOOKAHEAD_BYTES)) {
       const intact = isCompleteHeader() ? null : blockAt(0)
       if (intact === undefined) {
         lostFrom ??= offset

@@ -48,8 +48,8 @@ export function snappyDecoder(): SnappyDecoder {
           if (pending.length < HEADER_BYTES) break
           if (SNAPPY_MAGIC.some((byte, i) => pending[i] !== byte)) {
             // snappy-java reads this as a negative length, unless the first four bytes are intact.
-            const head = SNAPPY_MAGIC.findIndex((byte, i) => pending[i] !== byte) >= 4
-            throw new FormatError(head ? 'value' : 'length', 'no snappy header', offset)
+            const hasMagicPrefix = SNAPPY_MAGIC.findIndex((byte, i) => pending[i] !== byte) >= 4
+            throw new FormatError(hasMagicPrefix ? 'value' : 'length', 'no snappy header', offset)
           }
           drop(HEADER_BYTES)
           continue

@@ -28,7 +28,7 @@ export interface JuteReader {
 export function juteReader(input: Uint8Array, from = 0, to = input.length): JuteReader {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   let at = from
-  const take = (length: number): number => {
+  const advance = (length: number): number => {
     if (to - at < length) throw new FormatError('short', `expected ${length} bytes, only ${to - at} left`, at)
     const start = at
     at += length
@@ -41,11 +41,11 @@ export function juteReader(input: Uint8Array, from = 0, to = input.length): Jute
     get remaining() {
       return to - at
     },
-    boolean: () => input[take(1)] !== 0,
-    int: () => view.getInt32(take(4)),
-    long: () => view.getBigInt64(take(8)),
+    boolean: () => input[advance(1)] !== 0,
+    int: () => view.getInt32(advance(4)),
+    long: () => view.getBigInt64(advance(8)),
     bytes: (length) => {
-      const start = take(length)
+      const start = advance(length)
       return input.subarray(start, start + length)
     },
     buffer() {

@@ -68,14 +68,14 @@ export function createWasmKernel(): Kernel | undefined {
 
 function lineWriter(kernel: Exports, bytes: () => Uint8Array): LineWriter {
   let at = OUTPUT_AT
-  let named = false
+  let hasErrorNames = false
   const put = (text: string, to: number): number => {
     const utf8 = Buffer.from(text)
     bytes().set(utf8, to)
     return utf8.length
   }
-  const nameErrors = () => {
-    named = true
+  const writeErrorNames = () => {
+    hasErrorNames = true
     for (let code = 0; code < ERROR_CODES; code++) {
       const slot = kernel.errorNamesAt() + code * ERROR_NAME_BYTES
       bytes()[slot] = put(JSON.stringify(errorName(-code)), slot + 1)
@@ -83,7 +83,7 @@ function lineWriter(kernel: Exports, bytes: () => Uint8Array): LineWriter {
   }
   return {
     write(format, row, count, base, data) {
-      if (!named) nameErrors()
+      if (!hasErrorNames) writeErrorNames()
       const to = OUTPUT_AT + OUTPUT_BYTES
       const next = kernel.writeLines(LINE_FORMAT[format], TABLE_AT, row, count, base, data, at, to)
       at = kernel.linesAt()

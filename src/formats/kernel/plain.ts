@@ -83,8 +83,8 @@ export function plainKernel(): Kernel {
 
 /** See Kernel.firstIrregularStep. */
 function firstIrregularStep(view: DataView, table: Uint32Array, row: number, count: number): number {
-  const counter = (of: number) => view.getUint32(table[2 * of]! + 28)
-  const epoch = (of: number) => view.getUint32(table[2 * of]! + 24)
+  const counter = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 28)
+  const epoch = (rowIndex: number) => view.getUint32(table[2 * rowIndex]! + 24)
   let current = row
   while (current < count && counter(current) === counter(current - 1) + 1 && epoch(current) === epoch(current - 1))
     current++

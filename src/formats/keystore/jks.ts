@@ -36,7 +36,7 @@ export function readJks(bytes: Uint8Array, password: string): JksStore | undefin
   try {
     const reader = new Reader(bytes)
     const version = reader.u4(4)
-    const entries = Array.from({ length: limited(reader.u4()) }, () => readEntry(reader, version))
+    const entries = Array.from({ length: checkedCount(reader.u4()) }, () => readEntry(reader, version))
     if (reader.at !== bytes.length - HASH_BYTES) return undefined
     const hash = createHash('sha1').update(Buffer.from(password, 'utf16le').swap16()).update('Mighty Aphrodite')
     const digest = hash.update(bytes.subarray(0, reader.at)).digest()
@@ -54,7 +54,7 @@ function readEntry(reader: Reader, version: number): JksEntry {
   if (tag === 2) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
   if (tag !== 1) throw new RangeError(`unexpected tag ${tag}`)
   const key = reader.take(reader.u4())
-  const certificates = Array.from({ length: limited(reader.u4()) }, () => readCertificate(reader, version))
+  const certificates = Array.from({ length: checkedCount(reader.u4()) }, () => readCertificate(reader, version))
   return { alias, kind: 'key', certificates, key }
 }
 
@@ -63,7 +63,7 @@ function readCertificate(reader: Reader, version: number): Uint8Array {
   return reader.take(reader.u4())
 }
 
-function limited(count: number): number {
+function checkedCount(count: number): number {
   if (count > MAX_ENTRIES) throw new RangeError(`too many entries: ${count}`)
   return count
 }

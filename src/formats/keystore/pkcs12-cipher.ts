@@ -4,7 +4,7 @@
  */
 import { createDecipheriv, hash as hashOf, pbkdf2Sync } from 'node:crypto'
 import { contentOf, type Der, integerOf, OCTETS, oidOf, partsOf } from './der.ts'
-import { rc2Decrypted } from './rc2.ts'
+import { rc2Decrypt } from './rc2.ts'
 
 /** Iteration counts are untrusted. This is the limit of Java's PKCS12KeyStore, and takes several seconds. */
 const MAX_ITERATIONS = 5_000_000
@@ -13,17 +13,17 @@ const MAX_ITERATIONS = 5_000_000
 export class UnknownCipher extends Error {}
 
 /** Throws UnknownCipher, RangeError, or the cipher's own error if the password is wrong. */
-export function decrypted(algorithm: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
+export function decrypt(algorithm: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
   const [id, parameters] = partsOf(algorithm)
   const name = oidOf(id)
-  if (name === '1.2.840.113549.1.5.13') return byPbes2(parameters, bytes, password)
-  const old = LEGACY_CIPHERS[name]
-  if (old === undefined) throw new UnknownCipher(`cipher ${name}`)
+  if (name === '1.2.840.113549.1.5.13') return decryptPbes2(parameters, bytes, password)
+  const legacyCipher = LEGACY_CIPHERS[name]
+  if (legacyCipher === undefined) throw new UnknownCipher(`cipher ${name}`)
   const [salt, count] = partsOf(parameters)
   const derive = (use: number, length: number) =>
     pkcs12Key('sha1', password, contentOf(salt, OCTETS), iterations(count), use, length)
-  const [key, iv] = [derive(1, old.keyBytes), derive(2, 8)]
-  return old.rc2 ? rc2Decrypted(bytes, key, iv) : byCipher('des-ede3-cbc', key, iv, bytes)
+  const [key, iv] = [derive(1, legacyCipher.keyBytes), derive(2, 8)]
+  return legacyCipher.rc2 ? rc2Decrypt(bytes, key, iv) : decryptWith('des-ede3-cbc', key, iv, bytes)
 }
 
 const LEGACY_CIPHERS: Readonly<Record<string, { readonly keyBytes: number; readonly rc2: boolean }>> = {
@@ -46,22 +46,22 @@ const PSEUDO_RANDOM: Readonly<Record<string, string>> = {
   '1.2.840.113549.2.11': 'sha512',
 }
 
-function byPbes2(parameters: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
+function decryptPbes2(parameters: Der | undefined, bytes: Uint8Array, password: string): Uint8Array {
   const [derivation, encryption] = partsOf(parameters)
   const [kdf, settings] = partsOf(derivation)
   if (oidOf(kdf) !== '1.2.840.113549.1.5.12') throw new UnknownCipher(`key derivation ${oidOf(kdf)}`)
   const [salt, count, ...rest] = partsOf(settings)
-  const random = rest.find(({ tag }) => tag === 0x30)
-  const hash = random === undefined ? 'sha1' : PSEUDO_RANDOM[oidOf(partsOf(random)[0])]
+  const prf = rest.find(({ tag }) => tag === 0x30)
+  const hash = prf === undefined ? 'sha1' : PSEUDO_RANDOM[oidOf(partsOf(prf)[0])]
   const [id, iv] = partsOf(encryption)
   const cipher = CIPHERS[oidOf(id)]
   if (hash === undefined || cipher === undefined) throw new UnknownCipher(`cipher ${oidOf(id)}`)
   const [name, keyBytes] = cipher
   const key = pbkdf2Sync(password, contentOf(salt, OCTETS), iterations(count), keyBytes, hash)
-  return byCipher(name, key, contentOf(iv, OCTETS), bytes)
+  return decryptWith(name, key, contentOf(iv, OCTETS), bytes)
 }
 
-function byCipher(name: string, key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array {
+function decryptWith(name: string, key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array {
   const cipher = createDecipheriv(name, key, iv)
   return Buffer.concat([cipher.update(bytes), cipher.final()])
 }
@@ -85,7 +85,7 @@ export function pkcs12Key(
 ): Buffer {
   const block = BLOCK_BYTES[hash]!
   const secret = Buffer.from(`${password}\0`, 'utf16le').swap16()
-  const input = Buffer.concat([filled(salt, block), filled(secret, block)])
+  const input = Buffer.concat([repeatToBlockSize(salt, block), repeatToBlockSize(secret, block)])
   const purpose = Buffer.alloc(block, use)
   const out: Buffer[] = []
   for (let produced = 0; produced < length; ) {
@@ -93,14 +93,14 @@ export function pkcs12Key(
     for (let i = 1; i < count; i++) digest = hashOf(hash, digest, 'buffer')
     out.push(digest)
     produced += digest.length
-    const addend = filled(digest, block).subarray(0, block)
+    const addend = repeatToBlockSize(digest, block).subarray(0, block)
     for (let at = 0; at < input.length; at += block) addTo(input.subarray(at, at + block), addend)
   }
   return Buffer.concat(out).subarray(0, length)
 }
 
 /** Repeats the bytes up to a multiple of the block size. */
-function filled(bytes: Uint8Array, block: number): Buffer {
+function repeatToBlockSize(bytes: Uint8Array, block: number): Buffer {
   return bytes.length === 0
     ? Buffer.alloc(0)
     : Buffer.alloc(Math.ceil(bytes.length / block) * block, Buffer.from(bytes))

@@ -10,7 +10,7 @@
  */
 import { createHmac } from 'node:crypto'
 import { contentOf, type Der, FIRST, OCTETS, octetsOf, oidOf, partsOf, readAll, SEQUENCE } from './der.ts'
-import { decrypted, iterations, pkcs12Key, UnknownCipher } from './pkcs12-cipher.ts'
+import { decrypt, iterations, pkcs12Key, UnknownCipher } from './pkcs12-cipher.ts'
 import type { StoredKey } from './private-key.ts'
 
 export interface Pkcs12Certificate {
@@ -41,18 +41,18 @@ const X509 = '1.2.840.113549.1.9.22.1'
 const LOCAL_KEY_ID = '1.2.840.113549.1.9.21'
 const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1'
 
-const NO_PASSWORD = { state: 'password', why: 'the password is incorrect' } as const
+const WRONG_PASSWORD = { state: 'password', why: 'the password is incorrect' } as const
 
 export function readPkcs12(bytes: Uint8Array, password: string): Pkcs12 {
   try {
     const [, authSafe, mac] = partsOf(readAll(bytes)[0])
     const content = dataOf(authSafe)
-    if (mac !== undefined && !hasValidMac(mac, content, password)) return NO_PASSWORD
+    if (mac !== undefined && !hasValidMac(mac, content, password)) return WRONG_PASSWORD
     const bags = partsOf(readAll(content)[0]).flatMap((info) => bagsOf(info, password))
     const privateKeys = bags.flatMap(privateKeyOf)
     return { state: 'opened', keys: bags.flatMap(keyOf), privateKeys, certificates: bags.flatMap(certificateOf) }
   } catch (error) {
-    if (error instanceof WrongPassword) return NO_PASSWORD
+    if (error instanceof WrongPassword) return WRONG_PASSWORD
     if (error instanceof UnknownCipher)
       return { state: 'unknown', why: `the store is encrypted with unsupported ${error.message}` }
     if (error instanceof RangeError) return { state: 'damaged', why: `the store is malformed (${error.message})` }
@@ -82,10 +82,10 @@ function hasValidMac(mac: Der, content: Uint8Array, password: string): boolean {
   const [algorithm, digest] = partsOf(info)
   const hash = DIGESTS[oidOf(partsOf(algorithm)[0])]
   if (hash === undefined) return true
-  const times = count === undefined ? 1 : iterations(count)
-  const wanted = contentOf(digest, OCTETS)
-  const key = pkcs12Key(hash, password, contentOf(salt, OCTETS), times, 3, wanted.length)
-  return createHmac(hash, key).update(content).digest().equals(wanted)
+  const iterationCount = count === undefined ? 1 : iterations(count)
+  const expected = contentOf(digest, OCTETS)
+  const key = pkcs12Key(hash, password, contentOf(salt, OCTETS), iterationCount, 3, expected.length)
+  return createHmac(hash, key).update(content).digest().equals(expected)
 }
 
 function bagsOf(info: Der, password: string): readonly Der[] {
@@ -95,14 +95,14 @@ function bagsOf(info: Der, password: string): readonly Der[] {
   const [, encrypted] = partsOf(partsOf(value, FIRST)[0])
   const [, algorithm, content] = partsOf(encrypted)
   const ciphertext = octetsOf(content, IMPLICIT_FIRST)
-  let clear: Uint8Array
+  let plaintext: Uint8Array
   try {
-    clear = decrypted(algorithm, ciphertext, password)
+    plaintext = decrypt(algorithm, ciphertext, password)
   } catch (error) {
     if (error instanceof UnknownCipher) throw error
     throw new WrongPassword()
   }
-  return partsOf(readAll(clear)[0])
+  return partsOf(readAll(plaintext)[0])
 }
 
 function keyOf(bag: Der): readonly (string | null)[] {

@@ -7,7 +7,7 @@
  */
 import { createHash, createPrivateKey, type KeyObject } from 'node:crypto'
 import { contentOf, OCTETS, oidOf, partsOf, readAll } from './der.ts'
-import { decrypted, UnknownCipher } from './pkcs12-cipher.ts'
+import { decrypt, UnknownCipher } from './pkcs12-cipher.ts'
 
 export interface StoredKey {
   readonly encrypted: boolean
@@ -36,7 +36,7 @@ function decryptPkcs8(encoded: Uint8Array, password: string): Uint8Array {
   const bytes = contentOf(octets, OCTETS)
   return oidOf(partsOf(algorithm)[0]) === JKS_PROTECTOR
     ? unprotect(bytes, password)
-    : decrypted(algorithm, bytes, password)
+    : decrypt(algorithm, bytes, password)
 }
 
 function unprotect(bytes: Uint8Array, password: string): Uint8Array {

@@ -13,9 +13,9 @@ const BLOCK = 8
 const SHIFTS = [1, 2, 3, 5] as const
 
 /** Removes the padding. Throws RangeError for invalid padding, which indicates a wrong key. */
-export function rc2Decrypted(bytes: Uint8Array, key: Uint8Array, iv: Uint8Array): Buffer {
+export function rc2Decrypt(bytes: Uint8Array, key: Uint8Array, iv: Uint8Array): Buffer {
   if (bytes.length === 0 || bytes.length % BLOCK !== 0) throw new RangeError('invalid ciphertext length')
-  const words = expanded(key)
+  const words = expandKey(key)
   const out = Buffer.alloc(bytes.length)
   for (let at = 0; at < bytes.length; at += BLOCK) {
     decryptBlock(bytes, at, words, out)
@@ -28,7 +28,7 @@ export function rc2Decrypted(bytes: Uint8Array, key: Uint8Array, iv: Uint8Array)
 }
 
 /** Expands the key to 64 words. The effective key length equals the actual length. */
-function expanded(key: Uint8Array): Uint16Array {
+function expandKey(key: Uint8Array): Uint16Array {
   const bytes = new Uint8Array(128)
   bytes.set(key)
   for (let i = key.length; i < 128; i++) bytes[i] = PI[(bytes[i - 1]! + bytes[i - key.length]!) & 0xff]!

@@ -80,8 +80,8 @@ function version2(body: Uint8Array): LedgerMetadata | null {
     ensembleMember: stringField(one, 'ensembleMember'),
     firstEntryId: stringField(one, 'firstEntryId')[0] ?? '',
   }))
-  const firsts = segment.map(({ firstEntryId }) => firstEntryId)
-  const integers = [quorumSize, ensembleSize, length, ackQuorumSize, lastEntryId ?? '0', ctime ?? '0', ...firsts]
+  const firstEntryIds = segment.map(({ firstEntryId }) => firstEntryId)
+  const integers = [quorumSize, ensembleSize, length, ackQuorumSize, lastEntryId ?? '0', ctime ?? '0', ...firstEntryIds]
   if (!integers.every((text) => INTEGER.test(text))) return null
   return {
     quorumSize: Number(quorumSize),
@@ -131,11 +131,11 @@ export function topicOfLedger({ customMetadata = [] }: LedgerMetadata): string |
 /** Parses `TENANT/NAMESPACE/persistent/ENCODED_NAME`. Before Pulsar 2.0, a cluster name follows the tenant. */
 export function topicName(managedLedger: string): string {
   const [, namespace, name] = /^((?:[^/]+\/){2,3})persistent\/([^/]+)$/.exec(managedLedger) ?? []
-  return name === undefined ? managedLedger : `persistent://${namespace}${urlDecoded(name)}`
+  return name === undefined ? managedLedger : `persistent://${namespace}${urlDecode(name)}`
 }
 
 /** Decodes like Java's URLDecoder. Returns a malformed name unchanged. */
-export function urlDecoded(name: string): string {
+export function urlDecode(name: string): string {
   try {
     return decodeURIComponent(name.replaceAll('+', ' '))
   } catch {

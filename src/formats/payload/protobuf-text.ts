@@ -20,7 +20,7 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
     const [, name, opening, quoted, bare, closing] = token
     const message = open.at(-1)!
     if (name !== undefined) {
-      const value = opening === undefined ? (bare ?? unescaped(quoted!)) : new Map()
+      const value = opening === undefined ? (bare ?? unescapeString(quoted!)) : new Map()
       if (message.get(name)?.push(value) === undefined) message.set(name, [value])
       if (typeof value !== 'string') open.push(value)
     } else if (closing === undefined) return open.length === 1 ? message : null
@@ -29,7 +29,7 @@ export function parseTextMessage(bytes: Uint8Array): TextMessage | null {
   return null
 }
 
-function unescaped(text: string): string {
+function unescapeString(text: string): string {
   return text.replace(/\\(?:([0-7]{1,3})|x([0-9a-f]{1,2})|(.))/gi, (_, octal?: string, hex?: string, char?: string) =>
     char === undefined
       ? String.fromCharCode(octal === undefined ? Number.parseInt(hex!, 16) : Number.parseInt(octal, 8))

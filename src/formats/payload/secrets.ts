@@ -41,11 +41,11 @@ const STORM_EMPTY = Buffer.from('0d00010b0b00000000', 'hex')
 const storm: Classifier = (_text, path, data) => {
   const start = Buffer.from(data.subarray(0, 4)).toString('latin1')
   if (!/\/storm\/(credentials|secretkeys)\//.test(path) && !STORM_VALUE.test(start)) return false
-  return !STORM_EMPTY.equals(gunzipped(data).subarray(0, STORM_EMPTY.length))
+  return !STORM_EMPTY.equals(tryGunzip(data).subarray(0, STORM_EMPTY.length))
 }
 
 /** Returns the data unchanged if it is not gzip, or if it decompresses to more than an empty value could. */
-function gunzipped(data: Uint8Array): Uint8Array {
+function tryGunzip(data: Uint8Array): Uint8Array {
   try {
     return data[0] === 0x1f ? process.getBuiltinModule('node:zlib').gunzipSync(data, { maxOutputLength: 1024 }) : data
   } catch {
@@ -163,20 +163,20 @@ export function secretIn(path: Uint8Array | null, data: Uint8Array | null | unde
   if (path === null || !data?.length || !isSecretPath(path, 0, path.length)) return undefined
   if (hasLedgerMagic(data)) {
     const ledger = decodeLedger(data)
-    return described(LEDGER_SECRET, ledger === null ? 'unparsable' : Boolean(ledger.password?.length))
+    return describeSecret(LEDGER_SECRET, ledger === null ? 'unparsable' : Boolean(ledger.password?.length))
   }
   const [name, text] = [Buffer.from(path).toString(), Buffer.from(data).toString()]
   if (/^\s*(\{\s*\}\s*)?$/.test(text)) return undefined
-  if (LEDGER_PATH.test(name)) return described(LEDGER_SECRET, 'unparsable')
-  if (isDdlEntry(path, 0, path.length)) return described(DDL_SECRET, ddlVerdict(text, name))
+  if (LEDGER_PATH.test(name)) return describeSecret(LEDGER_SECRET, 'unparsable')
+  if (isDdlEntry(path, 0, path.length)) return describeSecret(DDL_SECRET, ddlVerdict(text, name))
   for (const { part, holds, judge: classify } of LOCATIONS) {
     const verdict = name.includes(part) && classify(text, name, data)
-    if (verdict !== false) return described(holds, verdict)
+    if (verdict !== false) return describeSecret(holds, verdict)
   }
-  return name.endsWith('.sql') ? described(DDL_SECRET, definitionVerdict(text)) : undefined
+  return name.endsWith('.sql') ? describeSecret(DDL_SECRET, definitionVerdict(text)) : undefined
 }
 
-function described(holds: string, verdict: Verdict): string | undefined {
+function describeSecret(holds: string, verdict: Verdict): string | undefined {
   if (verdict === 'unparsable') return `an unparsable value that may hold ${holds}`
   return verdict ? holds : undefined
 }

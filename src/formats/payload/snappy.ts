@@ -13,7 +13,7 @@ import type { CompressedPayload } from './types.ts'
 
 const FRAMED_MAGIC = Buffer.from('\xff\x06\0\0sNaPpY', 'latin1')
 const CHECKSUM_BYTES = 4
-const PIECE = 1 << 20
+const CHUNK_BYTES = 1 << 20
 /** Shorter results are too likely to be false matches. */
 const MIN_BLOCK_BYTES = 4
 
@@ -40,7 +40,7 @@ export function readSnappyStream(bytes: Uint8Array, inner: ReadInner): Compresse
 
 function* streamBlocks(bytes: Uint8Array): Generator<Uint8Array> {
   const decoder = snappyDecoder()
-  for (let at = 0; at < bytes.length; at += PIECE) yield* decoder.push(bytes.subarray(at, at + PIECE))
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield* decoder.push(bytes.subarray(at, at + CHUNK_BYTES))
   decoder.end()
 }
 

@@ -48,10 +48,10 @@ export function readZookeeperConfig(path: string, bytes: Uint8Array): Decoded | 
 function configMember(id: number, value: string): ConfigMember | null {
   const [servers, client, ...more] = value.split(';')
   const addresses = servers!.split('|').map((address) => ADDRESS.exec(address.trim()))
-  const at = client === undefined ? undefined : CLIENT.exec(client.trim())
-  if (more.length > 0 || at === null || !addresses.every((address) => address !== null)) return null
+  const clientMatch = client === undefined ? undefined : CLIENT.exec(client.trim())
+  if (more.length > 0 || clientMatch === null || !addresses.every((address) => address !== null)) return null
   const all = addresses.map(([, host, quorumPort, electionPort]) => ({
-    host: bare(host!),
+    host: stripBrackets(host!),
     quorumPort: Number(quorumPort),
     electionPort: Number(electionPort),
   }))
@@ -60,13 +60,13 @@ function configMember(id: number, value: string): ConfigMember | null {
     id,
     ...all[0]!,
     role: role === 'observer' ? 'observer' : 'participant',
-    clientAddress: at === undefined ? null : bare(at[1] || '0.0.0.0'),
-    clientPort: at === undefined ? null : Number(at[2]),
+    clientAddress: clientMatch === undefined ? null : stripBrackets(clientMatch[1] || '0.0.0.0'),
+    clientPort: clientMatch === undefined ? null : Number(clientMatch[2]),
     ...(all.length > 1 ? { addresses: all } : {}),
   }
 }
 
-function bare(host: string): string {
+function stripBrackets(host: string): string {
   return host.startsWith('[') ? host.slice(1, -1) : host
 }
 

@@ -165,16 +165,16 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
     })
   }
   const { digest } = trailer
-  const known = digest === null || digest.zxid <= 0n ? trailer.lastZxid : digest.zxid
+  const snapshotZxid = digest === null || digest.zxid <= 0n ? trailer.lastZxid : digest.zxid
   // A new leader starts at counter 0 of its epoch, which is not the zxid of a transaction.
-  if (nameZxid !== null && known !== null && known < nameZxid && counterOf(nameZxid) !== 0n) {
+  if (nameZxid !== null && snapshotZxid !== null && snapshotZxid < nameZxid && counterOf(nameZxid) !== 0n) {
     findings.push({
       code: 'snapshot.name-mismatch',
       severity: 'warning',
-      message: `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(known)}: servers trust the name and skip the transactions in between`,
+      message: `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`,
       file,
-      zxid: known,
-      remedy: `Stop the server and rename the file to snapshot.${known.toString(16)}, unless that file exists.`,
+      zxid: snapshotZxid,
+      remedy: `Stop the server and rename the file to snapshot.${snapshotZxid.toString(16)}, unless that file exists.`,
     })
   }
   return findings

@@ -26,8 +26,8 @@ export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: Nod
   return (batch, row) => {
     const { view, table } = batch
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
-    const owned = (wantedOwner ?? kinds) !== undefined
-    const stored = owned ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
+    const needsOwner = (wantedOwner ?? kinds) !== undefined
+    const stored = needsOwner ? view.getBigInt64(aclAt + STAT.ephemeralOwner) : 0n
     if (wantedOwner !== undefined && stored !== wantedOwner) return false
     if (kinds !== undefined && !kinds.has(nodeKind(stored))) return false
     if (wantedAcl !== undefined && !wantedAcl(batch.acls, view.getBigInt64(aclAt))) return false
@@ -39,10 +39,10 @@ export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: Nod
 
 /** Caches the result by reference, because many znodes share few ACLs. */
 function byReference(acl: (list: AclList | undefined) => boolean): (acls: AclTable, ref: bigint) => boolean {
-  const known = new Map<bigint, boolean>()
+  const cache = new Map<bigint, boolean>()
   return (acls, ref) => {
-    let passes = known.get(ref)
-    if (passes === undefined) known.set(ref, (passes = acl(acls.list(ref))))
+    let passes = cache.get(ref)
+    if (passes === undefined) cache.set(ref, (passes = acl(acls.list(ref))))
     return passes
   }
 }

@@ -139,8 +139,9 @@ export class SnapshotInput {
           0,
         )
         // The buffer is reused, so the strings are copied.
-        const kept = list === null ? null : list.map((acl) => ({ ...acl, scheme: copy(acl.scheme), id: copy(acl.id) }))
-        this.acl = { ref, list: kept, longest }
+        const copied =
+          list === null ? null : list.map((acl) => ({ ...acl, scheme: copy(acl.scheme), id: copy(acl.id) }))
+        this.acl = { ref, list: copied, longest }
         this.at = reader.at
         return undefined
       } catch (error) {

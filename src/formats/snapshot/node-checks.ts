@@ -42,11 +42,11 @@ const ROOT_QUOTA = '/zookeeper/quota/zookeeper_limits'
 export class NodeChecks {
   private sessions: SessionTable = sessionTable(new Uint8Array())
   private readonly siblings = new Siblings()
-  private readonly noAcl = found()
-  private readonly noSession = found()
-  private readonly duplicates = found()
-  private readonly noSlash = found()
-  private readonly tooLong = found()
+  private readonly noAcl = emptyOccurrences()
+  private readonly noSession = emptyOccurrences()
+  private readonly duplicates = emptyOccurrences()
+  private readonly noSlash = emptyOccurrences()
+  private readonly tooLong = emptyOccurrences()
   private readonly strayNodes: MisplacedNode[] = []
   private quotaOfRoot: NodeLocation | undefined
   private quotaHasChildren = false
@@ -64,7 +64,8 @@ export class NodeChecks {
       if (this.noAcl.count === 0) row = nextFlagged(table, row, count, this.noSession.count === 0 ? UNUSUAL : ANY_FLAG)
       if (row < count) this.check(batch, row)
     }
-    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++) note(this.duplicates, batch, row)
+    for (let row = 0; (row = this.siblings.addRows(table, row, count)) < count; row++)
+      recordOccurrence(this.duplicates, batch, row)
     this.lastPath = pathText(batch, count - 1)
   }
 
@@ -74,12 +75,12 @@ export class NodeChecks {
     const aclAt = table[row * ROW_WORDS + ROW.aclAt]!
     if (flags & NODE_FLAG.firstUse || this.noAcl.count > 0) {
       const ref = view.getBigInt64(aclAt)
-      if (batch.acls.list(ref) === undefined) note(this.noAcl, batch, row, ref)
+      if (batch.acls.list(ref) === undefined) recordOccurrence(this.noAcl, batch, row, ref)
     }
     if (flags & NODE_FLAG.owned) this.checkOwner(batch, row, aclAt + STAT.ephemeralOwner)
     if (flags & NODE_FLAG.system) this.checkQuota(batch, row)
-    if (flags & NODE_FLAG.noSlash) note(this.noSlash, batch, row)
-    if (flags & NODE_FLAG.overLimit) note(this.tooLong, batch, row)
+    if (flags & NODE_FLAG.noSlash) recordOccurrence(this.noSlash, batch, row)
+    if (flags & NODE_FLAG.overLimit) recordOccurrence(this.tooLong, batch, row)
     if (flags & NODE_FLAG.parentNotOpen && this.strayNodes.length < MAX_STRAYS) {
       const path = textOf(pathAt(batch, row))
       this.strayNodes.push({ ...locationOf(batch, row), parent: path.slice(0, path.lastIndexOf('/')) })
@@ -90,7 +91,7 @@ export class NodeChecks {
     const { view } = batch
     if (this.sessions.has(view.getInt32(at), view.getInt32(at + 4))) return
     const owner = view.getBigInt64(at)
-    if (nodeKind(owner) === 'ephemeral') note(this.noSession, batch, row, owner)
+    if (nodeKind(owner) === 'ephemeral') recordOccurrence(this.noSession, batch, row, owner)
   }
 
   /** A childless limits znode here sets a quota on the root, whose empty path PathTrie.addPath rejects. */
@@ -117,7 +118,7 @@ export class NodeChecks {
 
   /** `orphans` are the misplaced znodes without an earlier parent. `fuzzy`: the tree changed during the snapshot. */
   findings(file: string, orphans: readonly MisplacedNode[], fuzzy: boolean): Finding[] {
-    const of = (
+    const toFindings = (
       occurrences: Occurrences,
       code: string,
       severity: Finding['severity'],
@@ -132,28 +133,28 @@ export class NodeChecks {
     const nodes = (count: number, one: string, many: string) =>
       count === 1 ? `a znode ${one}` : `${count} znodes ${many}`
     return [
-      ...of(
+      ...toFindings(
         orphaned,
         'snapshot.orphan',
         'error',
         `${nodes(orphans.length, 'has', 'have')} no parent earlier in the file: servers do not load the snapshot`,
         'Use an older snapshot and the logs that follow it, or resync the member.',
       ),
-      ...of(
+      ...toFindings(
         this.noSlash,
         'snapshot.root-replaced',
         'error',
         `${nodes(this.noSlash.count, 'has', 'have')} a path without a slash: a server treats such a znode as the root`,
         'Use an older snapshot and the logs that follow it, or resync the member.',
       ),
-      ...of(
+      ...toFindings(
         this.duplicates,
         'snapshot.duplicate',
         'error',
         `${nodes(this.duplicates.count, 'appears', 'appear')} twice: a server silently keeps the last copy`,
         'Use another snapshot, and find out what created this one: servers do not write duplicates.',
       ),
-      ...of(
+      ...toFindings(
         this.noAcl,
         'snapshot.acl-undefined',
         fuzzy ? 'warning' : 'error',
@@ -162,14 +163,14 @@ export class NodeChecks {
           ? 'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it, or resync the member.'
           : 'Use an older snapshot and the logs that follow it, or resync the member.',
       ),
-      ...of(
+      ...toFindings(
         this.noSession,
         'snapshot.ephemeral-without-session',
         'warning',
         `${nodes(this.noSession.count, 'is owned', 'are owned')} by sessions that the snapshot does not list: a standalone server or a leader deletes them when it starts`,
         'None needed if the sessions have ended or appear in the logs that follow.',
       ),
-      ...of(
+      ...toFindings(
         this.tooLong,
         'snapshot.over-limit',
         'warning',
@@ -199,11 +200,11 @@ function rootQuota(file: string, where: NodeLocation): Finding {
   }
 }
 
-function found(): Occurrences {
+function emptyOccurrences(): Occurrences {
   return { count: 0, first: undefined, named: new Set() }
 }
 
-function note(occurrences: Occurrences, batch: NodeBatch, row: number, name?: bigint): void {
+function recordOccurrence(occurrences: Occurrences, batch: NodeBatch, row: number, name?: bigint): void {
   occurrences.count++
   occurrences.first ??= locationOf(batch, row)
   if (name !== undefined && occurrences.named.size < MAX_NAMED) occurrences.named.add(name)

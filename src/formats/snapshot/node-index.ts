@@ -107,9 +107,9 @@ export class NodeIndex {
 
   /** The entry in an occupied slot if it has this hash, or -1. */
   private entryIn(slot: number, hash1: number, hash2: number): number {
-    const held = this.slots[slot]!
-    const entry = (held & this.mask) - 1
-    return ((held ^ hash2) & ~this.mask) === 0 && this.has(entry, hash1, hash2) ? entry : -1
+    const slotValue = this.slots[slot]!
+    const entry = (slotValue & this.mask) - 1
+    return ((slotValue ^ hash2) & ~this.mask) === 0 && this.has(entry, hash1, hash2) ? entry : -1
   }
 
   private has(entry: number, hash1: number, hash2: number): boolean {

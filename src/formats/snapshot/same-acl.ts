@@ -2,7 +2,7 @@ import { permsText } from '../txnlog/perms.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 
-const SMALL = 2 ** 26
+const INDEX_LIMIT = 2 ** 26
 
 /**
  * Returns a test of whether ACLs of two snapshots are equal, ignoring the order of entries. Each reference is passed as
@@ -12,16 +12,16 @@ export function sameAcls(
   before: AclTable,
   after: AclTable,
 ): (b1: number, b2: number, a1: number, a2: number) => boolean {
-  const known = new Map<number, boolean>()
+  const cache = new Map<number, boolean>()
   // Adjacent znodes usually have the same ACL.
   let last = { key: Number.NaN, same: false }
   return (b1, b2, a1, a2) => {
-    const key = compactIndex(b1, b2) * SMALL + compactIndex(a1, a2)
+    const key = compactIndex(b1, b2) * INDEX_LIMIT + compactIndex(a1, a2)
     if (key === last.key) return last.same
-    let same = known.get(key)
+    let same = cache.get(key)
     if (same === undefined) {
       same = listKey(before.list(refOf(b1, b2))) === listKey(after.list(refOf(a1, a2)))
-      if (!Number.isNaN(key)) known.set(key, same)
+      if (!Number.isNaN(key)) cache.set(key, same)
     }
     last = { key, same }
     return same
@@ -31,7 +31,7 @@ export function sameAcls(
 /** Maps a reference in the range that servers generate to a small number, and any other to NaN. */
 function compactIndex(high: number, low: number): number {
   if (high === 0xffffffff && low === 0xffffffff) return 0
-  return high === 0 && low < SMALL - 1 ? low + 1 : Number.NaN
+  return high === 0 && low < INDEX_LIMIT - 1 ? low + 1 : Number.NaN
 }
 
 function refOf(high: number, low: number): bigint {

@@ -127,23 +127,23 @@ function trailerFailure(
   const end = more ? 'broken' : inputEnd
   const truncationReason = end === 'fatal' ? FATAL : 'the file is truncated'
   /** Consumes `count` bytes and returns their start, or how the input ends if fewer remain. */
-  const take = (count: number): number | InputEnd => {
+  const consume = (count: number): number | InputEnd => {
     if (bytes.length - at < count) return end
     at += count
     return at - count
   }
   const text = (): string | null | InputEnd | 'length' => {
-    const lengthAt = take(4)
+    const lengthAt = consume(4)
     if (typeof lengthAt === 'string') return lengthAt
     const length = view.getInt32(lengthAt)
     if (length === -1) return null
     if (length < 0 || length > limit) return 'length'
-    const from = take(length)
+    const from = consume(length)
     return typeof from === 'string' ? from : ` ${Buffer.from(bytes.subarray(from, from + length)).toString('latin1')}`
   }
   const readChecksum = (): string | undefined => {
     const checksum = BigInt(adler32(bytes, adler, 0, at))
-    const valueAt = take(8)
+    const valueAt = consume(8)
     if (typeof valueAt === 'string') return truncationReason
     const path = reads.checksumTerminator ? text() : null
     if (path === 'length') return LENGTH
@@ -153,10 +153,10 @@ function trailerFailure(
   /** Returns whether there is a digest, or the reason for a failure. */
   const digest = (): boolean | string => {
     const absent = end === 'eof' ? false : end === 'fatal' ? FATAL : BROKEN
-    if (typeof take(8) === 'string') return absent
-    const versionAt = take(4)
+    if (typeof consume(8) === 'string') return absent
+    const versionAt = consume(4)
     if (typeof versionAt === 'string') return absent
-    if (view.getInt32(versionAt) >= 2) return typeof take(8) === 'string' ? absent : true
+    if (view.getInt32(versionAt) >= 2) return typeof consume(8) === 'string' ? absent : true
     const value = text()
     if (value === 'length') return LENGTH
     if (isEnd(value)) return absent
@@ -173,7 +173,7 @@ function trailerFailure(
     if (second !== undefined) return second
   }
   if (!reads.lastZxid) return undefined
-  if (typeof take(8) === 'string') return end === 'eof' ? undefined : end === 'fatal' ? FATAL : BROKEN
+  if (typeof consume(8) === 'string') return end === 'eof' ? undefined : end === 'fatal' ? FATAL : BROKEN
   return readChecksum()
 }
 

@@ -5,14 +5,14 @@
  */
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
-const FIRST_ENTRIES = 1 << 16
+const INITIAL_ENTRIES = 1 << 16
 
 export class Siblings {
   /** Three words per entry: two of the hash, and the index of the previous entry in its bucket. Index 0 is unused. */
-  private stack = new Int32Array(3 * FIRST_ENTRIES)
+  private stack = new Int32Array(3 * INITIAL_ENTRIES)
   private top = 3
   /** The index of the latest entry of each bucket. */
-  private buckets = new Int32Array(FIRST_ENTRIES)
+  private buckets = new Int32Array(INITIAL_ENTRIES)
   /** The index of the first entry at each open depth. */
   private readonly scopes: number[] = []
   private depth = -1
@@ -43,15 +43,15 @@ export class Siblings {
     const mask = buckets.length - 1
     let { top, depth } = this
     for (; row < count; row++) {
-      const now = table[row * words + flags]! >>> 8
-      while (depth < now) scopes[++depth] = top
-      if (depth > now) {
-        for (const left = scopes[now + 1]!; top > left; top -= 3) buckets[stack[top - 3]! & mask] = stack[top - 1]!
-        depth = now
+      const rowDepth = table[row * words + flags]! >>> 8
+      while (depth < rowDepth) scopes[++depth] = top
+      if (depth > rowDepth) {
+        for (const left = scopes[rowDepth + 1]!; top > left; top -= 3) buckets[stack[top - 3]! & mask] = stack[top - 1]!
+        depth = rowDepth
       }
       const first = table[row * words + hash]! | 0
       const second = table[row * words + hash + 1]! | 0
-      const scope = scopes[now]!
+      const scope = scopes[rowDepth]!
       const latest = buckets[first & mask]!
       let at = latest
       while (at >= scope && ((stack[at]! ^ first) | (stack[at + 1]! ^ second)) !== 0) at = stack[at + 2]!

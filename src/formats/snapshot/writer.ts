@@ -44,7 +44,7 @@ export interface SnapshotWriter {
   end(blocks: SnapshotBlocks): void
 }
 
-const PIECE = 1 << 20
+const CHUNK_BYTES = 1 << 20
 /** Input of this size is passed to `write` without buffering. */
 const UNBUFFERED_BYTES = 64 << 10
 const END_PATH = Buffer.from('/')
@@ -76,7 +76,7 @@ export function snapshotWriter(
     kernel.reserve(FIRST_FREE + bytes.length)
     kernel.bytes().set(bytes, FIRST_FREE)
     adler = kernel.adler32(FIRST_FREE, bytes.length, adler)
-    if (isWritingNodes && sumsDigest) countNodes(kernel, bytes.length)
+    if (isWritingNodes && sumsDigest) addNodesToDigest(kernel, bytes.length)
     write(bytes)
   }
   const writeChecksum = (): void => {
@@ -137,11 +137,11 @@ export function snapshotWriter(
 }
 
 function isFull(output: JuteWriter): boolean {
-  return output.result().length >= PIECE
+  return output.result().length >= CHUNK_BYTES
 }
 
 /** Adds the nodes at the front of the kernel's memory to its digest. */
-function countNodes(kernel: SnapshotKernel, length: number): void {
+function addNodesToDigest(kernel: SnapshotKernel, length: number): void {
   const to = FIRST_FREE + length
   for (let at = FIRST_FREE; at < to; at = kernel.stopAt()) {
     if (kernel.frame(at, to, 0, FRAME) === 0) return

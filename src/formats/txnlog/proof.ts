@@ -43,17 +43,17 @@ export async function verifyRecord(
   }
   await ensureBuffered(HEAD + MIN_PAYLOAD_BYTES)
   if (window.fill - window.head < HEAD + MIN_PAYLOAD_BYTES) return undefined
-  const at = new DataView(window.kernel.bytes().buffer)
-  const stored = at.getUint32(window.head + 4)
-  const claimed = at.getUint32(window.head + 8)
-  const upperHalf = at.getUint32(window.head) !== 0
+  const view = new DataView(window.kernel.bytes().buffer)
+  const stored = view.getUint32(window.head + 4)
+  const claimed = view.getUint32(window.head + 8)
+  const upperHalf = view.getUint32(window.head) !== 0
   // A stored checksum of 0 is treated as padding.
-  const zxid = at.getBigInt64(window.head + FIELD.zxid)
+  const zxid = view.getBigInt64(window.head + FIELD.zxid)
   if (stored === 0 || zxid <= after) return undefined
 
   if (claimed >= MIN_PAYLOAD_BYTES && claimed <= limit) {
     await ensureBuffered(HEAD + claimed + 1)
-    if (proven(window, claimed, stored, limit)) {
+    if (isValidPayload(window, claimed, stored, limit)) {
       const mark = window.head + HEAD + claimed
       const marked = mark < window.fill && window.kernel.bytes()[mark] === END_MARK
       if (upperHalf === !marked) return undefined
@@ -62,10 +62,12 @@ export async function verifyRecord(
   }
   if (upperHalf) return undefined
   const length = await trueLength(window, limit, stored, readMore)
-  return length !== undefined && proven(window, length, stored, limit) ? { length, wrong: 'length', zxid } : undefined
+  return length !== undefined && isValidPayload(window, length, stored, limit)
+    ? { length, wrong: 'length', zxid }
+    : undefined
 }
 
-function proven({ kernel, head, fill }: Window, length: number, stored: number, limit: number): boolean {
+function isValidPayload({ kernel, head, fill }: Window, length: number, stored: number, limit: number): boolean {
   const payload = head + HEAD
   return (
     payload + length <= fill &&
@@ -87,12 +89,12 @@ async function trueLength(
   const { kernel } = window
   const longest = Math.min(limit, READ_AHEAD)
   let sum = 1
-  let summed = 0
+  let checksummedBytes = 0
   const endsAt = (length: number): boolean => {
     const payload = window.head + HEAD
     if (length < MIN_PAYLOAD_BYTES || length > longest || kernel.bytes()[payload + length] !== END_MARK) return false
-    sum = kernel.adler32(payload + summed, length - summed, sum)
-    summed = length
+    sum = kernel.adler32(payload + checksummedBytes, length - checksummedBytes, sum)
+    checksummedBytes = length
     return sum === stored
   }
   const atEndOfData = (): number | undefined => {

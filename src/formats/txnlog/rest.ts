@@ -58,7 +58,7 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
   while (window.fill - window.head < FIELD.body && (await window.more()));
   const head = headAt(window)
   const rejectedByOlderReleases = head !== null && hasOldBadLength(window, head.length, limit)
-  const isValue = valueTest(window, limit, after)
+  const isEmbedded = embeddedRecordTest(window, limit, after)
   const probe = head === null ? undefined : endMarkProbe(start, head.length)
   const oversize = head === null ? undefined : oversizeProbe(start, head.length, head.checksum, limit)
   let endOfNonZero = start
@@ -89,7 +89,7 @@ export async function examineRest(window: Window, { limit, after }: RestOptions)
     const view = new DataView(kernel.bytes().buffer)
     for (let i = 0; i < count; i++) {
       const record = table[2 * i]!
-      if (isValue(window.base + record, view.getBigInt64(record + FIELD.timeMs))) continue
+      if (isEmbedded(window.base + record, view.getBigInt64(record + FIELD.timeMs))) continue
       const zxid = view.getBigInt64(record + 24)
       const found = zxid > after ? hidden : stale
       found.add(window.base + record, zxid)
@@ -121,7 +121,7 @@ function headAt({ kernel, head, fill }: Window): Rest['head'] {
  * A znode's value can itself be a transaction log. Returns a test for records embedded in the unreadable record at the
  * head: they are inside it and older. A real record that is hidden by a wrong length was written later.
  */
-function valueTest(
+function embeddedRecordTest(
   { kernel, base, head, fill }: Window,
   limit: number,
   after: bigint,
@@ -131,8 +131,8 @@ function valueTest(
   const [length, zxid] = [view.getInt32(head + 8), view.getBigInt64(head + FIELD.zxid)]
   const isNext = after < 0n || zxid === after + 1n || (zxid > after && counterOf(zxid) === 1n)
   if (!isNext || length > limit) return () => false
-  const [start, written] = [base + head, view.getBigInt64(head + FIELD.timeMs)]
-  return (offset, timeMs) => offset >= start + FIELD.body && offset < start + 12 + length && timeMs < written
+  const [start, recordTimeMs] = [base + head, view.getBigInt64(head + FIELD.timeMs)]
+  return (offset, timeMs) => offset >= start + FIELD.body && offset < start + 12 + length && timeMs < recordTimeMs
 }
 
 function hasOldBadLength({ kernel, head, fill }: Window, length: number, limit: number): boolean {
@@ -166,7 +166,7 @@ function oversizeProbe(start: number, length: number, checksum: bigint, limit: n
   const first = start + 12
   const end = first + length
   let sum = 1
-  let summed = first
+  let checksummedTo = first
   let marked = false
   return {
     observe(window, from) {
@@ -174,12 +174,12 @@ function oversizeProbe(start: number, length: number, checksum: bigint, limit: n
       const stop = Math.min(window.fill, end - window.base)
       if (begin < stop) {
         sum = window.kernel.adler32(begin, stop - begin, sum)
-        summed += stop - begin
+        checksummedTo += stop - begin
       }
       const mark = end - window.base
       if (mark >= from && mark < window.fill) marked = window.kernel.bytes()[mark] === 0x42
     },
-    result: () => marked && summed === end && BigInt(sum) === checksum,
+    result: () => marked && checksummedTo === end && BigInt(sum) === checksum,
   }
 }
 

@@ -115,10 +115,10 @@ function equal(a: unknown, b: unknown): boolean {
 }
 
 function different(field: string, a: unknown, b: unknown): TxnComparison {
-  return { same: false, field, how: `${field}: ${shown(field, a)} and ${shown(field, b)}` }
+  return { same: false, field, how: `${field}: ${formatValue(field, a)} and ${formatValue(field, b)}` }
 }
 
-function shown(field: string, value: unknown): string {
+function formatValue(field: string, value: unknown): string {
   if (value === null || value === undefined) return 'none'
   if (typeof value === 'bigint') return field === 'time' ? `${value} ms` : `0x${BigInt.asUintN(64, value).toString(16)}`
   if (value instanceof Uint8Array) return field === 'path' ? textOf(value) : `${value.length} bytes`

@@ -78,7 +78,7 @@ export interface EndContext {
 }
 
 /** The finding for a log that could be decompressed only up to `end`. */
-export function brokenFinding(file: string, { message }: Error, end: Pick<LogEnd, 'bytes'>): Finding {
+export function decompressionFinding(file: string, { message }: Error, end: Pick<LogEnd, 'bytes'>): Finding {
   return {
     code: 'log.compression',
     severity: 'error',

@@ -20,14 +20,16 @@ const HEAD = 12
  * end marker. Returns undefined if no position fits or several do, as in payloads over 64 KiB. Other damage can look
  * the same, so the caller must verify the effect of the transaction.
  */
-export function wrongByte(record: Uint8Array): ByteFix | undefined {
+export function findByteFix(record: Uint8Array): ByteFix | undefined {
   const payload = record.subarray(HEAD)
   const stored = new DataView(record.buffer, record.byteOffset).getUint32(4)
   const computed = adler32(payload)
-  const flawed = [3, 2, 1, 0].filter((byte) => ((stored ^ computed) >>> (8 * byte)) & 0xff)
+  const differingBytes = [3, 2, 1, 0].filter((byte) => ((stored ^ computed) >>> (8 * byte)) & 0xff)
   // A wrong payload byte changes both sums, and therefore more than one byte of the checksum.
-  if (flawed.length <= 1) {
-    return flawed[0] === undefined ? undefined : { offset: 7 - flawed[0], value: (computed >>> (8 * flawed[0])) & 0xff }
+  if (differingBytes.length <= 1) {
+    return differingBytes[0] === undefined
+      ? undefined
+      : { offset: 7 - differingBytes[0], value: (computed >>> (8 * differingBytes[0])) & 0xff }
   }
   const sumDelta = (stored & 0xffff) - (computed & 0xffff)
   const weighted = (stored >>> 16) - (computed >>> 16)

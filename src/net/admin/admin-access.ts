@@ -1,6 +1,6 @@
 /* Chooses HTTP or HTTPS for the AdminServer, whose TLS settings are independent of the client port's. */
 import { isCode, systemErrorCode, type ZkopsError } from '../../support/errors.ts'
-import { type Endpoint, restMs, type TlsMaterial } from '../exchange.ts'
+import { type Endpoint, remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { type AdminOptions, type AdminReply, adminCommand, type Credentials } from './admin-server.ts'
 
 export interface AdminAccess {
@@ -43,6 +43,6 @@ export function queryAdmin(
   const limits = { maxBytes, signal, routes, onChallenge: admin?.auth }
   const deadline = performance.now() + timeoutMs
   return overHttpOrHttps(options, (tls) =>
-    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: restMs({ deadline }) }),
+    adminCommand({ host, port, tls }, command, { ...limits, timeoutMs: remainingTimeoutMs({ deadline }) }),
   )
 }

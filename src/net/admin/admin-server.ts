@@ -49,7 +49,7 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
   const headers = { Accept: 'application/json', ...(options.auth && { Authorization: authorization(options.auth) }) }
   const sentAt = Date.now()
   const response = await httpGet(endpoint, `/commands/${command}`, headers, options)
-  if (response === null) throw noAdminServer(endpoint, 'the response is not HTTP')
+  if (response === null) throw notAdminServerError(endpoint, 'the response is not HTTP')
   const { status } = response
   const clock = clockOf(response.date, sentAt, Date.now())
   const body = jsonObject(response.body)
@@ -66,7 +66,7 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
     return { error, body, clock }
   }
   if (status === 500) return { error: 'HTTP status 500', body: {}, clock }
-  throw noAdminServer(endpoint, `HTTP status ${status} with an unexpected body`)
+  throw notAdminServerError(endpoint, `HTTP status ${status} with an unexpected body`)
 }
 
 const isBasic = (auth: Credentials | null | undefined): boolean => auth?.scheme.toLowerCase() === 'basic'
@@ -101,7 +101,7 @@ function clockOf(date: string | undefined, sentMs: number, answeredMs: number): 
 
 const SECOND_MS = 1000
 
-function noAdminServer(endpoint: Endpoint, why: string): ZkopsError {
+function notAdminServerError(endpoint: Endpoint, why: string): ZkopsError {
   return new ZkopsError('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
 }
 

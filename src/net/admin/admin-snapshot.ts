@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
-import { converse, type Endpoint, restMs } from '../exchange.ts'
+import { converse, type Endpoint, remainingTimeoutMs } from '../exchange.ts'
 import type { Routes } from '../transport.ts'
 import { authorization, type Credentials, notAllowed } from './admin-server.ts'
 
@@ -37,7 +37,7 @@ export async function adminSnapshot(
     try {
       return await download(endpoint, write, options)
     } catch (error) {
-      const isLast = attempt === MAX_ATTEMPTS || restMs(options) < 2 * RETRY_DELAY_MS
+      const isLast = attempt === MAX_ATTEMPTS || remainingTimeoutMs(options) < 2 * RETRY_DELAY_MS
       if (!(error instanceof RateLimitError) || isLast) throw error
       await clock.sleep(RETRY_DELAY_MS)
     }
@@ -59,7 +59,7 @@ async function download(
   const isSnapshot = (): boolean => response?.statusCode === 200 && /^(0x[0-9a-f]{1,16}|\d{1,19})$/.test(zxidText())
   let drained: Promise<unknown> | undefined
   const { signal, routes } = options
-  const limits = { signal, routes, timeoutMs: restMs(options), maxBytes: Number.POSITIVE_INFINITY }
+  const limits = { signal, routes, timeoutMs: remainingTimeoutMs(options), maxBytes: Number.POSITIVE_INFINITY }
   await converse(endpoint, path, limits, (socket) => {
     get({ path, headers, createConnection: () => socket }, (message) => {
       response = message.on('error', () => {})

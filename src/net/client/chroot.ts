@@ -5,12 +5,12 @@ import type { OnEvent, Session } from './types.ts'
 export function chrooted(session: Session, root: string): Session {
   checkPath(root)
   // A relative path stays as it is, so that the client rejects it.
-  const full = (path: string): string => (path === '/' ? root : path.startsWith('/') ? root + path : path)
-  const short = (path: string): string => path.slice(root.length) || '/'
+  const addRoot = (path: string): string => (path === '/' ? root : path.startsWith('/') ? root + path : path)
+  const stripRoot = (path: string): string => path.slice(root.length) || '/'
   const events = (onEvent: OnEvent): OnEvent => {
-    return ({ type, path }) => onEvent({ type, path: short(path) })
+    return ({ type, path }) => onEvent({ type, path: stripRoot(path) })
   }
-  const moved = <T extends { readonly path: string }>(op: T): T => ({ ...op, path: full(op.path) })
+  const withFullPath = <T extends { readonly path: string }>(op: T): T => ({ ...op, path: addRoot(op.path) })
   return {
     ...session,
     get id() {
@@ -19,21 +19,23 @@ export function chrooted(session: Session, root: string): Session {
     get readOnly() {
       return session.readOnly
     },
-    create: async (path, ...rest) => short(await session.create(full(path), ...rest)),
-    get: (path) => session.get(full(path)),
-    read: (path, onEvent) => session.read(full(path), onEvent && events(onEvent)),
-    exists: (path, onEvent) => session.exists(full(path), onEvent && events(onEvent)),
-    children: (path, onEvent) => session.children(full(path), onEvent && events(onEvent)),
-    acl: (path) => session.acl(full(path)),
-    set: (path, ...rest) => session.set(full(path), ...rest),
-    setAcl: (path, ...rest) => session.setAcl(full(path), ...rest),
-    delete: (path, version) => session.delete(full(path), version),
+    create: async (path, ...rest) => stripRoot(await session.create(addRoot(path), ...rest)),
+    get: (path) => session.get(addRoot(path)),
+    read: (path, onEvent) => session.read(addRoot(path), onEvent && events(onEvent)),
+    exists: (path, onEvent) => session.exists(addRoot(path), onEvent && events(onEvent)),
+    children: (path, onEvent) => session.children(addRoot(path), onEvent && events(onEvent)),
+    acl: (path) => session.acl(addRoot(path)),
+    set: (path, ...rest) => session.set(addRoot(path), ...rest),
+    setAcl: (path, ...rest) => session.setAcl(addRoot(path), ...rest),
+    delete: (path, version) => session.delete(addRoot(path), version),
     multi: async (ops) =>
-      (await session.multi(ops.map(moved))).map((one) => ('path' in one ? { ...one, path: short(one.path) } : one)),
-    multiRead: (ops) => session.multiRead(ops.map(moved)),
-    multiStat: (paths) => session.multiStat(paths.map(full)),
-    countDescendants: (path) => session.countDescendants(full(path)),
-    watch: (path, onEvent, options) => session.watch(full(path), events(onEvent), options),
-    sync: (path) => session.sync(full(path)),
+      (await session.multi(ops.map(withFullPath))).map((one) =>
+        'path' in one ? { ...one, path: stripRoot(one.path) } : one,
+      ),
+    multiRead: (ops) => session.multiRead(ops.map(withFullPath)),
+    multiStat: (paths) => session.multiStat(paths.map(addRoot)),
+    countDescendants: (path) => session.countDescendants(addRoot(path)),
+    watch: (path, onEvent, options) => session.watch(addRoot(path), events(onEvent), options),
+    sync: (path) => session.sync(addRoot(path)),
   }
 }

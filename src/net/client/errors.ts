@@ -76,9 +76,9 @@ export function serverError(error: unknown, what: string, path: string): ZkopsEr
   const message = error instanceof Error ? error.message : String(error)
   // Synchronous failures have the form: fn: "…" args: "…" result: "ZINVALIDSTATE -9"
   const code = /^(-?\d+)/.exec(message)?.[1] ?? /result: "\w* ?(-?\d+)"$/.exec(message)?.[1] ?? '?'
-  const known = CODES[code]
-  const description = known?.name.replaceAll('-', ' ') ?? 'unknown error'
-  return new ZkopsError(errorCodeOf(code), `cannot ${what} ${path}: ${description} (${code})`, { hint: known?.hint })
+  const entry = CODES[code]
+  const description = entry?.name.replaceAll('-', ' ') ?? 'unknown error'
+  return new ZkopsError(errorCodeOf(code), `cannot ${what} ${path}: ${description} (${code})`, { hint: entry?.hint })
 }
 
 /** Adds the affected request to a connection or session error. */

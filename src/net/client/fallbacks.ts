@@ -80,8 +80,8 @@ export async function watchByRenewing(
     if (!removed) work().catch(() => removed || onGap?.())
   }
 
-  /** `known`: the znode has been reported as existing, or existed when the watch began. */
-  const watchZnode = async (path: string, known: boolean, initial = false): Promise<void> => {
+  /** `existedBefore`: the znode has been reported as existing, or existed when the watch began. */
+  const watchZnode = async (path: string, existedBefore: boolean, initial = false): Promise<void> => {
     watched.add(path)
     const fired = ({ type }: WatchEvent): void => {
       report(type, path)
@@ -90,7 +90,7 @@ export async function watchByRenewing(
     }
     const exists = (await session.exists(path, fired)) !== null
     // The znode was created or deleted while no watch was set.
-    if (!initial && exists !== known) report(exists ? 'created' : 'deleted', path)
+    if (!initial && exists !== existedBefore) report(exists ? 'created' : 'deleted', path)
     if (exists && !listed.has(path)) await watchChildren(path, initial)
   }
 

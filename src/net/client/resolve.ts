@@ -30,13 +30,13 @@ export async function resolveEndpoints(
   endpoints: readonly ServerEndpoint[],
   routes: Routes | null,
 ): Promise<readonly Address[]> {
-  const found = await Promise.allSettled(endpoints.map((endpoint) => resolved(endpoint, routes)))
+  const found = await Promise.allSettled(endpoints.map((endpoint) => resolveEndpoint(endpoint, routes)))
   const all = found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
   if (all.length > 0) return all
   throw (found[0] as PromiseRejectedResult).reason
 }
 
-async function resolved({ host, port }: ServerEndpoint, routes: Routes | null): Promise<readonly Address[]> {
+async function resolveEndpoint({ host, port }: ServerEndpoint, routes: Routes | null): Promise<readonly Address[]> {
   if (isIP(host) !== 0 || (await routes?.to({ host, port })) != null) return [{ host, port, name: host }]
   try {
     const addresses = await addressesOf(host)
@@ -49,7 +49,10 @@ async function resolved({ host, port }: ServerEndpoint, routes: Routes | null): 
 }
 
 /** Returns undefined as soon as one address accepts a connection. Otherwise returns the reason for the failure. */
-export async function reachable(endpoints: readonly ServerEndpoint[], timeoutMs: number): Promise<string | undefined> {
+export async function probeConnectFailure(
+  endpoints: readonly ServerEndpoint[],
+  timeoutMs: number,
+): Promise<string | undefined> {
   const sockets = endpoints.map(({ host, port }) => connectSocket({ host, port, timeout: timeoutMs }))
   const attempts = sockets.map(
     (socket) =>

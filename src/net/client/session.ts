@@ -35,11 +35,11 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
 
 /** Waits for the first relay to be ready, so that its startup time does not count against the session's timeout. */
 async function firstReady(routes: readonly Route[], signal: AbortSignal | undefined): Promise<void> {
-  const over = new AbortController()
-  const combined = signal === undefined ? over.signal : AbortSignal.any([over.signal, signal])
+  const controller = new AbortController()
+  const combined = signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal])
   await Promise.any(routes.map((route) => route.ready(combined)))
     .catch((error: AggregateError) => Promise.reject(error.errors[0]))
-    .finally(() => over.abort())
+    .finally(() => controller.abort())
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { ownNames } from '../../support/own-names.ts'
-import { queryFound, unqueriedMembers } from './discover.ts'
+import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
 import type { Identified } from './identify.ts'
 import { entryClientAddress, type Membership } from './membership.ts'
 import { addressKey, idOf, isInQuorum, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
@@ -58,7 +58,7 @@ export async function queryAtOwnAddresses(
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
   const queryWithPortsOf = (templates: readonly MemberAddress[]): Promise<readonly ObservedMember[]> =>
-    queryFound(unqueriedMembers(known, membership, unassignedIds, templates), known, membership, options)
+    queryDiscoveredMembers(unqueriedMembers(known, membership, unassignedIds, templates), known, membership, options)
   const direct = known.filter(({ answer }) => answer !== null)
   const guessed = await queryWithPortsOf((direct.length > 0 ? direct : aliases).map(listeningAddress))
   const retried = mayUseDefaultPort(guessed, membership)
@@ -83,13 +83,13 @@ export async function withoutWildcardAlias(
   membership: Membership,
   options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
-  const named = members.filter(({ address }) => addressKey(address) === addressKey(seed))
-  const line = (list: Membership): ServerLine | undefined => list.servers.get(BigInt(named.map(idOf)[0] ?? -1))
+  const seedMembers = members.filter(({ address }) => addressKey(address) === addressKey(seed))
+  const line = (list: Membership): ServerLine | undefined => list.servers.get(BigInt(seedMembers.map(idOf)[0] ?? -1))
   if (!isWildcard(line(membership)) || hostKind(seed.host) === 'loopback') return members
   const list = members
     .flatMap(({ answer }) => answer?.membership ?? [])
     .find((one) => line(one) && !isWildcard(line(one)))
-  const aliases = list === undefined ? [] : await findAliases(named, list, options)
+  const aliases = list === undefined ? [] : await findAliases(seedMembers, list, options)
   if (aliases.length === 0) return members
   const known = members.filter((member) => !aliases.includes(member))
   return [

@@ -21,10 +21,10 @@ export interface CachingPoller {
 
 /** The first query of a member has no earlier response to fall back on, so it is awaited for `firstMaxWaitMs`. */
 export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): CachingPoller {
-  const open = new Map<string, Promise<ObservedMember>>()
+  const pendingQueries = new Map<string, Promise<ObservedMember>>()
   const last = new Map<string, ObservedMember>()
   const times = new WeakMap<MemberResponse, number>()
-  const repeated = new WeakSet<MemberResponse>()
+  const reused = new WeakSet<MemberResponse>()
   const begin = (key: string, address: MemberAddress, options: ObserveOptions): Promise<ObservedMember> => {
     const pending = observeMember(address, options)
       .then((member) => {
@@ -32,26 +32,26 @@ export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): 
         last.set(key, member)
         return member
       })
-      .finally(() => open.delete(key))
-    open.set(key, pending)
+      .finally(() => pendingQueries.delete(key))
+    pendingQueries.set(key, pending)
     return pending
   }
   return {
     answeredAt: (answer) => times.get(answer),
-    isFresh: (answer) => !repeated.has(answer),
+    isFresh: (answer) => !reused.has(answer),
     async query(address, options) {
       const key = `${address.id ?? ''}@${addressKey(address)}`
-      const waitMs = open.has(key) || last.has(key) ? maxWaitMs : firstMaxWaitMs
-      const pending = open.get(key) ?? begin(key, address, options)
+      const waitMs = pendingQueries.has(key) || last.has(key) ? maxWaitMs : firstMaxWaitMs
+      const pending = pendingQueries.get(key) ?? begin(key, address, options)
       let timer: NodeJS.Timeout | undefined
-      const late = new Promise<undefined>((resolve) => {
+      const timeout = new Promise<undefined>((resolve) => {
         timer = setTimeout(() => resolve(undefined), waitMs)
       })
-      const answered = await Promise.race([pending, late])
+      const answered = await Promise.race([pending, timeout])
       clearTimeout(timer)
       if (answered !== undefined) return answered
       const earlier = last.get(key) ?? NO_RESPONSE_YET
-      if (earlier.answer !== null) repeated.add(earlier.answer)
+      if (earlier.answer !== null) reused.add(earlier.answer)
       return { ...earlier, address }
     },
   }

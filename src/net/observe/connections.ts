@@ -51,13 +51,13 @@ export async function readConnections(member: ObservedMember, options: QueryOpti
   if (answer === null) return { via: null, connections: [], unreported }
   const { via } = answer
   const connections: Connection[] = []
-  let others = 0
+  let unparsedCount = 0
   for (const one of via === 'admin' ? parseBody(answer.body) : parsePorts(answer.ports)) {
-    if (one === null) others++
+    if (one === null) unparsedCount++
     else if (connections.length < MAX_CONNECTIONS) connections.push(one)
     else return { via, connections, unreported: [...unreported, TOO_MANY] }
   }
-  return { via, connections, unreported: others === 0 ? unreported : [...unreported, PARTLY_PARSED] }
+  return { via, connections, unreported: unparsedCount === 0 ? unreported : [...unreported, PARTLY_PARSED] }
 }
 
 const TOO_MANY = { why: `only the first ${MAX_CONNECTIONS} connections were read`, setting: null } as const
@@ -154,7 +154,7 @@ interface Details {
   readonly maxLatencyMs: number | null
 }
 
-const NOTHING = {
+const NO_DETAILS = {
   timeoutMs: null,
   lastOperation: null,
   lastZxid: null,
@@ -165,7 +165,7 @@ const NOTHING = {
 
 /** The fields that only a connection with a session has. */
 function detailsOf(session: bigint | null, details: Details) {
-  if (session === null) return NOTHING
+  if (session === null) return NO_DETAILS
   const { timeoutMs, lastOperation, lastZxid, established, avgLatencyMs, maxLatencyMs } = details
   const at = established === null ? null : new Date(established)
   return {

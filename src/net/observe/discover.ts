@@ -36,20 +36,20 @@ export function unqueriedMembers(
   return [...membership.servers.values()].slice(0, MAX_FOLLOWED).flatMap((server): MemberAddress[] => {
     const id = Number(server.id)
     if (ids.has(id)) return []
-    const { host, port: written } = entryClientAddress(server)
-    const guess = written === null && !queried.has(`${host}:${usualPort}`) ? usualPort : null
+    const { host, port: configuredPort } = entryClientAddress(server)
+    const guess = configuredPort === null && !queried.has(`${host}:${usualPort}`) ? usualPort : null
     const securePort = secure ? (server.secureClient?.port ?? templates[0]?.securePort ?? null) : null
     const address: MemberAddress = {
       id,
       host,
       role: server.role,
-      clientPort: written ?? guess,
+      clientPort: configuredPort ?? guess,
       securePort,
-      guessed: written === null,
+      guessed: configuredPort === null,
       quorumPort: server.addresses[0]?.quorumPort,
       admin: { host, port: GUESSED_ADMIN_PORT },
     }
-    if (!isSharedLoopback({ host, port: written }, addresses)) return [address]
+    if (!isSharedLoopback({ host, port: configuredPort }, addresses)) return [address]
     return [
       atPeerHost(securePort === null ? address : { ...address, clientPort: null }, server.addresses[0]?.host ?? host),
     ]
@@ -61,7 +61,7 @@ export function unqueriedMembers(
  * configured address is queried too. If no configured address responds, they are assumed to be unroutable from this
  * host, and no member is reported as down.
  */
-export async function queryFound(
+export async function queryDiscoveredMembers(
   memberAddresses: readonly MemberAddress[],
   known: readonly ObservedMember[],
   { servers }: Membership,
@@ -80,8 +80,10 @@ export async function queryFound(
   const unroutable =
     requeried !== null && requeried.answer === null && found.every((member) => withVerifiedId(member).answer === null)
   return found.map((member) => {
-    const seen = withVerifiedId(member)
-    return unroutable && seen.answer === null ? { ...seen, address: { ...seen.address, unroutable } } : seen
+    const verified = withVerifiedId(member)
+    return unroutable && verified.answer === null
+      ? { ...verified, address: { ...verified.address, unroutable } }
+      : verified
   })
 }
 

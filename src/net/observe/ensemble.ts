@@ -14,8 +14,8 @@
 
 import { allowLookupTime } from '../lookup.ts'
 import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
-import { queryFound, unqueriedMembers, withVerifiedId } from './discover.ts'
-import { identify, keepsConfig, readConfig } from './identify.ts'
+import { queryDiscoveredMembers, unqueriedMembers, withVerifiedId } from './discover.ts'
+import { hasConfigZnode, identify, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
 import { resolveSharedLoopback } from './loopback.ts'
 import { observeMember } from './member.ts'
@@ -65,7 +65,7 @@ export async function observeEnsemble(
       ? []
       : aliases.length > 0
         ? queryAtOwnAddresses(aliases, { known, membership, unassignedIds }, options)
-        : queryFound(missing, known, membership, options),
+        : queryDiscoveredMembers(missing, known, membership, options),
   ])
   const isStatic = membership !== null && !membership.version
   const all =
@@ -89,7 +89,7 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
   return Promise.all(
     members.map(async (member) => {
       const { answer, failures } = member
-      if (answer?.membership !== null || !keepsConfig(member) || failures.some(({ source }) => source === 'client'))
+      if (answer?.membership !== null || !hasConfigZnode(member) || failures.some(({ source }) => source === 'client'))
         return member
       const read = await readConfig(member, options)
       return 'code' in read ? member : { ...member, answer: { ...answer, membership: read.membership } }
@@ -97,20 +97,20 @@ export function withOwnLists(members: readonly ObservedMember[], options: Observ
   )
 }
 
-/** Repeats the discovery if it used an uncommon list. The first `named` members were specified by the user. */
+/** Repeats the discovery if it used an uncommon list. The first `specifiedCount` members were specified by the user. */
 async function byCommonList(
   all: readonly ObservedMember[],
-  named: number,
+  specifiedCount: number,
   { membership, unassignedIds }: { readonly membership: Membership; readonly unassignedIds: ReadonlySet<number> },
   options: ObserveOptions,
 ): Promise<{ readonly all: readonly ObservedMember[]; readonly membership: Membership }> {
   const common = listGroups(all)[0]?.list
   if (common === undefined || listDifferences(membership, common).length === 0) return { all, membership }
   const kept = all.filter(
-    (member, i) => i < named || member.answer !== null || common.servers.has(BigInt(idOf(member)!)),
+    (member, i) => i < specifiedCount || member.answer !== null || common.servers.has(BigInt(idOf(member)!)),
   )
   const missing = options.discover === false ? [] : unqueriedMembers(kept, common, unassignedIds)
-  return { all: [...kept, ...(await queryFound(missing, kept, common, options))], membership: common }
+  return { all: [...kept, ...(await queryDiscoveredMembers(missing, kept, common, options))], membership: common }
 }
 
 /** Queries the responding members again. Earlier session failures are kept. */

@@ -58,7 +58,7 @@ export function dumpOfText(text: string): Dump | null {
   const sessions = new Map<bigint, DumpedSession>()
   const ephemerals = new Map<bigint, string[]>()
   let part: 'none' | 'sessions' | 'ephemerals' = 'none'
-  let announced = -1
+  let declaredCount = -1
   let expiresAt: Date | null = null
   let paths: string[] | undefined
   let left = MAX_LINES
@@ -78,12 +78,12 @@ export function dumpOfText(text: string): Dump | null {
     } else if (part === 'ephemerals') {
       const head = /^Sessions with Ephemerals \((\d{1,10})\):$/.exec(line)
       const owner = /^(0x[0-9a-f]{1,16}):$/.exec(line)
-      if (head !== null) announced = Number(head[1])
+      if (head !== null) declaredCount = Number(head[1])
       else if (owner !== null) ephemerals.set(BigInt(owner[1]!), (paths = []))
       else if (line.startsWith('\t/')) paths?.push(line.slice(1))
     }
   }
-  return announced === ephemerals.size ? { sessions, ephemerals } : null
+  return declaredCount === ephemerals.size ? { sessions, ephemerals } : null
 }
 
 export function dumpOfBody(body: Readonly<Record<string, unknown>>): Dump | null {

@@ -27,7 +27,7 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const all = (tls: Endpoint['tls']) => queryAll({ ...admin, tls }, context)
   const [configuration, monitor, stats, zab, view, environment, snapshot] = await overHttpOrHttps(context, all)
   const identity = identityOf(configuration, zab)
-  if (!isMember(context.address, identity)) throw otherServer(hostPort(admin), identity)
+  if (!isMember(context.address, identity)) throw wrongServerError(hostPort(admin), identity)
   const counters = bodyOf(monitor)
   const bean = bodyOf(stats)
   const inner = fields(bean.server_stats)
@@ -53,7 +53,7 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
       ...heapMetrics(bodyOf(environment)),
       ...snapshotMetrics(bodyOf(snapshot)),
       ...clockMetrics(configuration.clock),
-      ...metricsFrom(Object.entries(renamed(counters))),
+      ...metricsFrom(Object.entries(withoutEnvelope(counters))),
     ]),
     settings: new Map([...configurationSettings(bodyOf(configuration)), ...settingsOfConf(conf ?? '')]),
     membership: membershipOfConf(conf ?? '') ?? membershipOfVotingView(bodyOf(view).current_config),
@@ -67,14 +67,15 @@ type Replies = readonly [AdminReply, ...(readonly (AdminReply | undefined)[])]
 async function queryAll(at: Endpoint, context: SourceContext): Promise<Replies> {
   let others: readonly Promise<AdminReply | undefined>[] | undefined
   const options = () => ({ ...exchangeOptions(context), onChallenge: context.admin?.auth })
-  const queryOthers = () => (others ??= OTHERS.map((command) => orUndefined(adminCommand(at, command, options()))))
+  const queryOthers = () =>
+    (others ??= OTHER_COMMANDS.map((command) => orUndefined(adminCommand(at, command, options()))))
   // A relay reports no local port, so its other queries wait until the first has shown that the server responds.
   const configuration = await adminCommand(at, 'configuration', { ...options(), onLocalPort: queryOthers })
   return [configuration, ...(await Promise.all(queryOthers()))]
 }
 
 /** A release that lacks one of these commands responds with an error. */
-const OTHERS = ['monitor', 'server_stats', 'zabstate', 'voting_view', 'environment', 'last_snapshot']
+const OTHER_COMMANDS = ['monitor', 'server_stats', 'zabstate', 'voting_view', 'environment', 'last_snapshot']
 
 /** The body of a successful command, or no fields if it failed. */
 function bodyOf(reply: AdminReply | undefined): Fields {
@@ -125,7 +126,7 @@ export function isMember(endpoint: MemberAddress, { id, clientPort, quorumPorts 
   return endpoint.id !== null && endpoint.id === id
 }
 
-function otherServer(where: string, { id, clientPort }: Identity): ZkopsError {
+function wrongServerError(where: string, { id, clientPort }: Identity): ZkopsError {
   const serverName = id === null && clientPort === null ? 'an unidentified server' : `server ${id ?? '?'}`
   return new ZkopsError(
     'server.other',
@@ -150,7 +151,7 @@ function decimalZxid(value: unknown): bigint | null {
     : null
 }
 
-function renamed({ command: _command, error: _error, ...counters }: Fields): Fields {
+function withoutEnvelope({ command: _command, error: _error, ...counters }: Fields): Fields {
   return counters
 }
 

@@ -38,7 +38,7 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
 }
 
 /** Recognizes a ClickHouse Keeper that allows no four-letter command by its membership znode. */
-export async function silentKeeper(context: SourceContext): Promise<MemberResponse | undefined> {
+export async function detectKeeperBySession(context: SourceContext): Promise<MemberResponse | undefined> {
   const started = performance.now()
   const at = sessionEndpoint(context, context.tls)
   // Probe once first, because a session would keep retrying a server that closes every connection.

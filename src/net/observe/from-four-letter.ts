@@ -95,7 +95,8 @@ function stateOfResponses(
 /** The server has too many connections, or is a ClickHouse Keeper that does not allow the commands. */
 export class EmptyReply extends ZkopsError {}
 
-const FULL = 'closed the connection without a response: this host may have too many connections to it (maxClientCnxns)'
+const EMPTY_REPLY_MESSAGE =
+  'closed the connection without a response: this host may have too many connections to it (maxClientCnxns)'
 
 function noAnswer(where: string, srvr: string): ZkopsError {
   if (isNotAllowed(srvr, 'srvr')) {
@@ -103,7 +104,7 @@ function noAnswer(where: string, srvr: string): ZkopsError {
       hint: 'Set 4lw.commands.whitelist=srvr,mntr,conf',
     })
   }
-  const what = srvr === '' ? FULL : 'sent an invalid response to srvr'
+  const what = srvr === '' ? EMPTY_REPLY_MESSAGE : 'sent an invalid response to srvr'
   return new (srvr === '' ? EmptyReply : ZkopsError)('server.answer', `${where} ${what}`, {
     hint: 'Check that this is the client port of a ZooKeeper server.',
   })

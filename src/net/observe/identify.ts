@@ -41,7 +41,7 @@ export async function identify(
 ): Promise<Identified> {
   const sessions = new Map<ObservedMember, Promise<ConfigZnode | SourceFailure>>()
   const fetchConfig = async (member: ObservedMember) => {
-    if (!discover || !keepsConfig(member)) return null
+    if (!discover || !hasConfigZnode(member)) return null
     const session = sessions.get(member) ?? readConfig(member, options)
     const read = await sessions.set(member, session).get(member)!
     return 'code' in read ? null : read
@@ -62,13 +62,14 @@ async function identifyWith(
   options: ObserveOptions,
 ): Promise<Identified> {
   const { timeoutMs, observers, thorough = false, discover = true } = options
-  const reported = newest(queried)
+  const reported = newestMembership(queried)
   const mayReportMore = (member: ObservedMember) =>
-    keepsConfig(member) &&
+    hasConfigZnode(member) &&
     (reported === null || observers === true || (member.address.id === null && hasOpenClientPort(member)))
   const needsWeights = thorough && discover && reported?.from === 'voting-view'
   const preferred = reported === null || reported.from === 'voting-view' ? queried.find(mayReportMore) : undefined
-  const one = preferred ?? (needsWeights ? await acceptingClients(queried.filter(keepsConfig), options) : undefined)
+  const one =
+    preferred ?? (needsWeights ? await findReachableMember(queried.filter(hasConfigZnode), options) : undefined)
   const membership = (one === undefined ? null : await fetchConfig(one))?.membership ?? reported
   const unknown = { membership: null, known: queried, unassignedIds: new Set<number>() }
   if (membership === null) return unknown
@@ -76,17 +77,17 @@ async function identifyWith(
   const found = await Promise.all(
     queried.map(async (member, i) => matched[i] ?? (await fetchConfig(member))?.id ?? null),
   )
-  const silent = queried.filter((_, i) => found[i] === null)
-  const unassignedIds = await idsOfUnresponsive(membership, found, silent, timeoutMs)
+  const unidentified = queried.filter((_, i) => found[i] === null)
+  const unassignedIds = await idsOfUnresponsive(membership, found, unidentified, timeoutMs)
   // A server that is not serving cannot report its id, but only one id may be left unassigned on its host.
-  const isLast = unassignedIds.size === 1 && silent.length === 1 && silent[0]!.answer?.state === 'looking'
+  const isLast = unassignedIds.size === 1 && unidentified.length === 1 && unidentified[0]!.answer?.state === 'looking'
   const ids = isLast ? found.map((id) => id ?? [...unassignedIds][0]!) : found
   if (reported === null && queried.some(({ answer }, i) => answer !== null && ids[i] === null)) return unknown
-  return { membership, known: named(queried, ids, membership), unassignedIds }
+  return { membership, known: withIdsAndRoles(queried, ids, membership), unassignedIds }
 }
 
 /** The most common configuration among those with the highest version. One without a version ranks lowest. */
-function newest(members: readonly ObservedMember[]): Membership | null {
+function newestMembership(members: readonly ObservedMember[]): Membership | null {
   const all = members.flatMap(({ answer }) => answer?.membership ?? [])
   const highest = all.reduce((max, { version }) => maxOf(max, version ?? -1n), -1n)
   const same = groupBy(
@@ -97,7 +98,7 @@ function newest(members: readonly ObservedMember[]): Membership | null {
 }
 
 /** True for a serving member of 3.5 or later. The configuration of a standalone server lists no other members. */
-export function keepsConfig({ answer }: ObservedMember): boolean {
+export function hasConfigZnode({ answer }: ObservedMember): boolean {
   const { version = null, refusesClients = false } = answer ?? {}
   return isInQuorum({ answer }) && !refusesClients && version !== null && !version.startsWith('3.4.')
 }
@@ -106,7 +107,7 @@ export function keepsConfig({ answer }: ObservedMember): boolean {
 const hasOpenClientPort = ({ answer }: ObservedMember): boolean => answer !== null && answer.missingData.length > 0
 
 /** Finds a member whose client port responds from this host. */
-async function acceptingClients(
+async function findReachableMember(
   members: readonly ObservedMember[],
   { timeoutMs, tls, routes, signal }: ObserveOptions,
 ): Promise<ObservedMember | undefined> {
@@ -138,7 +139,7 @@ export async function readConfig(
 }
 
 /** Assigns each member its id and configured role. */
-function named(
+function withIdsAndRoles(
   members: readonly ObservedMember[],
   ids: readonly (number | null)[],
   membership: Membership,
@@ -178,13 +179,13 @@ async function matchIds(
 async function idsOfUnresponsive(
   membership: Membership,
   ids: readonly (number | null)[],
-  silent: readonly ObservedMember[],
+  unidentified: readonly ObservedMember[],
   timeoutMs: number,
 ): Promise<ReadonlySet<number>> {
-  if (silent.length === 0) return new Set()
+  if (unidentified.length === 0) return new Set()
   const left = linesOf(membership).filter(({ id, port }) => port === null && !ids.includes(id))
   const onSameHost = await filterAsync(left, async ({ host }) => {
-    const same = await filterAsync(silent, ({ address }) => sameHost(host, address.host, timeoutMs))
+    const same = await filterAsync(unidentified, ({ address }) => sameHost(host, address.host, timeoutMs))
     return same.length >= left.filter((line) => line.host === host).length
   })
   return new Set(onSameHost.map(({ id }) => id))
@@ -202,17 +203,19 @@ async function idByAddress(
   const byPort = lines.filter(({ port }) => port === (clientPort ?? securePort))
   const byHost = lines.filter(({ port }) => port === null || clientPort === null)
   for (const candidates of [byPort, byHost]) {
-    const written = candidates.filter((line) => line.host === host)
+    const literalMatches = candidates.filter((line) => line.host === host)
     const found =
-      written.length > 0 ? written : await filterAsync(candidates, (line) => sameHost(line.host, host, timeoutMs))
+      literalMatches.length > 0
+        ? literalMatches
+        : await filterAsync(candidates, (line) => sameHost(line.host, host, timeoutMs))
     if (found.length > 0) return found.length === 1 ? found[0]!.id : null
   }
   return null
 }
 
-async function filterAsync<T>(all: readonly T[], fits: (one: T) => Promise<boolean>): Promise<readonly T[]> {
-  const fit = await Promise.all(all.map(fits))
-  return all.filter((_, i) => fit[i])
+async function filterAsync<T>(all: readonly T[], predicate: (one: T) => Promise<boolean>): Promise<readonly T[]> {
+  const matches = await Promise.all(all.map(predicate))
+  return all.filter((_, i) => matches[i])
 }
 
 /** Whether both names resolve to a common address on this machine. */

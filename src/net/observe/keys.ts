@@ -20,8 +20,8 @@ const STATES: Readonly<Record<string, MemberResponse['state']>> = {
 
 /** Converts the role that a server reports. Undefined for an unknown role. */
 export function stateFrom(role: string | undefined): MemberResponse['state'] | undefined {
-  const known = role?.toLowerCase() ?? ''
-  return Object.hasOwn(STATES, known) ? STATES[known] : undefined
+  const key = role?.toLowerCase() ?? ''
+  return Object.hasOwn(STATES, key) ? STATES[key] : undefined
 }
 
 /** Extracts `3.9.5` from `3.9.5-3f31…, built on …`. */

@@ -1,7 +1,7 @@
 /* A loopback client address that appears in several `server.N` entries reaches at most one of those members. */
 import { hostKind } from '../../config/topology.ts'
 import { groupBy } from '../../support/group.ts'
-import { keepsConfig, readConfig } from './identify.ts'
+import { hasConfigZnode, readConfig } from './identify.ts'
 import { observeMember } from './member.ts'
 import { addressKey, type MemberAddress, type ObserveOptions } from './model.ts'
 
@@ -39,7 +39,7 @@ async function resolveGroup(
   const { query = observeMember, knownMembers } = options
   const local: MemberAddress = { ...group[0]!, id: null, role: null, peerHost: undefined }
   const member = await query(local, options)
-  const session = member.answer?.id === null && keepsConfig(member) ? await readConfig(member, options) : null
+  const session = member.answer?.id === null && hasConfigZnode(member) ? await readConfig(member, options) : null
   const id =
     member.answer?.id ?? (session !== null && 'id' in session ? session.id : knownMembers?.[addressKey(local)]?.id)
   const owner = group.find((address) => address.id === id)

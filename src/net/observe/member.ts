@@ -50,8 +50,8 @@ async function querySources(
   options: ObserveOptions,
   onServerTime?: SourceContext['onServerTime'],
 ): Promise<ObservedMember> {
-  const over = new AbortController()
-  const signal = options.signal === undefined ? over.signal : AbortSignal.any([over.signal, options.signal])
+  const controller = new AbortController()
+  const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
   const { tls, sasl, routes } = options
   const deadline = performance.now() + options.timeoutMs
   const hedge: Hedge = { afterMs: options.timeoutMs / 3 }
@@ -82,7 +82,7 @@ async function querySources(
     const explained = isAdminLate ? withLateAdmin(answer) : withAdminProblem(answer, admin![0])
     return { address, answer: explained, failures: [...admin!, ...others!] }
   } finally {
-    over.abort()
+    controller.abort()
   }
 }
 
@@ -159,17 +159,17 @@ async function fromFourLetterOrSession(context: SourceContext): Promise<MemberRe
     return await fromFourLetter(context)
   } catch (error) {
     if (error instanceof EmptyReply) {
-      const { silentKeeper } = await import('./from-client.ts')
-      return (await silentKeeper(context).catch(() => undefined)) ?? Promise.reject(error)
+      const { detectKeeperBySession } = await import('./from-client.ts')
+      return (await detectKeeperBySession(context).catch(() => undefined)) ?? Promise.reject(error)
     }
     if (!isCode(error, 'server.not-allowed')) throw error
     const { fromClient } = await import('./from-client.ts')
-    return fromClient(context).catch(() => silent(error))
+    return fromClient(context).catch(() => unknownStateResponse(error))
   }
 }
 
 /** The result for a server that is up but allows no query. */
-function silent({ message }: ZkopsError): MemberResponse {
+function unknownStateResponse({ message }: ZkopsError): MemberResponse {
   return {
     via: '4lw',
     state: 'unknown',

@@ -64,8 +64,8 @@ interface VotingViewServer {
 export function membershipOfVotingView(view: unknown): Membership | null {
   if (typeof view !== 'object' || view === null) return null
   const lines = Object.entries(view as Record<string, VotingViewServer>).flatMap(([id, server]) => {
-    const quorum = texts(server.server_addresses)
-    const election = texts(server.election_addresses)
+    const quorum = stringsOf(server.server_addresses)
+    const election = stringsOf(server.election_addresses)
     if (quorum.length === 0) return []
     const addresses = quorum.map((address, i) => `${address}:${election[i]?.split(':').at(-1) ?? ''}`).join('|')
     const role = String(server.learner_type ?? 'participant').toLowerCase()
@@ -76,7 +76,7 @@ export function membershipOfVotingView(view: unknown): Membership | null {
   return membershipOf(lines, 'voting-view')
 }
 
-function texts(value: unknown): readonly string[] {
+function stringsOf(value: unknown): readonly string[] {
   return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : []
 }
 
@@ -100,9 +100,9 @@ export function peersText({ servers }: Membership): string {
 /** The client address in a `server.N` entry. A wildcard is replaced by the host that peers use. */
 export function entryClientAddress(server: ServerLine): { readonly host: string; readonly port: number | null } {
   const host = server.addresses[0]?.host ?? ''
-  const written = server.client?.host ?? ''
-  const wildcard = written === '' || written === '0.0.0.0' || /^\[?(::|0:0:0:0:0:0:0:0)\]?$/.test(written)
-  return { host: shortLiteral(wildcard ? host : written), port: server.client?.port ?? null }
+  const clientHost = server.client?.host ?? ''
+  const wildcard = clientHost === '' || clientHost === '0.0.0.0' || /^\[?(::|0:0:0:0:0:0:0:0)\]?$/.test(clientHost)
+  return { host: shortLiteral(wildcard ? host : clientHost), port: server.client?.port ?? null }
 }
 
 /** Servers print IPv6 addresses in full, whereas local addresses are in the compressed form. */

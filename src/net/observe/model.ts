@@ -157,16 +157,18 @@ export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean 
 function hasKnownAddress({ address, failures }: ObservedMember): boolean {
   const { clientPort, securePort, guessed = false, unroutable = false } = address
   if (unroutable || (clientPort === null && securePort === null)) return false
-  return !(guessed && isOther(failures))
+  return !(guessed && hasWrongServerFailure(failures))
 }
 
-const isOther = (failures: readonly SourceFailure[]): boolean =>
+const hasWrongServerFailure = (failures: readonly SourceFailure[]): boolean =>
   failures.some(({ source, code }) => source !== 'admin' && code === 'server.other')
 
 /** Whether another server responds at the member's address. */
 export function isReplaced({ address, answer, failures }: ObservedMember): boolean {
   const reportedId = answer?.id ?? null
-  return answer === null ? isOther(failures) : reportedId !== null && address.id !== null && reportedId !== address.id
+  return answer === null
+    ? hasWrongServerFailure(failures)
+    : reportedId !== null && address.id !== null && reportedId !== address.id
 }
 
 /** The configured id, or else the one that the server reports. */

@@ -10,7 +10,7 @@
 import { ZkopsError } from '../../support/errors.ts'
 import { type AdminSettings, queryAdmin } from '../admin/admin-access.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
-import { restMs, type TlsMaterial } from '../exchange.ts'
+import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
 import type { ObservedMember, ObserveOptions } from './model.ts'
 
@@ -58,7 +58,7 @@ const MAX_TEXT_BYTES = 32 << 20
 
 export type QueryOptions = Pick<ObserveOptions, 'timeoutMs' | 'tls' | 'admin' | 'routes' | 'signal'>
 
-interface Limited extends AdminSettings, Pick<QueryOptions, 'routes'> {
+interface QueryContext extends AdminSettings, Pick<QueryOptions, 'routes'> {
   readonly signal: AbortSignal | undefined
   /** A `performance.now()` timestamp. */
   readonly deadline: number
@@ -73,8 +73,8 @@ export async function queryMember(
     return { answer: null, unreported: [{ why: 'the server does not respond', setting: null }] }
   if (isKeeper(member))
     return { answer: null, unreported: [{ why: `this is not supported for ${KEEPER}`, setting: null }] }
-  const last: Limited = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
-  const first: Limited = { ...last, deadline: last.deadline - timeoutMs / 3 }
+  const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
+  const first: QueryContext = { ...last, deadline: last.deadline - timeoutMs / 3 }
   if (query.preferFourLetter) {
     const result = await queryPorts(query, member, first)
     return result.answer === null ? ((await queryAdminServer(query, member, last)) ?? result) : result
@@ -86,10 +86,10 @@ export async function queryMember(
 async function queryAdminServer(
   { command }: MemberQuery,
   { address: { admin }, answer }: ObservedMember,
-  limited: Limited,
+  context: QueryContext,
 ): Promise<QueryResult | null> {
   if (answer?.via !== 'admin' || admin === null) return null
-  const options = { ...limited, timeoutMs: restMs(limited), maxBytes: MAX_JSON_BYTES }
+  const options = { ...context, timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_JSON_BYTES }
   const reply = await queryAdmin(admin, command, options).catch(() => null)
   if (reply === null || reply.error !== null) return null
   return { answer: { via: 'admin', body: reply.body }, unreported: [] }
@@ -100,11 +100,11 @@ interface Port {
   readonly tls: TlsMaterial | null
 }
 
-async function queryPorts(query: MemberQuery, member: ObservedMember, limited: Limited): Promise<QueryResult> {
-  const all = portsOf(member, limited.tls)
+async function queryPorts(query: MemberQuery, member: ObservedMember, context: QueryContext): Promise<QueryResult> {
+  const all = portsOf(member, context.tls)
   const queried = query.everyPort ? all : all.slice(0, 1)
   if (queried.length === 0) return { answer: null, unreported: [{ why: 'the client port is unknown', setting: null }] }
-  const replies = await Promise.all(queried.map((port) => queryPort(query, member.address.host, port, limited)))
+  const replies = await Promise.all(queried.map((port) => queryPort(query, member.address.host, port, context)))
   const ports = replies.flatMap((reply) => ('text' in reply ? [reply] : []))
   const unreported = replies.flatMap((reply) => ('why' in reply ? [reply] : []))
   return { answer: ports.length === 0 ? null : { via: '4lw', ports }, unreported }
@@ -129,17 +129,17 @@ async function queryPort(
   { fourLetterWord, command }: MemberQuery,
   host: string,
   { port, tls }: Port,
-  limited: Limited,
+  context: QueryContext,
 ): Promise<PortResponse | Unreported> {
   let localPort: number | null = null
   const onLocalPort = (own: number) => {
     localPort = own
   }
-  const bounds = { timeoutMs: restMs(limited), maxBytes: MAX_TEXT_BYTES, signal: limited.signal }
+  const bounds = { timeoutMs: remainingTimeoutMs(context), maxBytes: MAX_TEXT_BYTES, signal: context.signal }
   try {
     const text = await fourLetterCommand(host, port, fourLetterWord, {
       ...bounds,
-      routes: limited.routes,
+      routes: context.routes,
       tls,
       onLocalPort,
     })

@@ -53,16 +53,17 @@ export async function identifySeeds(seeds: readonly ObservedMember[], options: O
   const addresses = rememberedAddresses(seeds, knownMembers)
   if (addresses.length === 0) {
     const other = seeds.length === 1 ? await servingBackend(seeds[0]!, options) : undefined
-    return other === undefined ? withoutRepeats(direct) : identify([other], true, options)
+    return other === undefined ? withoutDuplicates(direct) : identify([other], true, options)
   }
   const others = await Promise.all(addresses.map((endpoint) => query(endpoint, options)))
   const members = direct.known.filter(({ address: endpoint }) => addressKey(endpoint) in knownMembers)
-  const silent = direct.known.filter(
+  const unresponsive = direct.known.filter(
     (seed) => !members.includes(seed) && seed.answer === null && !seed.address.expanded,
   )
   // A server from an earlier run that does not respond may have been removed. It is retried only if it is a member.
   const answering = others.filter(({ answer }) => answer !== null)
-  const found = answering.length === 0 ? direct : await identify([...answering, ...members, ...silent], true, options)
+  const found =
+    answering.length === 0 ? direct : await identify([...answering, ...members, ...unresponsive], true, options)
   if (found.membership !== null) return found
   const known = [...members, ...others]
   return known.some(({ answer }) => answer !== null) || seeds.every(({ answer }) => answer === null)
@@ -75,25 +76,25 @@ function rememberedAddresses(
   seeds: readonly ObservedMember[],
   knownMembers: NonNullable<ObserveOptions['knownMembers']>,
 ): MemberAddress[] {
-  const named = new Set(seeds.map(({ address: endpoint }) => knownMembers[addressKey(endpoint)]?.id))
+  const seedIds = new Set(seeds.map(({ address: endpoint }) => knownMembers[addressKey(endpoint)]?.id))
   const secure = seeds[0]?.address.clientPort === null
   const byId = groupBy(Object.entries(knownMembers), ([, member]) => member?.id ?? undefined)
   return [...byId].flatMap(([id, entries]): MemberAddress[] => {
     const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
     const port = Number(digits)
-    if (host === undefined || port > 65_535 || named.has(id)) return []
+    if (host === undefined || port > 65_535 || seedIds.has(id)) return []
     const ports = { clientPort: secure ? null : port, securePort: secure ? port : null }
     return [{ id: null, role: null, host, ...ports, admin: { host, port: GUESSED_ADMIN_PORT } }]
   })
 }
 
 /** Without a membership, addresses that all report one role may be the interfaces of one server. */
-function withoutRepeats(identified: Identified): Identified {
+function withoutDuplicates(identified: Identified): Identified {
   const [first] = identified.known
   const state = first?.answer?.state
-  const isOne = ({ address: endpoint, answer }: ObservedMember): boolean =>
+  const isSameServer = ({ address: endpoint, answer }: ObservedMember): boolean =>
     endpoint.expanded === true && answer?.state === state
-  return state !== undefined && state !== 'looking' && identified.known.every(isOne)
+  return state !== undefined && state !== 'looking' && identified.known.every(isSameServer)
     ? { ...identified, known: [first!] }
     : identified
 }

@@ -1,6 +1,6 @@
 /* Helpers shared by the sources through which a member is queried. */
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
-import { type ExchangeOptions, restMs, StalledError, type TlsMaterial } from '../exchange.ts'
+import { type ExchangeOptions, remainingTimeoutMs, StalledError, type TlsMaterial } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
 
@@ -18,7 +18,7 @@ export type SourceQuery = (context: SourceContext) => Promise<MemberResponse>
 
 /** The options for one exchange that must end by the deadline. */
 export function exchangeOptions({ deadline, signal, routes, onServerTime }: SourceContext) {
-  return { timeoutMs: restMs({ deadline }), maxBytes: MAX_BYTES, signal, routes, onServerTime }
+  return { timeoutMs: remainingTimeoutMs({ deadline }), maxBytes: MAX_BYTES, signal, routes, onServerTime }
 }
 
 /** Metrics and configuration take tens of kilobytes. The limit bounds memory if a hundred peers send too much. */

@@ -9,7 +9,7 @@ import { Relay } from './relay.ts'
 /** sshd allows ten sessions on a shared connection, and scripts need some of them. */
 export const MAX_RELAYS = 6
 /** A connection that lasts longer than this, plus a few round trips, is treated as a session or a stalled query. */
-const HELD_MS = 300
+const LONG_LIVED_MS = 300
 const IDLE_MS = 30_000
 /** A rolling restart polls a member five times a second, even while its container is down. */
 const RETRY_MS = 1000
@@ -97,7 +97,7 @@ export class RelayPool {
     if (this.#waiters.length === 0 || this.#isStarting || this.#relays.size >= MAX_RELAYS) return
     const now = performance.now()
     if (this.#failure !== undefined && now - this.#failure.at < RETRY_MS) return this.#failAll(this.#failure.why)
-    const waitMs = this.isRunning ? this.#lastUsedAt + HELD_MS + 4 * this.delayMs - now : 0
+    const waitMs = this.isRunning ? this.#lastUsedAt + LONG_LIVED_MS + 4 * this.delayMs - now : 0
     if (waitMs > 0) this.#recheck = setTimeout(() => this.#dispatch(), waitMs).unref()
     else this.#start()
   }
@@ -110,11 +110,11 @@ export class RelayPool {
       return this.#failAll((error as Error).message)
     }
     let hasStarted = false
-    const late = setTimeout(() => relay.stop(this.#lateText()), this.#startMs).unref()
+    const startTimer = setTimeout(() => relay.stop(this.#lateText()), this.#startMs).unref()
     const finishStart = (): void => {
       hasStarted = true
       this.#isStarting = false
-      clearTimeout(late)
+      clearTimeout(startTimer)
     }
     this.#relays.add(relay)
     this.#isStarting = true

@@ -38,7 +38,7 @@ exec "$@" 3<&-`
 const LINGER_MS = 250
 /** A process's output can arrive after its exit event. */
 const DRAIN_MS = 100
-const KEPT_CHARACTERS = 4096
+const MAX_BUFFERED_CHARS = 4096
 const NOT_A_REFUSAL = /no route|unreachable|timed out|no such file|denied|not permitted/i
 
 interface Connection {
@@ -122,7 +122,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
 
   #onOutput(bytes: Buffer): void {
     if (this.#banner !== undefined) {
-      this.#banner = `${this.#banner}${bytes}`.slice(-KEPT_CHARACTERS)
+      this.#banner = `${this.#banner}${bytes}`.slice(-MAX_BUFFERED_CHARS)
       if (!this.#banner.endsWith(`${this.#mark}\n`)) return
       this.#banner = undefined
       this.#greetedAt = performance.now()
@@ -138,7 +138,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
   #onErrorLine(line: string): void {
     const [, event, size] = new RegExp(`${this.#mark} (ready|open|refused|closed) *(\\d*)$`).exec(line) ?? []
     const connection = this.#connection
-    if (event === undefined) this.#errors = `${this.#errors}${line}\n`.slice(-KEPT_CHARACTERS)
+    if (event === undefined) this.#errors = `${this.#errors}${line}\n`.slice(-MAX_BUFFERED_CHARS)
     else if (event === 'ready') {
       this.#isReady = true
       this.delayMs = Math.min(this.delayMs, performance.now() - this.#greetedAt)

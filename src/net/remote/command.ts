@@ -44,7 +44,7 @@ export function memberCommand(
   exec: string | null,
   values: CommandValues,
 ): MemberCommand {
-  return throughExec(filled(command, values), where === 'here' ? null : exec, values)
+  return throughExec(expandCommand(command, values), where === 'here' ? null : exec, values)
 }
 
 /** Passes a finished shell command to `exec`, or to the local shell if that is null. */
@@ -55,7 +55,7 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
   const words = template.map((word) =>
     word
       .split(COMMAND)
-      .map((part) => filledWord(part, values))
+      .map((part) => expandWord(part, values))
       .join(argument),
   )
   if (!COMMAND.test(exec)) words.push(shell)
@@ -69,7 +69,7 @@ const DIRECT_EXEC =
 /** After a dollar sign, `pod` and `ordinal` are shell variables. */
 const PLACEHOLDER = /\{(id|host|zone|dataDir|dataLogDir|config|to|(?<!\$\{)(?:pod|ordinal))\}/g
 
-function filled(command: string, values: CommandValues): string {
+function expandCommand(command: string, values: CommandValues): string {
   const inQuotes = quotedOffsets(command)
   return command.replace(PLACEHOLDER, (match, name: keyof CommandValues, at: number) => {
     const value = textOf(name, values)
@@ -81,7 +81,7 @@ function filled(command: string, values: CommandValues): string {
   })
 }
 
-function filledWord(word: string, values: CommandValues): string {
+function expandWord(word: string, values: CommandValues): string {
   return word.replace(PLACEHOLDER, (_, name: keyof CommandValues) => textOf(name, values))
 }
 

@@ -41,10 +41,10 @@ const UNSET =
 const FUNCTIONS = String.raw`section() { _h=$mark; for _w do _h="$_h $_w"; done; printf "\n%s\n" "$_h"; }
 try() { _e=$("$@" 2>&1 >&3); _s=$?; [ "$_s$_e" = 0 ] || { section error $_s; printf %.1000s "$_e"; }; return $_s; }`
 /** The end of the frame and a logout banner are within this distance of the end of the output. */
-const HELD_BYTES = 64 << 10
+const TAIL_BYTES = 64 << 10
 
 /** Returns a shell program that runs `script` in a frame. */
-export function framed(script: string, mark: string): string {
+export function wrapInFrame(script: string, mark: string): string {
   return String.raw`mark=${mark}; LC_ALL=C; export LC_ALL; unset ${UNSET}
 ${FUNCTIONS}
 printf "%s %s\n" $mark ${quoted(CANARY)}; exec 3>&1
@@ -84,10 +84,10 @@ export class FrameReader {
     if (this.#state === 'closed') this.#open()
     if (this.#state === 'closed') return
     if (this.#onOutput === undefined) this.#arrivals.push({ end: this.#size, timeMs: Date.now() })
-    else if (this.#size > 2 * HELD_BYTES) {
+    else if (this.#size > 2 * TAIL_BYTES) {
       const bytes = Buffer.concat(this.#pieces)
-      this.#keep(bytes.subarray(-HELD_BYTES))
-      this.#onOutput(bytes.subarray(0, -HELD_BYTES))
+      this.#keep(bytes.subarray(-TAIL_BYTES))
+      this.#onOutput(bytes.subarray(0, -TAIL_BYTES))
     }
   }
 
@@ -99,24 +99,24 @@ export class FrameReader {
   finish(): Frame {
     const terminal = this.#state === 'terminal'
     const raw = this.isOpen ? this.text() : ''
-    const restored = (text: string): string => (terminal ? text.replaceAll('\r\n', '\n') : text)
+    const normalizeNewlines = (text: string): string => (terminal ? text.replaceAll('\r\n', '\n') : text)
     const line = terminal ? '\r\n' : '\n'
     const end = new RegExp(`${line}${this.#mark} exit (\\d+)${line}([^]*)${line}${this.#mark} end`).exec(raw)
     const output = raw.slice(0, end?.index)
-    const stdout = Buffer.from(restored(output), 'latin1')
+    const stdout = Buffer.from(normalizeNewlines(output), 'latin1')
     this.#onOutput?.(stdout)
     // Bash writes line by line, so the headers of concurrent jobs can share one line ending.
     const headers = [...output.matchAll(new RegExp(`${line}${this.#mark} (\\w+) ?([^\\n]{0,8192}?)(?=${line})`, 'g'))]
     const sections: Section[] = []
     for (const [i, { 0: header, 1: kind, 2: detail, index }] of headers.entries()) {
       const start = index + header.length + line.length
-      const body = restored(output.slice(start, headers[i + 1]?.index))
+      const body = normalizeNewlines(output.slice(start, headers[i + 1]?.index))
       const arrivedMs = this.#arrivals.find((arrival) => arrival.end >= start)?.timeMs ?? Date.now()
       const current = kind === 'error' ? sections.pop() : undefined
       if (current === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
       else sections.push({ ...current, error: utf8(body).trim() || `exit code ${detail}` })
     }
-    const stderr = utf8(restored(end?.[2] ?? ''))
+    const stderr = utf8(normalizeNewlines(end?.[2] ?? ''))
     return { exitCode: end === null ? null : Number(end[1]), stdout, stderr, sections, terminal }
   }
 
@@ -130,7 +130,7 @@ export class FrameReader {
       this.#keep(bytes.subarray(at + opening.length))
       return
     }
-    this.#keep(bytes.subarray(-HELD_BYTES))
+    this.#keep(bytes.subarray(-TAIL_BYTES))
   }
 
   #keep(bytes: Buffer): void {

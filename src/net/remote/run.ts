@@ -66,18 +66,18 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   const ended = new Promise<number | null>((resolve) => child.once('exit', resolve))
   let why: unknown
   let kill: NodeJS.Timeout | undefined
-  let leave = () => {}
-  const left = new Promise<null>((resolve) => {
-    leave = () => resolve(null)
+  let abandon = () => {}
+  const abandoned = new Promise<null>((resolve) => {
+    abandon = () => resolve(null)
   })
   const end = (reason: unknown) => {
     why ??= reason
-    endGroup(pid, 'SIGTERM')
+    killGroup(pid, 'SIGTERM')
     kill ??= setTimeout(() => {
-      endGroup(pid, 'SIGKILL')
+      killGroup(pid, 'SIGKILL')
       // A process in uninterruptible disk wait ignores SIGKILL.
       child.unref()
-      setTimeout(leave, DRAIN_MS)
+      setTimeout(abandon, DRAIN_MS)
     }, KILL_AFTER_MS)
   }
   child.stdout!.on('data', (piece: Buffer) => {
@@ -87,12 +87,12 @@ export async function runCommand({ program, args, text }: MemberCommand, options
       end(error)
     }
   })
-  const late = new ZkopsError('server.timeout', `${text} did not finish within ${timeoutMs / 1000} s`)
-  const timer = setTimeout(() => end(late), timeoutMs)
+  const timeoutError = new ZkopsError('server.timeout', `${text} did not finish within ${timeoutMs / 1000} s`)
+  const timer = setTimeout(() => end(timeoutError), timeoutMs)
   const abort = () => end(signal.reason)
   onAbort(signal, abort)
   try {
-    const exitCode = await Promise.race([ended, completion.then(() => ended), left])
+    const exitCode = await Promise.race([ended, completion.then(() => ended), abandoned])
     await Promise.race([completion, sleep(DRAIN_MS)])
     if (why !== undefined) throw why
     await Promise.race([outputClosed, sleep(options.outputWaitMs ?? 0, undefined, { ref: false })])
@@ -114,7 +114,7 @@ export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
 }
 
-function endGroup(pid: number | undefined, signal: NodeJS.Signals): void {
+function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   if (pid === undefined) return
   try {
     process.kill(-pid, signal)
@@ -133,17 +133,17 @@ function notStarted(text: string, code: string | undefined, cause: unknown): Zko
 
 /** The last bytes of a stream. */
 function tail(maxBytes: number) {
-  let kept: Buffer[] = []
+  let chunks: Buffer[] = []
   let size = 0
   return {
     add(piece: Buffer): void {
-      kept.push(piece)
+      chunks.push(piece)
       size += piece.length
       if (size > 2 * maxBytes) {
-        kept = [Buffer.concat(kept).subarray(-maxBytes)]
+        chunks = [Buffer.concat(chunks).subarray(-maxBytes)]
         size = maxBytes
       }
     },
-    bytes: () => Buffer.concat(kept).subarray(-maxBytes),
+    bytes: () => Buffer.concat(chunks).subarray(-maxBytes),
   }
 }

@@ -14,7 +14,7 @@ import { packageRoot } from '../../support/package-root.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { exactSizeText } from '../../support/size.ts'
 import { type Executor, SUDO_EXEC, throughExec } from './command.ts'
-import { type Frame, FrameReader, framed } from './frame.ts'
+import { type Frame, FrameReader, wrapInFrame } from './frame.ts'
 import { lastLines, runCommand } from './run.ts'
 
 export interface ScriptOptions {
@@ -61,7 +61,7 @@ export function packagedScript(name: 'survey' | 'logs' | 'relay'): string {
 export async function runScript(executor: Executor, script: string, options: ScriptOptions): Promise<ScriptResult> {
   const { args = [], input } = options
   const program = args.length === 0 ? script : `set -- ${args.map(quoted).join(' ')}\n${script}`
-  const encoded = new URLSearchParams({ command: quoted(framed(program, '')) }).toString()
+  const encoded = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
   if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES)
     return send(executor, program, 'argument', options)
   const key = throughExec('', executor.exec, executor).text
@@ -100,7 +100,7 @@ async function send(
   const { name = `the exec command of server ${executor.id}` } = options
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
-  const command = { ...throughExec(`sh -c ${quoted(framed(code, mark))}`, executor.exec, executor), text: name }
+  const command = { ...throughExec(`sh -c ${quoted(wrapInFrame(code, mark))}`, executor.exec, executor), text: name }
   const reader = new FrameReader(mark, options.onOutput)
   const tooLong = new ZkopsError('input.too-long', `the output exceeds ${exactSizeText(maxBytes)}`)
   const onOutput = (piece: Buffer): void => {

@@ -8,7 +8,7 @@ import { PASSWORD_WORD } from '../../support/secrets.ts'
 /** The first character of a value, after any quotes, unless it starts a shell substitution or a path. */
 const VALUE = /["'\\]*[^\s"'\\$`/<{]/.source
 
-const SHAPES: readonly (readonly [what: string, shape: RegExp])[] = [
+const SECRET_PATTERNS: readonly (readonly [what: string, shape: RegExp])[] = [
   ['a password or token', new RegExp(`${PASSWORD_WORD}=${VALUE}`, 'i')],
   ['a password or token', new RegExp(`(?:^|\\s)--?[\\w-]*${PASSWORD_WORD}\\s+(?!-)${VALUE}`, 'i')],
   ['an sshpass password', new RegExp(`\\bsshpass\\s+(?:-\\S+\\s+)*-p\\s*${VALUE}`)],
@@ -21,8 +21,8 @@ const SHAPES: readonly (readonly [what: string, shape: RegExp])[] = [
 ]
 
 /** Throws `usage`. The message does not include the secret. */
-export function refuseWrittenSecret(command: string): void {
-  const found = SHAPES.find(([, shape]) => shape.test(command))
+export function refuseLiteralSecret(command: string): void {
+  const found = SECRET_PATTERNS.find(([, pattern]) => pattern.test(command))
   if (found === undefined) return
   throw new ZkopsError('usage', `a command contains ${found[0]}, which would appear in the plan and the journal`, {
     hint: 'Read the secret from a file or an environment variable at run time, using single quotes: --exec \'restart-zk --password "$PASSWORD"\'.',

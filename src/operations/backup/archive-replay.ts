@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ReplayMark } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
 import { noProgress } from '../../support/progress.ts'
-import { SourceReplay, type Verified } from './replay-source.ts'
+import { SourceReplay, type VerificationResult } from './replay-source.ts'
 import type { Listing, Source } from './source/source.ts'
 
 /** The pause after a replay is this multiple of its duration, which bounds its share of a core. */
@@ -16,7 +16,7 @@ export class ArchiveReplay {
   readonly #source: Source
   readonly #stop = new AbortController()
   #running: Promise<void> | undefined
-  #finished: (Verified & { readonly timeline: number }) | undefined
+  #finished: (VerificationResult & { readonly timeline: number }) | undefined
   #failure: { readonly error: unknown } | undefined
   #covered = ''
   #dueMs = 0
@@ -32,7 +32,7 @@ export class ArchiveReplay {
     listing: Listing,
     waitMs: number,
     isUrgent: boolean,
-  ): Promise<Verified | undefined> {
+  ): Promise<VerificationResult | undefined> {
     const state = `${timeline} ${history.headZxid} ${history.snapshots.length} ${listing.snapshots.at(-1)?.name}`
     if (this.#running === undefined && state !== this.#covered && (isUrgent || Date.now() >= this.#dueMs)) {
       const startedMs = Date.now()

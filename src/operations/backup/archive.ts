@@ -40,7 +40,7 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
     return opened
   }
   // An unattended archiver may start before the server creates its directories. In other cases, fail at once.
-  const source = await (options.noCreate ? onceAvailable(openSource, options) : openSource())
+  const source = await (options.noCreate ? retryUntilAvailable(openSource, options) : openSource())
   let archiver: Archiver | undefined
   let isComplete = false
   let failure = 'the logs could not be read completely'
@@ -65,7 +65,7 @@ export async function archive(options: ArchiveOptions): Promise<boolean> {
   const open = (): Promise<void> =>
     withRepository(settings, { signal: work.signal, write: true, create: !options.noCreate }, run)
   try {
-    await onceAvailable(open, options).catch((error) => {
+    await retryUntilAvailable(open, options).catch((error) => {
       if (!options.signal.aborted || !(error instanceof ZkopsError)) throw error
       isComplete = error instanceof EmptySourceError
       failure = work.signal.aborted ? `it took more than ${LAST_PASS_MS / 1000} s` : error.message
@@ -93,7 +93,10 @@ async function unsavedFinding(source: Source, storedZxid: bigint | undefined, wh
 }
 
 /** Retries startup on the errors that a running archiver retries, because an exiting sidecar makes its pod unready. */
-async function onceAvailable<T>(open: () => Promise<T>, { signal, intervalMs, onFinding }: ArchiveOptions): Promise<T> {
+async function retryUntilAvailable<T>(
+  open: () => Promise<T>,
+  { signal, intervalMs, onFinding }: ArchiveOptions,
+): Promise<T> {
   for (let reportedMs = 0; ; ) {
     try {
       return await open()

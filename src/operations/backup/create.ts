@@ -7,13 +7,13 @@ import { Compressor } from '../../backup/compressor.ts'
 import { checkObject } from '../../backup/download.ts'
 import { backupFinding } from '../../backup/findings.ts'
 import { encodeDocument, type LogEntry, type SnapshotEntry, type TimelineDocument } from '../../backup/format.ts'
-import { countOf, spanOf } from '../../backup/history.ts'
+import { countTransactions, spanOf } from '../../backup/history.ts'
 import { damagedFindings, gapsOf } from '../../backup/history-findings.ts'
 import { multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { writeIndex } from '../../backup/manifest-index.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
 import { replayState, replaysOf } from '../../backup/replay-marks.ts'
-import { type Repository, timedName, withRepository } from '../../backup/repository.ts'
+import { type Repository, timestampedName, withRepository } from '../../backup/repository.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { listAll } from '../../backup/store/object-store.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
@@ -23,7 +23,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { pooled } from '../../support/pool.ts'
+import { mapConcurrent } from '../../support/pool.ts'
 import { confirmCurrent, recordReplay } from './recorded-replay.ts'
 import { SourceReplay } from './replay-source.ts'
 import { SourceChanged } from './ship/permit.ts'
@@ -153,7 +153,7 @@ async function backUp(
   const isReplayed =
     added.length === 0 && replayState(history, replaysOf(catalog, timeline)).replayedZxid === history.headZxid
   const [, replay] = await Promise.all([
-    pooled(added, 2, (object) => checkObject(repository, object, options.signal)),
+    mapConcurrent(added, 2, (object) => checkObject(repository, object, options.signal)),
     isReplayed ? undefined : options.replay.verify(listing, history),
   ])
   if (replay?.mark !== undefined) await recordReplay(catalog, 'create', { timeline, ...replay.mark })
@@ -165,7 +165,7 @@ async function backUp(
   if (!hasError(findings.filter(({ code }) => code !== 'backup.digest'))) {
     const status = { confirmedMs: options.startedMs, source: source.label, serverSeen: await source.isRunning() }
     const servedMs = source.isServing ? options.startedMs : undefined
-    await confirmCurrent(catalog, timeline, { name: timedName(), ...status, servedMs })
+    await confirmCurrent(catalog, timeline, { name: timestampedName(), ...status, servedMs })
   }
   await writeIndex(catalog, 'create', UNSETTLED_MANIFESTS)
   const { ranges, gaps } = await summaryOf(catalog, timeline, history, options.signal)
@@ -180,7 +180,7 @@ async function backUp(
     created: repository.isNew,
     source: source.label,
     timeline,
-    added: addedOf(added),
+    added: summarizeAdded(added),
     ranges,
     gaps,
     verified,
@@ -188,12 +188,12 @@ async function backUp(
   }
 }
 
-function addedOf(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
+function summarizeAdded(objects: readonly (LogEntry | SnapshotEntry)[]): Added {
   const logs = objects.filter((object) => 'last' in object)
   return {
     snapshots: objects.length - logs.length,
     logs: logs.length,
-    txns: countOf(logs.map(spanOf)),
+    txns: countTransactions(logs.map(spanOf)),
     bytes: objects.reduce((sum, { size }) => sum + size, 0),
   }
 }

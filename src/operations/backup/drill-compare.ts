@@ -4,7 +4,7 @@ import { pipelined } from '../../support/pipelined.ts'
 import { sha256 } from '../../support/sha256.ts'
 import { isAbsent, type TreeSource, type Znode } from '../../znodes/source.ts'
 
-export interface Compared {
+export interface TreeComparison {
   readonly count: number
   /** The first difference. */
   readonly difference: string | undefined
@@ -13,7 +13,7 @@ export interface Compared {
 /** A server rewrites the membership and the quota statistics when it starts. */
 const isServerManaged = (path: string): boolean => /^\/zookeeper\/(config$|quota\/.*zookeeper_stats$)/.test(path)
 
-export async function compareServed(expected: TreeSource, served: TreeSource): Promise<Compared> {
+export async function compareServed(expected: TreeSource, served: TreeSource): Promise<TreeComparison> {
   const scan = expected.scan('/')
   const selected = await scan.select((node) => !isServerManaged(scan.path(node)))
   const nodes = selected === 'missing' ? [] : selected

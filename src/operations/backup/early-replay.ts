@@ -1,11 +1,11 @@
 /* A replay that runs concurrently with a backup. The logs may still grow, and it never passes the last stored zxid. */
 import type { LogFile } from '../../datadir/log-files.ts'
 import type { LogBatch } from '../../datadir/read/read-logs.ts'
-import { pointIn } from '../../datadir/read/restore-point.ts'
+import { recordsUpTo } from '../../datadir/read/restore-point.ts'
 import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { noProgress } from '../../support/progress.ts'
 import { LiveLog } from '../log/tail/live-log.ts'
-import { type ReplayDirectories, type Replayed, replay } from './replay.ts'
+import { type ReplayDirectories, type ReplayResult, replay } from './replay.ts'
 import { ANY_JUTE_MAXBUFFER } from './ship/records.ts'
 
 export interface Limit {
@@ -18,7 +18,7 @@ export interface Limit {
 export interface EarlyReplay {
   setLimit(limit: Limit): void
   /** Resolves after the final limit. It is undefined if the replay has failed or was stopped. */
-  readonly result: Promise<Replayed | undefined>
+  readonly result: Promise<ReplayResult | undefined>
   stop(): Promise<void>
 }
 
@@ -76,7 +76,7 @@ class LimitedReader {
     const isAllowed = (): boolean => log.lastZxid! <= this.#limit.zxid
     for await (const batch of log.read()) {
       await this.#until(isAllowed)
-      const count = isAllowed() ? batch.count : pointIn(this.#limit)(batch)
+      const count = isAllowed() ? batch.count : recordsUpTo(this.#limit)(batch)
       if (count > 0) yield { ...batch, count }
       if (count < batch.count) return false
     }

@@ -4,7 +4,7 @@ import { backupFinding } from '../../backup/findings.ts'
 import { lastZxidOf, type Succession, type TimelineState } from '../../backup/format.ts'
 import { endOf, liveTimelines, multipleTimelineFindings } from '../../backup/live-timelines.ts'
 import { replaysOf } from '../../backup/replay-marks.ts'
-import { oldestNeeded } from '../../backup/retention.ts'
+import { oldestNeededSnapshot } from '../../backup/retention.ts'
 import type { BackupStatus } from '../../backup/status.ts'
 import { maxOf } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -59,7 +59,7 @@ export async function newStates(
     else if (!live.includes(id) && hasSuccessor && activeMs < cutoffMs) states.push({ ...state, closed: true })
     else {
       const limits = { cutoffMs, limitZxid: replayedUpTo(catalog, id) }
-      const { snapshot, damage } = await oldestNeeded(catalog.repository, history, limits, signal)
+      const { snapshot, damage } = await oldestNeededSnapshot(catalog.repository, history, limits, signal)
       findings.push(
         ...damage.map((message) =>
           backupFinding('backup.damaged-object', 'warning', `${message}; an older snapshot is kept`),

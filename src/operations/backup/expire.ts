@@ -4,10 +4,10 @@
  */
 import { Catalog } from '../../backup/catalog.ts'
 import { DATA_KEY, type LogEntry, lastZxidOf, type SnapshotEntry, type TimelineState } from '../../backup/format.ts'
-import { countOf, spanOf, union } from '../../backup/history.ts'
+import { countTransactions, spanOf, union } from '../../backup/history.ts'
 import { liveTimelines, timelinesText } from '../../backup/live-timelines.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
-import { timedName, withRepository } from '../../backup/repository.ts'
+import { timestampedName, withRepository } from '../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../backup/retention.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { readStatuses, writeStatus } from '../../backup/status.ts'
@@ -29,14 +29,14 @@ import {
 import { ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
-import { pooled } from '../../support/pool.ts'
+import { mapConcurrent } from '../../support/pool.ts'
 import { isoTime } from '../../support/time.ts'
 import { newStates, retirement } from './expire-states.ts'
 
 const KIND = 'backup expire'
 const PARALLEL_DELETES = 16
 /** Enough for the members of recent epochs. A limit is needed because host names may change with every job. */
-const KEPT_POSITIONS = 256
+const MAX_POSITIONS = 256
 const VERSIONS_NOTE = 'a versioned bucket frees the space only when a lifecycle rule deletes the noncurrent versions'
 
 export interface ExpireOptions extends FetchContext {
@@ -130,7 +130,7 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
     spans.length === 0
       ? {}
       : {
-          txns: countOf(spans),
+          txns: countTransactions(spans),
           firstZxid: spans[0]!.fromZxid,
           lastZxid: spans.map(({ toZxid }) => toZxid).reduce(maxOf),
         }
@@ -160,7 +160,7 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
     findings,
     async () => {
       const remove = (keys: readonly string[]) =>
-        pooled(keys, PARALLEL_DELETES, (key) => {
+        mapConcurrent(keys, PARALLEL_DELETES, (key) => {
           options.signal.throwIfAborted()
           return store.delete(key)
         })
@@ -178,7 +178,7 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
           positions: positions
             .filter(({ timeline }) => !isClosed(timeline))
             .sort((a, b) => ascending(a.zxid, b.zxid))
-            .slice(-KEPT_POSITIONS),
+            .slice(-MAX_POSITIONS),
           successions: [...successions, ...retiring],
           replays: replays.filter(
             ({ timeline, toZxid }) => !isClosed(timeline) && toZxid >= stateOf(timeline).floorZxid,
@@ -196,7 +196,7 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
       // Health checks read only the statuses.
       if (retiring.length > 0 && statuses[0] !== undefined) {
         const { key: _, confirmedMs, ...newest } = statuses[0]
-        await writeStatus(catalog.repository, timedName(), {
+        await writeStatus(catalog.repository, timestampedName(), {
           ...newest,
           confirmedMs: confirmedMs + 1,
           live: liveTimelines(catalog),
@@ -207,14 +207,14 @@ async function planExpiry(catalog: Catalog, listed: readonly ObjectEntry[], opti
         await remove(metadata.filter((key) => catalog.isReplaced(key)))
         await remove(metadata.filter((key) => !catalog.isReplaced(key)))
       } catch (error) {
-        throw error instanceof ZkopsError && !options.signal.aborted ? halfExpired(error) : error
+        throw error instanceof ZkopsError && !options.signal.aborted ? partialExpiryError(error) : error
       }
       return [await checkKept(catalog)]
     },
   )
 }
 
-function halfExpired(error: ZkopsError): ZkopsError {
+function partialExpiryError(error: ZkopsError): ZkopsError {
   const message = `the old points have expired and are no longer restorable, but their space was not freed: ${error.message}`
   return new ZkopsError('stopped.output', message, {
     cause: error,

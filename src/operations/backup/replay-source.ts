@@ -17,15 +17,15 @@ import { isKind } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { coreCount } from '../../support/thread.ts'
 import type { EarlyReplay } from './early-replay.ts'
-import { type ReplayDirectories, type Replayed, type ReplayRequest, replay, VERDICTS } from './replay.ts'
+import { type ReplayDirectories, type ReplayRequest, type ReplayResult, replay, VERDICTS } from './replay.ts'
 import type { Listing, Source, SourceFile } from './source/source.ts'
 
 /** Below this size, a replay takes less time than starting a thread. */
-const THREAD_FROM_BYTES = 32 << 20
+const MIN_THREAD_BYTES = 32 << 20
 /** An archiver replays larger snapshots in a thread, whose memory is freed when it ends. */
-const ISOLATE_FROM_BYTES = 1 << 20
+const MIN_ISOLATE_BYTES = 1 << 20
 
-export interface Verified {
+export interface VerificationResult {
   readonly check: Check
   /** Undefined if nothing could be replayed. */
   readonly mark?: Omit<ReplayMark, 'timeline'>
@@ -45,7 +45,7 @@ interface Links {
 type StartEarly = (replayDirectories: ReplayDirectories, bytes: number) => Promise<EarlyReplay | undefined>
 
 const inThread: StartEarly = async (replayDirectories, bytes) =>
-  bytes < THREAD_FROM_BYTES || coreCount() < 2
+  bytes < MIN_THREAD_BYTES || coreCount() < 2
     ? undefined
     : (await import('./replay-thread.ts')).startReplayThread(replayDirectories)
 
@@ -72,7 +72,7 @@ export class SourceReplay {
     this.#early?.setLimit({ zxid, isFinal: false })
   }
 
-  async verify(listing: Listing, history: History, isolate = false): Promise<Verified> {
+  async verify(listing: Listing, history: History, isolate = false): Promise<VerificationResult> {
     // A discarded log may follow a snapshot sync that is not part of the stored history.
     if (history.isDiscarded(listing.logs.at(-1)?.zxid ?? 0n))
       return skipped("a later leader discarded the member's last log")
@@ -83,7 +83,7 @@ export class SourceReplay {
     const start = base.snapshot?.zxid ?? 0n
     const snapshots = base.snapshot === null ? [] : listing.snapshots.filter(({ zxid }) => zxid <= start)
     const early = await this.#finishEarly(snapshots.at(-1), base.toZxid).finally(() => this.close())
-    if (early !== undefined) return verifiedOf(early, start)
+    if (early !== undefined) return toVerificationResult(early, start)
     const request = {
       ...this.#context,
       juteMaxbuffer: juteMaxbufferFor([...history.snapshots, ...history.pieces.map(({ log }) => log)]),
@@ -91,7 +91,7 @@ export class SourceReplay {
     }
     const bytes = (): number =>
       history.between(start, base.toZxid).reduce((sum, { log }) => sum + log.rawBytes, base.snapshot?.rawBytes ?? 0)
-    const run = isolate && bytes() >= ISOLATE_FROM_BYTES ? replayInThread : replay
+    const run = isolate && bytes() >= MIN_ISOLATE_BYTES ? replayInThread : replay
     const result = await this.#attempt(snapshots.slice(-1), listing, request, run)
     // The previous snapshot is needed to verify a tree whose digest is stale after a restart.
     return result.check.ok === false && snapshots.length > 1
@@ -113,7 +113,7 @@ export class SourceReplay {
   }
 
   /** Returns the result if it has no mismatch, and covers the stored transactions from `snapshot` to `toZxid`. */
-  async #finishEarly(snapshot: SourceFile | undefined, toZxid: bigint): Promise<Replayed | undefined> {
+  async #finishEarly(snapshot: SourceFile | undefined, toZxid: bigint): Promise<ReplayResult | undefined> {
     if (this.#early === undefined || this.#earlySnapshot !== snapshot) return undefined
     const { signal } = this.#context
     signal.throwIfAborted()
@@ -131,12 +131,12 @@ export class SourceReplay {
     listing: Listing,
     request: Omit<ReplayRequest, keyof ReplayDirectories>,
     run: typeof replay,
-  ): Promise<Verified> {
+  ): Promise<VerificationResult> {
     let links: Links | undefined
     try {
       links = await linkFiles(this.#source, snapshots, listing)
       if (links.purged !== undefined) return skipped(`${links.purged} was purged before it could be replayed`)
-      return verifiedOf(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
+      return toVerificationResult(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
       if (isDiskFull(error)) return skipped(`${tmpdir()} is full`)
       if (!isKind(error, 'input')) throw error
@@ -168,7 +168,7 @@ async function linkFiles(source: Source, snapshots: readonly SourceFile[], listi
   }
 }
 
-function verifiedOf({ proof, findings }: Replayed, fromZxid: bigint): Verified {
+function toVerificationResult({ proof, findings }: ReplayResult, fromZxid: bigint): VerificationResult {
   const { verdict, toZxid, firstMismatch, text } = proof
   const mark =
     verdict === 'differs'
@@ -179,6 +179,6 @@ function verifiedOf({ proof, findings }: Replayed, fromZxid: bigint): Verified {
 
 const replayInThread: typeof replay = async (request) => (await import('./replay-thread.ts')).replayInThread(request)
 
-function skipped(why: string): Verified {
+function skipped(why: string): VerificationResult {
   return { check: { check: 'digests', ok: null, detail: `${why}; run "zkops backup verify"` }, findings: [] }
 }

@@ -4,7 +4,7 @@ import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { ZkopsError } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
 import { type EarlyReplay, startEarlyReplay } from './early-replay.ts'
-import { type ReplayDirectories, type Replayed, type ReplayRequest, replay } from './replay.ts'
+import { type ReplayDirectories, type ReplayRequest, type ReplayResult, replay } from './replay.ts'
 
 /** Throws if the system cannot create another thread. */
 export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
@@ -14,7 +14,7 @@ export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
     stdout: true,
     stderr: true,
   })
-  const result = new Promise<Replayed | undefined>((resolve) => {
+  const result = new Promise<ReplayResult | undefined>((resolve) => {
     worker.on('message', resolve)
     for (const event of ['error', 'exit']) worker.on(event, () => resolve(undefined))
   })
@@ -22,7 +22,7 @@ export function startReplayThread(directories: ReplayDirectories): EarlyReplay {
 }
 
 /** Throws `input.unreadable` if the replay ends without a result. */
-export async function replayInThread({ signal, progress: _, ...request }: ReplayRequest): Promise<Replayed> {
+export async function replayInThread({ signal, progress: _, ...request }: ReplayRequest): Promise<ReplayResult> {
   const worker = new Worker(new URL(import.meta.url), { workerData: { request }, stdout: true, stderr: true })
   try {
     return (await once(worker, 'message', { signal }))[0]

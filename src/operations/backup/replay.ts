@@ -9,7 +9,7 @@ import { type BuildProof, proofOf, restoreRisks } from '../snapshot/build/proof.
 export type ReplayDirectories = Pick<RestoreOptions, 'snapshots' | 'logs'>
 export type ReplayRequest = FetchContext & ReplayDirectories & Pick<RestoreOptions, 'juteMaxbuffer' | 'until' | 'read'>
 
-export interface Replayed {
+export interface ReplayResult {
   readonly proof: BuildProof
   readonly findings: readonly Finding[]
 }
@@ -17,7 +17,7 @@ export interface Replayed {
 export const VERDICTS = { proved: true, partly: null, unproved: null, differs: false } as const
 
 /** Throws `input.*`. */
-export async function replay(request: ReplayRequest): Promise<Replayed> {
+export async function replay(request: ReplayRequest): Promise<ReplayResult> {
   const restored = await restoreVerified({ ...request, trustEmpty: true })
   const zxid = restored.proof.toZxid
   // Gaps and fuzzy snapshots have already been checked against the history.

@@ -11,7 +11,7 @@ import { MARKER_NAME, type RestoreMarker } from '../../backup/restore-marker.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
 import { splitServerList } from '../../config/profiles/members.ts'
 import { obstacle } from '../../datadir/target-checks.ts'
-import { epochTexts } from '../../datadir/write/member-texts.ts'
+import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { type DataDirectory, writeRestored } from '../../datadir/write/restored.ts'
 import { flagOf, requirementNotes } from '../../datadir/write/server-needs.ts'
@@ -80,8 +80,8 @@ function planRestore(
   const { output, sessions } = options
   const { zxid, tree } = draft.content
   const epochs = timelines.flatMap(({ id, minEpoch }) => [catalog.highestEpoch(id), minEpoch ?? 0])
-  const known = BigInt(Math.max(catalog.state(0).acceptedEpoch, Number(epochOf(zxid)), ...epochs))
-  const epoch = wanted && raisedEpoch(known, options.epoch)
+  const highestEpoch = BigInt(Math.max(catalog.state(0).acceptedEpoch, Number(epochOf(zxid)), ...epochs))
+  const epoch = wanted && raisedEpoch(highestEpoch, options.epoch)
   const release = releaseFor(options.zookeeper ?? (tree.lookup('/zookeeper/config') ? undefined : '3.4'))
   const { generated: generatedMembers, refused: rejected } =
     wanted === undefined ? { generated: [], refused: null } : generateMembers(wanted, release, options, draft.required)
@@ -121,7 +121,7 @@ function planRestore(
             step(
               'raise epoch',
               '*/version-2/acceptedEpoch',
-              `${epoch.accepted}: the highest epoch in the repository is ${known}`,
+              `${epoch.accepted}: the highest epoch in the repository is ${highestEpoch}`,
             ),
           ]),
       ...launcher.map(({ name }) =>
@@ -175,8 +175,8 @@ function planRestore(
       lastTimeline: timelines.length,
       acceptedEpoch,
     }
-    const texts = epoch === undefined ? launcher : epochTexts(zxid, epoch.accepted)
-    const shared = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }, ...texts]
+    const extraFiles = epoch === undefined ? launcher : epochTextFiles(zxid, epoch.accepted)
+    const shared = [{ name: MARKER_NAME, bytes: encodeDocument(marker) }, ...extraFiles]
     const directories = subdirectories.map(
       (subdirectory, i): DataDirectory => ({
         subdirectory,

@@ -36,7 +36,7 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
   const output = join(scratch.directory, 'data')
   const request = { signal, progress, output, at: options.at ?? {}, timeline: source.timeline, zookeeper: version }
   try {
-    const needs = await withRepository(await backupSettings(source), options, async (repository) => {
+    const requiredFlags = await withRepository(await backupSettings(source), options, async (repository) => {
       const catalog = await new Catalog(repository).refresh()
       const { fetched, draft } = await restoredTree(catalog, { ...request, sessions: 'keep', acceptLoss: false })
       try {
@@ -62,7 +62,7 @@ export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<
         await fetched.remove()
       }
     })
-    return await sandboxUp({ ...options, seed: output, jvmFlags: [...needs, ...options.jvmFlags] })
+    return await sandboxUp({ ...options, seed: output, jvmFlags: [...requiredFlags, ...options.jvmFlags] })
   } finally {
     await scratch.remove()
   }

@@ -4,13 +4,13 @@ import type { Catalog } from '../../backup/catalog.ts'
 import type { StoredObject } from '../../backup/format.ts'
 import type { History, Span } from '../../backup/history.ts'
 import { discardedOf, type Gap, gapsOf } from '../../backup/history-findings.ts'
-import { abandonedOf } from '../../backup/legacy/branch-findings.ts'
+import { abandonedBranches } from '../../backup/legacy/branch-findings.ts'
 import { liveTimelines } from '../../backup/live-timelines.ts'
-import { rangesWithout, replayState, replaysOf } from '../../backup/replay-marks.ts'
+import { rangesExcludingFailures, replayState, replaysOf } from '../../backup/replay-marks.ts'
 import type { BackupStatus } from '../../backup/status.ts'
 import { earliestTimeOf } from '../../backup/time-position.ts'
 import type { Count, PositiveInt } from '../../support/json-types.ts'
-import { pooled } from '../../support/pool.ts'
+import { mapConcurrent } from '../../support/pool.ts'
 
 export interface RestorableRange extends Span {
   /** @description The earliest time that selects a point in the range; null for a tree that has never changed. */
@@ -60,14 +60,16 @@ export async function summaryOf(
 ): Promise<TimelineSummary> {
   const dateOf = (timeMs: number | null): Date | null => (timeMs === null ? null : new Date(timeMs))
   const rangesOf = (history: History, spans: readonly Span[]): Promise<RestorableRange[]> =>
-    pooled(spans, 4, async ({ fromZxid, toZxid }) => ({
+    mapConcurrent(spans, 4, async ({ fromZxid, toZxid }) => ({
       fromZxid,
       toZxid,
       fromTime: dateOf(await earliestTimeOf(history, fromZxid, catalog.repository, signal)),
       toTime: dateOf(history.timeOf(toZxid) && (await earliestTimeOf(history, toZxid, catalog.repository, signal))),
       confirmedZxid: history.lastConfirmed(toZxid),
     }))
-  const abandoned = await Promise.all(abandonedOf(catalog, timeline).map((one) => rangesOf(one.history, one.ranges)))
+  const abandoned = await Promise.all(
+    abandonedBranches(catalog, timeline).map((one) => rangesOf(one.history, one.ranges)),
+  )
   const { parent, forkZxid } = catalog.timelines.find(({ id }) => id === timeline)!
   const { snapshots, logs } = catalog.content(timeline)
   const marks = replaysOf(catalog, timeline)
@@ -80,7 +82,7 @@ export async function summaryOf(
     parent,
     forkZxid,
     live: liveTimelines(catalog).includes(timeline),
-    ranges: await rangesOf(history, rangesWithout(history, marks)),
+    ranges: await rangesOf(history, rangesExcludingFailures(history, marks)),
     replayedZxid: replayState(history, [...marks, ...progress]).replayedZxid ?? null,
     abandoned: abandoned.flat(),
     gaps: gapsOf(history),

@@ -12,7 +12,7 @@ import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { noProgress } from '../../support/progress.ts'
 import { findMixture } from './legacy-mixture.ts'
-import { type Replayed, replay } from './replay.ts'
+import { type ReplayResult, replay } from './replay.ts'
 
 interface ReplayRange {
   readonly timeline: number
@@ -48,7 +48,7 @@ function isSettled(catalog: Catalog, { timeline, base, toZxid }: ReplayRange): b
 }
 
 /** The listed ranges already omit the affected points, so such a failure is no worse than a gap. */
-function asWarnings({ proof, findings }: Replayed): Replayed {
+function asWarnings({ proof, findings }: ReplayResult): ReplayResult {
   const remedy = 'No action is needed: the affected points are not listed as restorable, and will expire.'
   return { proof, findings: findings.map((finding) => ({ ...finding, severity: 'warning', remedy })) }
 }
@@ -66,7 +66,7 @@ export async function checkChains(
       findings: [],
     }
   }
-  const results: Replayed[] = []
+  const results: ReplayResult[] = []
   const replayRanges = replayRangesOf(catalog, without)
   context.progress.start('replaying snapshots', replayRanges.length)
   for (const [i, replayRange] of replayRanges.entries()) {
@@ -112,9 +112,9 @@ async function replayFrom(
   base: Base,
   toZxid: bigint,
   signal: AbortSignal,
-): Promise<Replayed | undefined> {
+): Promise<ReplayResult | undefined> {
   const context = { signal, progress: noProgress }
-  const attempt = async (bases: readonly Base[]): Promise<Replayed> => {
+  const attempt = async (bases: readonly Base[]): Promise<ReplayResult> => {
     const snapshots = bases.flatMap(({ snapshot, afterZxid }) => (snapshot === null ? [] : [{ snapshot, afterZxid }]))
     const pieces = history.between(bases[0]!.afterZxid, toZxid)
     const { directory, juteMaxbuffer, remove } = await materialize(catalog.repository, { snapshots, pieces }, context)

@@ -15,7 +15,7 @@ import { isCode, isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
-import { pooled } from '../../support/pool.ts'
+import { mapConcurrent } from '../../support/pool.ts'
 import type { DrillOptions } from './drill.ts'
 import { summaryOf, type TimelineSummary } from './summary.ts'
 import { checkChains } from './verify-chains.ts'
@@ -51,8 +51,8 @@ export async function verifyBackups(options: VerifyOptions): Promise<VerifyResul
     if (!isCode(error, 'input.damaged-object') || !error.file?.endsWith('/repository.json')) throw error
     const remedy = 'Delete this file. The next backup rebuilds it from the manifests.'
     const findings = [backupFinding('backup.damaged-object', 'error', error.message, { remedy })]
-    const nothing = { objects: 0, bytes: 0, timelines: [], verified: [] }
-    return { repository: settings.repo, verdict: 'damaged', damaged: ['repository.json'], ...nothing, findings }
+    const emptyResult = { objects: 0, bytes: 0, timelines: [], verified: [] }
+    return { repository: settings.repo, verdict: 'damaged', damaged: ['repository.json'], ...emptyResult, findings }
   }
 }
 
@@ -69,18 +69,18 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
   }
   let done = 0
   options.progress.start('checking objects', bytes, 'bytes')
-  await pooled(objects, PARALLEL_CHECKS, async (object) => {
+  await mapConcurrent(objects, PARALLEL_CHECKS, async (object) => {
     await record(object.key, checkObject(repository, object, options.signal))
     options.progress.update((done += object.size))
   })
   options.progress.finish()
   const listed = await listAll(repository.store, '')
   const others = listed.filter(({ key }) => catalog.isReplaced(key) || /^status\/[\w-]+\.json$/.test(key))
-  await pooled(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository, key)))
+  await mapConcurrent(others, PARALLEL_CHECKS, ({ key }) => record(key, readDocument(repository, key)))
 
   // In the meantime, objects may have expired and an archiver may have published new ones.
-  const now = await new Catalog(repository).refresh()
-  const live = new Set(now.objects().map(({ key }) => key))
+  const refreshedCatalog = await new Catalog(repository).refresh()
+  const live = new Set(refreshedCatalog.objects().map(({ key }) => key))
   const without = new Set([...objects.map(({ key }) => key).filter((key) => !live.has(key)), ...damage.keys()])
   for (const key of damage.keys()) if (DATA_KEY.test(key) && !live.has(key)) damage.delete(key)
   const chain = await checkChains(catalog, without, options)
@@ -100,13 +100,15 @@ async function verify(catalog: Catalog, options: VerifyOptions): Promise<VerifyR
       )
   const findings = [
     ...[...damage.values()].map((message) => backupFinding('backup.damaged-object', 'error', message)),
-    ...damagedFindings(now, 'error').filter(({ message }) => ![...damage.values()].includes(message)),
+    ...damagedFindings(refreshedCatalog, 'error').filter(({ message }) => ![...damage.values()].includes(message)),
     ...chain.findings,
     ...histories.flatMap(({ id, history }) => findingsOf(id, history)),
     ...multipleTimelineFindings(catalog),
   ]
   const known = new Set(
-    [...now.manifests.values()].flatMap(({ logs, snapshots }) => [...logs, ...snapshots].map(({ key }) => key)),
+    [...refreshedCatalog.manifests.values()].flatMap(({ logs, snapshots }) =>
+      [...logs, ...snapshots].map(({ key }) => key),
+    ),
   )
   const unreferenced = listed.filter(({ key }) => DATA_KEY.test(key) && !known.has(key) && !without.has(key))
   if (unreferenced.length > 0) {

@@ -3,7 +3,7 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { deviceFacts, type Mount, nearestExisting, readMounts } from '../../config/files/devices.ts'
-import { isReadByOthers } from '../../config/files/read-by-others.ts'
+import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import type { DirectoryFacts } from '../../config/rules/facts.ts'
 import { zxidFromName } from '../../datadir/names.ts'
@@ -114,7 +114,7 @@ function permissionFindings(member: Member): readonly Finding[] {
     }
   }
   return [...secretFiles].flatMap(([file, key]): readonly Finding[] => {
-    if (!isReadByOthers(file)) return []
+    if (!isWorldReadable(file)) return []
     const message = `${file} is world-readable`
     return [{ code: 'config.world-readable', severity: 'warning', level: 'MEDIUM', message, file, key }]
   })

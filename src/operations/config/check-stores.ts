@@ -13,7 +13,7 @@ export function checkStores(member: Member, now: number): readonly Finding[] {
 }
 
 function checkStore(member: Member, { role, location, outcome }: MemberStore, now: number): readonly Finding[] {
-  const found = (
+  const storeFinding = (
     code: keyof typeof OTHER_FINDINGS,
     severity: Severity,
     message: string,
@@ -27,29 +27,34 @@ function checkStore(member: Member, { role, location, outcome }: MemberStore, no
     key: location.key,
     evidence: { line: location.line, store: location.value, ...evidence },
   })
-  if (outcome.state === 'missing') return [found('config.store-missing', 'error', outcome.why)]
-  if (outcome.state === 'password-file') return [found('config.store-password', 'error', outcome.why)]
+  if (outcome.state === 'missing') return [storeFinding('config.store-missing', 'error', outcome.why)]
+  if (outcome.state === 'password-file') return [storeFinding('config.store-password', 'error', outcome.why)]
   if (outcome.state !== 'opened') {
     const [code, severity] = STORE_FAILURES[outcome.state]
-    return [found(code, severity, `${location.value}: ${outcome.why}`)]
+    return [storeFinding(code, severity, `${location.value}: ${outcome.why}`)]
   }
   const findings: Finding[] = []
   const isKeyStore = role === 'keyStore'
   if (isKeyStore && !outcome.hasKey)
-    findings.push(found('config.store-no-key', 'error', `${location.value} contains no private key`))
+    findings.push(storeFinding('config.store-no-key', 'error', `${location.value} contains no private key`))
   for (const certificate of outcome.certificates) {
     const validity = validityOf(certificate, now)
     if (validity !== undefined)
-      findings.push(found(validity.code, validity.severity, validity.message, validity.evidence))
+      findings.push(storeFinding(validity.code, validity.severity, validity.message, validity.evidence))
   }
   const [own] = outcome.certificates
   const host = ownHost(member)
   if (isKeyStore && own !== undefined && host !== undefined && !matchesHost(own, host)) {
     findings.push(
-      found('config.certificate-host', 'warning', `the certificate in ${location.value} is not valid for ${host}`, {
-        host,
-        names: own.subjectAltName ?? own.subject,
-      }),
+      storeFinding(
+        'config.certificate-host',
+        'warning',
+        `the certificate in ${location.value} is not valid for ${host}`,
+        {
+          host,
+          names: own.subjectAltName ?? own.subject,
+        },
+      ),
     )
   }
   return findings

@@ -11,7 +11,7 @@ const anyOf =
     codes.includes(effect.code)
 
 /** The key is unset, and its default is reported, because the line that was meant to set it has no effect. */
-const meantKey: Explains = (cause, effect) =>
+const explainsUnsetKey: Explains = (cause, effect) =>
   effect.key !== undefined && effect.key === cause.evidence?.didYouMean && effect.evidence?.line === undefined
 
 const CAUSES: Readonly<Record<string, Explains>> = {
@@ -21,8 +21,8 @@ const CAUSES: Readonly<Record<string, Explains>> = {
   'config.server-lists-differ': anyOf('config.mixed-addresses'),
   'config.comment-in-value': (cause, effect) =>
     effect.key === cause.key && ['config.wrong-value', 'config.literal'].includes(effect.code),
-  'config.unknown-key': meantKey,
-  'config.ineffective-key': meantKey,
+  'config.unknown-key': explainsUnsetKey,
+  'config.ineffective-key': explainsUnsetKey,
 }
 
 /** A cause takes the level of its worst consequence, so merging never changes the exit code. */

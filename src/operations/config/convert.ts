@@ -8,7 +8,7 @@
  */
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import type { FileDiff } from '../../change/files/file-diff.ts'
-import { type Draft, diffOf, draftOf, writingChange } from '../../change/files/write.ts'
+import { createWriteChange, type Draft, diffOf, draftOf } from '../../change/files/write.ts'
 import type { ConfigChange } from '../../config/convert/changes.ts'
 import { type ConvertedMember, convertMember } from '../../config/convert/convert.ts'
 import { convertFinding } from '../../config/convert/findings.ts'
@@ -16,11 +16,11 @@ import type { Layout } from '../../config/convert/members.ts'
 import { rollingOrder } from '../../config/convert/order.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { modeLike } from '../../config/files/read-by-others.ts'
-import { readable } from '../../config/files/read-member.ts'
+import { modeForCopies } from '../../config/files/read-by-others.ts'
+import { requireReadable } from '../../config/files/read-member.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { parseLauncherEnv } from '../../config/jvm-env.ts'
-import { type Member, memberId, settingOf, shownValue } from '../../config/member.ts'
+import { displaySettingValue, type Member, memberId, settingOf } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import { verdictInMemory } from '../../config/verdict/memory-view.ts'
@@ -66,7 +66,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   const release = releaseFor(options.zookeeper)
   if (layout === 'dynamic' && release.minor === 4) throw new ZkopsError('usage', '3.4 has no dynamic file')
   const configs = configsAt(inputPath)
-  const others = configs.map(({ file }) => readable(loadMember(file)).member)
+  const others = configs.map(({ file }) => requireReadable(loadMember(file)).member)
   const converted = others.map((member, i): Converted => {
     const name = configs[i]!.name === '' ? basename(member.file) : configs[i]!.name
     const directory = output === undefined ? dirname(member.file) : join(output, dirname(name))
@@ -81,7 +81,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   })
   const drafts = converted.flatMap((one) => draftsOf(one, output !== undefined))
   const base = { from: inputPath, zookeeper: release.line, layout }
-  const change = writingChange(
+  const change = createWriteChange(
     'config convert',
     drafts,
     base,
@@ -100,14 +100,14 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   return {
     change,
     diffs: drafts.flatMap(diffOf),
-    members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(shown) })),
+    members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(redactChange) })),
     order: rollingOrder({ release, lacksClientAddresses, moved, changes: all }),
   }
 }
 
-function shown(change: ConfigChange): ConfigChange {
+function redactChange(change: ConfigChange): ConfigChange {
   const { key, before, after } = change
-  const hide = (value: string | null) => (value === null ? null : shownValue(key, value))
+  const hide = (value: string | null) => (value === null ? null : displaySettingValue(key, value))
   return { ...change, before: hide(before), after: hide(after) }
 }
 
@@ -128,7 +128,7 @@ function textOf(file: string | undefined): string | null {
 /** A separate output directory gets a complete set of files, so unchanged files are copied. */
 function draftsOf({ member, directory, result }: Converted, copiesAll: boolean): Draft[] {
   const { zooCfg, dynamic, env } = result
-  const mode = modeLike(member)
+  const mode = modeForCopies(member)
   const one = (name: string, content: string | Uint8Array | null) =>
     content === null ? [] : (draftOf(join(directory, name), Buffer.from(content as string), mode) ?? [])
   const envFiles = member.jvm?.files ?? [join(dirname(member.file), 'java.env')]
@@ -209,7 +209,7 @@ function findingsOf(converted: readonly Converted[], release: Release): readonly
     const one: typeof convertFinding = (code, severity, message, more) =>
       convertFinding(code, severity, message, { file, ...more })
     const ids = result.assumed.map(String)
-    const bare = [...(member.dynamic === null ? [] : member.ensemble.servers.values())].filter(
+    const entriesWithoutClient = [...(member.dynamic === null ? [] : member.ensemble.servers.values())].filter(
       ({ client }) => client === null,
     )
     const isAdminOff =
@@ -230,7 +230,9 @@ function findingsOf(converted: readonly Converted[], release: Release): readonly
       ...result.changes
         .filter(({ takesEffect }) => takesEffect)
         .map(({ key, before }) =>
-          one('convert.takes-effect', 'warning', `${key}=${shownValue(key, before!)} now takes effect`, { key }),
+          one('convert.takes-effect', 'warning', `${key}=${displaySettingValue(key, before!)} now takes effect`, {
+            key,
+          }),
         ),
       ...result.manualKeys.map((key) => one('convert.by-hand', 'warning', `${key} belongs in java.env`, { key })),
       ...(ids.length === 0
@@ -240,9 +242,16 @@ function findingsOf(converted: readonly Converted[], release: Release): readonly
               evidence: { ids },
             }),
           ]),
-      ...(bare.length === 0 || result.changes.some(({ key }) => key === 'dynamicConfigFile')
+      ...(entriesWithoutClient.length === 0 || result.changes.some(({ key }) => key === 'dynamicConfigFile')
         ? []
-        : [one('convert.members-untouched', 'info', `${bare.length} server entries have no client address`, {})]),
+        : [
+            one(
+              'convert.members-untouched',
+              'info',
+              `${entriesWithoutClient.length} server entries have no client address`,
+              {},
+            ),
+          ]),
     ]
   })
 }

@@ -2,7 +2,7 @@
 import { compareMembers, type Difference, type Side } from '../../config/compare.ts'
 import { type ConfigLocation, configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { readable, readMember } from '../../config/files/read-member.ts'
+import { readMember, requireReadable } from '../../config/files/read-member.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { releaseFor } from './lint.ts'
 import type { LiveQuery } from './live.ts'
@@ -40,7 +40,7 @@ export function diffConfigs({ a, b, zookeeper }: DiffOptions): DiffResult {
   const pairs = left.flatMap((location): DiffedPair[] => {
     const other = counterpart(location, right)
     if (other === undefined) return []
-    const [x, y] = [location, other].map(({ file }) => readable(loadMember(file)).member)
+    const [x, y] = [location, other].map(({ file }) => requireReadable(loadMember(file)).member)
     return [{ a: location.file, b: other.file, differences: compareMembers(x!, y!, release) }]
   })
   const unmatched = (locations: readonly ConfigLocation[], others: readonly ConfigLocation[]) =>

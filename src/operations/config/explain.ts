@@ -47,9 +47,9 @@ export interface ExplainOptions {
 /** Throws `usage.unknown-key`, `input.*` for a file that cannot be read. */
 export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainResult {
   const release = releaseFor(assumeRelease(zookeeper).zookeeper)
-  if (subject === undefined) return { keys: KEYS.map(explained) }
+  if (subject === undefined) return { keys: KEYS.map(explainKey) }
   const spec = keySpec(subject) ?? keySpec(subject.replace(/^zookeeper\./, '')) ?? aliasOf(subject)
-  if (spec !== undefined && !subject.includes('/')) return { keys: [explained(spec)] }
+  if (spec !== undefined && !subject.includes('/')) return { keys: [explainKey(spec)] }
   if (subject.includes('/') || existsSync(subject) || subject.endsWith('.cfg')) {
     const { member } = readMember(subject)
     return { file: member.file, zookeeper: release.name, values: effectiveValues(member, release) }
@@ -63,7 +63,7 @@ export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainRe
   })
 }
 
-function explained(spec: KeySpec): ExplainedKey {
+function explainKey(spec: KeySpec): ExplainedKey {
   const { name: key, what, type, unit, min, max, place, aliases, source } = spec
   const lines = RELEASE_LINES.filter((line) => isReadBy(spec, releaseOf(line)!))
   const defaults = Object.fromEntries(lines.map((line) => [line, defaultOf(spec, releaseOf(line)!)]))

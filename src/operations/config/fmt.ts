@@ -2,16 +2,16 @@
 
 import { isUtf8 } from 'node:buffer'
 import type { FileDiff } from '../../change/files/file-diff.ts'
-import { hasContent, keptName, restoreCommand } from '../../change/files/kept-file.ts'
+import { backupFileName, hasContent, restoreCommand } from '../../change/files/kept-file.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { readable } from '../../config/files/read-member.ts'
+import { requireReadable } from '../../config/files/read-member.ts'
 import { readPipe } from '../../config/files/read-pipe.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { formatConfig } from '../../config/format.ts'
 import { lastEntries, type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
-import { shownLines } from '../../config/shown-lines.ts'
+import { redactConfigLines } from '../../config/shown-lines.ts'
 import { replaceFile } from '../../io/replace-file.ts'
 import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -59,20 +59,20 @@ export interface FormattedText {
 
 /** Throws `input.*` for unreadable input. */
 export async function formatStdin(signal: AbortSignal): Promise<FormattedText> {
-  const { member } = readable(loadMember('-', await readPipe('-', signal)))
-  return decoded(formatConfig(member.properties))
+  const { member } = requireReadable(loadMember('-', await readPipe('-', signal)))
+  return decodeText(formatConfig(member.properties))
 }
 
 /** Comments are usually UTF-8, although servers read the file as Latin-1. */
-function decoded(bytes: Uint8Array): FormattedText {
+function decodeText(bytes: Uint8Array): FormattedText {
   const encoding = isUtf8(bytes) ? 'utf8' : 'latin1'
   return { text: Buffer.from(bytes).toString(encoding), encoding }
 }
 
 function draftOf(file: string): Draft {
-  const { properties } = readable(loadMember(file)).member
+  const { properties } = requireReadable(loadMember(file)).member
   const bytes = formatConfig(properties)
-  const keep = keptName(file, properties.bytes)
+  const keep = backupFileName(file, properties.bytes)
   return { file, properties, bytes, keep, before: linesOf(properties.bytes), after: linesOf(bytes) }
 }
 
@@ -89,8 +89,8 @@ async function write({ file, properties, bytes, keep }: Draft, done: number): Pr
 
 /** Verifies that the written file has the same settings as the old one. */
 function hasSameSettings({ file, properties }: Draft): boolean {
-  const now = readBytes(file)
-  return typeof now !== 'string' && pairs(parseProperties(now)) === pairs(properties)
+  const currentBytes = readBytes(file)
+  return typeof currentBytes !== 'string' && pairs(parseProperties(currentBytes)) === pairs(properties)
 }
 
 function pairs(properties: PropertiesFile): string {
@@ -99,7 +99,7 @@ function pairs(properties: PropertiesFile): string {
 }
 
 function linesOf(bytes: Uint8Array): readonly string[] {
-  const lines = decoded(bytes).text.split('\n')
+  const lines = decodeText(bytes).text.split('\n')
   if (lines.at(-1) === '') lines.pop()
-  return shownLines(lines)
+  return redactConfigLines(lines)
 }

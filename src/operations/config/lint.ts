@@ -11,7 +11,7 @@
 
 import { asDynamicFile, isDynamicFile, isMembershipFinding } from '../../config/files/dynamic-file.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
-import { type Loaded, loadMember } from '../../config/files/load.ts'
+import { type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
 import { readPipe } from '../../config/files/read-pipe.ts'
 import { OTHER_FINDINGS } from '../../config/findings.ts'
@@ -71,7 +71,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     given.zookeeper === undefined ? RELEASE_LINES.map((line) => releaseOf(line)!) : [releaseFor(given.zookeeper)]
   const files = [...new Set(options.paths.flatMap((inputPath) => configsAt(inputPath).map(({ file }) => file)))]
   const ignore = ignoredCodes(options.ignore ?? [])
-  const read: Loaded[] = []
+  const read: LoadedMember[] = []
   for (const file of files) {
     options.signal.throwIfAborted()
     read.push(loadMember(file, await readPipe(file, options.signal)))
@@ -87,14 +87,14 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     ...(await allVerdicts(configs, releases, options.signal)),
     ...(await allVerdicts(dynamic, withDynamicFiles, options.signal)),
   ])
-  const own = (subset: readonly Loaded[]): ReadonlyMap<Member, Verdict> =>
+  const own = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
     new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
   const extra = await runOptionalChecks(configs, options, release)
   const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
   const findings = [
     ...assumed.findings,
     ...loaded.flatMap((one) => one.findings).map((one) => (one.code === 'config.read-beside' ? one : withRemedy(one))),
-    ...ruleFindings(own(configs), release, extra.facts, members).map((one) => withDenial(one, configs)),
+    ...ruleFindings(own(configs), release, extra.facts, members).map((one) => withPermissionHint(one, configs)),
     ...dynamic.flatMap((one) => ruleFindings(own([one]), release).filter(isMembershipFinding)),
     ...extra.findings.map(withRemedy),
     ...patchFindings(members, release),
@@ -137,19 +137,19 @@ export function releaseFor(zookeeper: string | undefined): Release {
 
 /** Returns each member's verdict by release. The host names that the parser needs are resolved in one batch. */
 export async function allVerdicts(
-  loaded: readonly Loaded[],
+  loaded: readonly LoadedMember[],
   releases: readonly Release[],
   signal: AbortSignal,
 ): Promise<ReadonlyMap<Member, ReadonlyMap<string, Verdict>>> {
-  const memberVerdicts = ({ member, view }: Loaded) =>
+  const memberVerdicts = ({ member, view }: LoadedMember) =>
     new Map(releases.map((release) => [release.name, predictVerdict(member.file, view, release)]))
   const verdicts = new Map<Member, ReadonlyMap<string, Verdict>>()
   for (const one of loaded) verdicts.set(one.member, memberVerdicts(one))
-  const open = loaded.filter(({ view }) => view.unresolved.size > 0)
-  if (open.length === 0) return verdicts
-  const names = await resolveForServer(open.flatMap(({ view }) => [...view.unresolved]))
+  const withUnresolvedHosts = loaded.filter(({ view }) => view.unresolved.size > 0)
+  if (withUnresolvedHosts.length === 0) return verdicts
+  const names = await resolveForServer(withUnresolvedHosts.flatMap(({ view }) => [...view.unresolved]))
   signal.throwIfAborted()
-  for (const one of open) {
+  for (const one of withUnresolvedHosts) {
     for (const host of [...one.view.unresolved]) one.view.addResolved(host, names.get(host)!)
     verdicts.set(one.member, memberVerdicts(one))
   }
@@ -158,7 +158,7 @@ export async function allVerdicts(
 
 /** Runs the checks of --check-files, --resolve, --detect and --live. Their code is loaded on demand. */
 async function runOptionalChecks(
-  loaded: readonly Loaded[],
+  loaded: readonly LoadedMember[],
   { checkFiles, resolve, detect, live, signal }: LintOptions,
   release: Release,
 ): Promise<{ facts: Facts; findings: readonly Finding[] }> {
@@ -220,7 +220,7 @@ function findingOf(
 }
 
 /** Java reports a file in a directory that it cannot enter as missing. */
-function withDenial(finding: Finding, configs: readonly Loaded[]): Finding {
+function withPermissionHint(finding: Finding, configs: readonly LoadedMember[]): Finding {
   const isHidden = configs.some(({ member, problem }) => problem === 'hidden' && member.file === finding.file)
   if (!isHidden || finding.code !== 'config.rejected') return finding
   const message = `${finding.file} cannot be opened: permission denied. A server that runs as this user reports it as missing`

@@ -11,7 +11,7 @@ import type { Finding } from '../../support/finding.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 
 /** Returns the given target, or else all members in the files, preferring the address in a member's own file. */
-function liveOf({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
+function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
   if (options !== undefined) return options
   const addresses = members.flatMap((member) => {
     const { servers, connect } = baseOfConfig(member)
@@ -35,7 +35,7 @@ export async function liveFindings(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   if (members.length === 0) return []
-  const running = await runningConfig(liveOf(query, members), signal)
+  const running = await runningConfig(resolveLiveOptions(query, members), signal)
   return [...running.findings, ...members.flatMap((member) => findingsOf(member, running, release))]
 }
 
@@ -132,7 +132,7 @@ export async function diffLive(
     connect: wanted,
     timeoutMs: query.timeoutMs,
   }
-  const options = byId ? liveOf(query, [member]) : singleServer
+  const options = byId ? resolveLiveOptions(query, [member]) : singleServer
   const running = await runningConfig(options, signal)
   const own = running.members.find((one) => (byId ? one.id === Number(wanted) : isAt(one, wanted)))
   if (own === undefined) {

@@ -1,7 +1,7 @@
 /* Adapts a configuration for lint on a machine that is not its server: absent files are unknown, not missing. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type Loaded, loadMember } from '../../config/files/load.ts'
+import { type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import type { Member } from '../../config/member.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
@@ -11,7 +11,7 @@ import { groupBy } from '../../support/group.ts'
 /** Lets the parser check the static settings when the dynamic file is not available. */
 const PLACEHOLDER_MEMBERSHIP = parseProperties(Buffer.from('server.1=127.0.0.1:2888:3888\n'))
 
-export function withUnknownFiles(all: readonly Loaded[]): readonly Loaded[] {
+export function withUnknownFiles(all: readonly LoadedMember[]): readonly LoadedMember[] {
   const byDataDir = groupBy(all, ({ member }) => member.settings.get('dataDir')?.value)
   return all.map((loaded) => {
     const dataDir = loaded.member.settings.get('dataDir')?.value
@@ -24,7 +24,7 @@ export function withUnknownFiles(all: readonly Loaded[]): readonly Loaded[] {
   })
 }
 
-function offHost(loaded: Loaded, dataDir: string): Loaded {
+function offHost(loaded: LoadedMember, dataDir: string): LoadedMember {
   const { member, view } = loaded
   const dynamicFile = member.settings.get('dynamicConfigFile')?.value ?? ''
   const noDynamic = view.properties(dynamicFile) === 'missing' && !existsSync(dirname(dynamicFile))

@@ -1,6 +1,6 @@
 /* Findings that the user has accepted with --ignore or with a `# zkops-ignore: CODE -- reason` comment. */
 
-import type { Loaded } from '../../config/files/load.ts'
+import type { LoadedMember } from '../../config/files/load.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { CONFIG_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
@@ -33,7 +33,7 @@ export function ignoredCodes(values: readonly string[]): ReadonlySet<string> {
 /** A comment in any file of a member applies to all files of that member. An unreadable file is never ignored. */
 export function suppress(
   all: readonly Finding[],
-  loaded: readonly Loaded[],
+  loaded: readonly LoadedMember[],
   codes: ReadonlySet<string>,
 ): FilteredFindings {
   const members = loaded.map(({ member }) => commentsOf(member))

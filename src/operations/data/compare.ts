@@ -221,7 +221,7 @@ async function comparePairs(
   const logged: ComparedMember[] = []
   for (const member of members) {
     if (await holdsLogs(member)) logged.push(member)
-    else if (members.length > 1) findings.push(withoutLogs(member))
+    else if (members.length > 1) findings.push(noLogsFinding(member))
   }
   for (const [i, a] of logged.entries()) {
     for (const b of logged.slice(i + 1)) {
@@ -249,7 +249,7 @@ async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
   return logs.length + logNamedDirectories.length > 0
 }
 
-function withoutLogs({ directory }: ComparedMember): Finding {
+function noLogsFinding({ directory }: ComparedMember): Finding {
   const message =
     'the directory contains no transaction logs (log.<zxid>), so its history cannot be compared with the others'
   return { code: 'compare.no-logs', severity: 'warning', message, file: directory }

@@ -11,17 +11,17 @@ import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
 import { parentPath } from '../../support/znode-path.ts'
-import type { LackingWrite, ZnodeState } from '../../tree/verdict/history.ts'
+import type { MissingWrite, ZnodeState } from '../../tree/verdict/history.ts'
 import { mayHaveDeleted } from '../../tree/verdict/znodes.ts'
 import { appliedWrites, type MemberTree, type ReadOptions, type Znodes } from './member-tree.ts'
 
-const DELETING: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
+const DELETE_OPS: ReadonlySet<number> = new Set([OP.delete, OP.deleteContainer, OP.multi])
 
 export interface Deletions {
   /** The last zxid at which the member's logs delete each of the znodes. */
   readonly logged: ReadonlyMap<string, bigint>
   /** The persistent znodes that the member has deleted, or may have deleted at a time that its logs do not cover. */
-  readonly possible: readonly LackingWrite[]
+  readonly possible: readonly MissingWrite[]
 }
 
 /** `absent` holds the znodes of another member that this member lacks. Throws `input.*`. */
@@ -32,7 +32,7 @@ export async function deletionsOf(
 ): Promise<Deletions> {
   if (absent.size === 0) return { logged: new Map(), possible: [] }
   const { logged, unloggedTo } = await readDeletions(member, absent, options)
-  const possible = [...absent].flatMap(([path, { created, mzxid, ephemeral }]): LackingWrite[] => {
+  const possible = [...absent].flatMap(([path, { created, mzxid, ephemeral }]): MissingWrite[] => {
     const deletedAt = maxOf(logged.get(path) ?? 0n, minOf(unloggedTo, ancestorPzxid(member.znodes, path)))
     return mayHaveDeleted({ czxid: created?.zxid ?? mzxid, ephemeral }, deletedAt) ? [{ path, zxid: deletedAt }] : []
   })
@@ -65,7 +65,7 @@ async function readDeletions(
     order.batch(part)
     for (let i = 0; i < part.count; i++) {
       const at = part.table[2 * i]!
-      if (!DELETING.has(part.view.getInt32(at + FIELD.type))) continue
+      if (!DELETE_OPS.has(part.view.getInt32(at + FIELD.type))) continue
       const { header, body } = decodeTxn(part.bytes, at + 12, at + 12 + part.table[2 * i + 1]!)
       for (const write of appliedWrites(body)) {
         const path = write.kind === 'delete' && write.path !== null ? textOf(write.path) : ''

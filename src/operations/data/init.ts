@@ -66,7 +66,9 @@ export async function planInit(options: InitOptions): Promise<Change> {
   for (const root of roots) refuseRepository(root)
   const runLocked = await changeLockFor(data)
   const owner = await ownerFor(roots)
-  const directories = new Set((await Promise.all(roots.map((root) => missing(join(root, 'version-2'))))).flat())
+  const directories = new Set(
+    (await Promise.all(roots.map((root) => missingDirectories(join(root, 'version-2'))))).flat(),
+  )
   const steps = [...directories].map((target): Step => {
     return { action: 'make', target, detail: `directory owned by user ${owner.uid}`, content: null }
   })
@@ -82,7 +84,7 @@ export async function planInit(options: InitOptions): Promise<Change> {
     loses: LOSES_NOTHING,
     undo: undoOf(steps),
   })
-  const refused = (await occupied(data, logs, role)) ?? notListed(config, myid)
+  const refused = (await inUseRefusal(data, logs, role)) ?? unlistedIdRefusal(config, myid)
   if (refused !== undefined) return refusedChange(plan, refused)
   const findings = owner.uid === 0 ? [rootOwnedFinding(roots)] : []
   return { plan, refused: null, findings, apply: () => runLocked(() => apply(steps, data, logs, owner, options)) }
@@ -95,7 +97,7 @@ interface Owner {
 
 /** The first parent directory that root does not own identifies the service user. */
 async function ownerFor(roots: readonly string[]): Promise<Owner> {
-  const parentOwners = await Promise.all(roots.map((root) => nearest(resolve(root))))
+  const parentOwners = await Promise.all(roots.map((root) => nearestOwner(resolve(root))))
   const uid = process.getuid?.() ?? 0
   // Only root can change a file's owner.
   return uid === 0 ? (parentOwners.find((one) => one.uid !== 0) ?? parentOwners[0]!) : { ...parentOwners[0]!, uid }
@@ -112,12 +114,12 @@ function rootOwnedFinding(roots: readonly string[]): Finding {
 }
 
 /** Lists the missing directories on the path, outermost first. */
-async function missing(dirPath: string): Promise<readonly string[]> {
+async function missingDirectories(dirPath: string): Promise<readonly string[]> {
   if ((await stat(dirPath).catch(() => undefined)) !== undefined) return []
-  return [...(await missing(dirname(dirPath))), dirPath]
+  return [...(await missingDirectories(dirname(dirPath))), dirPath]
 }
 
-async function occupied(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
+async function inUseRefusal(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
   const refuse = (code: string, why: string): Refusal => ({ code, why, counterexample: null })
   for (const root of new Set([data, logs])) {
     const inside = (await entriesOf(root)) ?? []
@@ -137,7 +139,7 @@ async function occupied(data: string, logs: string, role: InitOptions['role']): 
 }
 
 /** Refuses an id that the configuration does not list. A configuration without members accepts any id. */
-function notListed(config: string | undefined, myid: number): Refusal | undefined {
+function unlistedIdRefusal(config: string | undefined, myid: number): Refusal | undefined {
   const servers = config === undefined ? undefined : loadMember(config).member.ensemble.servers
   if (servers === undefined || servers.size === 0 || servers.has(BigInt(myid))) return undefined
   const ids = [...servers.keys()].join(', ')
@@ -161,7 +163,7 @@ async function apply(
   owner: Owner,
   options: InitOptions,
 ): Promise<Applied> {
-  const lateRefusal = await occupied(data, logs, options.role)
+  const lateRefusal = await inUseRefusal(data, logs, options.role)
   if (lateRefusal !== undefined) throw new ZkopsError('refused.exists', lateRefusal.why)
   for (const [done, { target, content }] of steps.entries()) {
     try {
@@ -191,10 +193,10 @@ async function apply(
 }
 
 /** Returns the owner of the nearest existing directory on the path. */
-async function nearest(dirPath: string): Promise<Owner> {
+async function nearestOwner(dirPath: string): Promise<Owner> {
   const found = await stat(dirPath).catch(() => undefined)
   if (found !== undefined) return { uid: found.uid, gid: found.gid }
-  return dirPath === dirname(dirPath) ? { uid: 0, gid: 0 } : nearest(dirname(dirPath))
+  return dirPath === dirname(dirPath) ? { uid: 0, gid: 0 } : nearestOwner(dirname(dirPath))
 }
 
 /** Returns undefined if the directory is missing. Throws `input.*` if it is unreadable or not a directory. */

@@ -8,7 +8,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
-import { notACandidate } from '../../datadir/candidate-snapshot.ts'
+import { snapshotSkipReason } from '../../datadir/candidate-snapshot.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { examineSnapshot } from '../../datadir/read/examine-snapshot.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
@@ -79,13 +79,13 @@ export async function listData(options: DataLsOptions): Promise<DataLsResult> {
   const files: Omit<ListedFile, 'loaded'>[] = []
   const findings: Finding[] = []
   for (const entry of entries) {
-    const { file, problems } = await listed(entry, options)
+    const { file, problems } = await describeEntry(entry, options)
     files.push(file)
     findings.push(...problems, ...locationFindings(entry, location))
   }
   const ignoredData = ignoredDataFindings(location, entries, options)
   const isSeen = !ignoredData.some(({ file }) => file === location.snapshots)
-  const loads = loadedOf(isSeen ? files : [])
+  const loads = filesLoadedAtStartup(isSeen ? files : [])
   const chain = chainOf(files)
   return {
     directory: location.directory,
@@ -104,9 +104,9 @@ export async function listData(options: DataLsOptions): Promise<DataLsResult> {
   }
 }
 
-type Listed = { readonly file: Omit<ListedFile, 'loaded'>; readonly problems: readonly Finding[] }
+type DescribedEntry = { readonly file: Omit<ListedFile, 'loaded'>; readonly problems: readonly Finding[] }
 
-async function listed(entry: DataEntry, options: DataLsOptions): Promise<Listed> {
+async function describeEntry(entry: DataEntry, options: DataLsOptions): Promise<DescribedEntry> {
   const size = await diskSize(entry.file)
   const common = {
     ...entry,
@@ -120,8 +120,8 @@ async function listed(entry: DataEntry, options: DataLsOptions): Promise<Listed>
     usable: null,
   }
   try {
-    if (entry.kind === 'log') return await listedLog(common, options)
-    if (entry.kind === 'snapshot') return await listedSnapshot(common, options)
+    if (entry.kind === 'log') return await describeLog(common, options)
+    if (entry.kind === 'snapshot') return await describeSnapshot(common, options)
   } catch (error) {
     if (!isKind(error, 'input')) throw error
     const problem = { code: 'data.unreadable', severity: 'error', message: error.message, file: entry.file } as const
@@ -130,7 +130,7 @@ async function listed(entry: DataEntry, options: DataLsOptions): Promise<Listed>
   return { file: common, problems: [] }
 }
 
-async function listedLog(common: Listed['file'], options: DataLsOptions): Promise<Listed> {
+async function describeLog(common: DescribedEntry['file'], options: DataLsOptions): Promise<DescribedEntry> {
   const ends = options.verify ? undefined : await logEnds(common.file, payloadLimit(options.juteMaxbuffer))
   if (ends !== undefined) {
     const { tail, ...known } = ends
@@ -143,7 +143,7 @@ async function listedLog(common: Listed['file'], options: DataLsOptions): Promis
   return { file, problems: findings.filter(({ severity }) => severity !== 'info') }
 }
 
-async function listedSnapshot(common: Listed['file'], options: DataLsOptions): Promise<Listed> {
+async function describeSnapshot(common: DescribedEntry['file'], options: DataLsOptions): Promise<DescribedEntry> {
   const zxids = { firstZxid: common.nameZxid, lastZxid: common.nameZxid }
   const snapshot = snapshotFile(common.file)
   if (!options.verify) {
@@ -158,7 +158,7 @@ async function listedSnapshot(common: Listed['file'], options: DataLsOptions): P
 }
 
 function candidateProblem(snapshot: SnapshotFile): Finding | undefined {
-  const wrong = notACandidate(snapshot)
+  const wrong = snapshotSkipReason(snapshot)
   if (wrong === undefined) return undefined
   const { file } = snapshot
   if (wrong.how === 'unreadable') return { code: 'data.unreadable', severity: 'error', message: wrong.why, file }
@@ -173,9 +173,9 @@ function ignoredDataFindings(
   { directory, config }: LayoutOptions,
 ): readonly Finding[] {
   const isDataDir = (config !== undefined && directory === undefined) || existsSync(join(snapshots, 'myid'))
-  const holds = entries.some(({ kind }) => kind === 'log' || kind === 'snapshot')
-  const isNextToVersionDir = isDataDir && holds && basename(resolve(snapshots)) !== 'version-2'
-  const misplaced = holds ? /^version-2$/ : /^version-2/
+  const hasDataFiles = entries.some(({ kind }) => kind === 'log' || kind === 'snapshot')
+  const isNextToVersionDir = isDataDir && hasDataFiles && basename(resolve(snapshots)) !== 'version-2'
+  const misplaced = hasDataFiles ? /^version-2$/ : /^version-2/
   const inside = entries.filter(({ kind, file }) => kind === 'folder' && misplaced.test(basename(file)))
   return [...(isNextToVersionDir ? [snapshots] : []), ...inside.map(({ file }) => file)].map((file) => ({
     code: 'data.elsewhere',
@@ -210,7 +210,7 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
   return findings
 }
 
-function loadedOf(files: readonly Omit<ListedFile, 'loaded'>[]): DataLsResult['loads'] {
+function filesLoadedAtStartup(files: readonly Omit<ListedFile, 'loaded'>[]): DataLsResult['loads'] {
   const usable = files.filter(({ usable, misplaced }) => usable !== false && !misplaced)
   const snapshot = usable.filter(({ kind }) => kind === 'snapshot').at(-1)
   const all = files.filter(({ kind, misplaced }) => kind === 'log' && !misplaced)

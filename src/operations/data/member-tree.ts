@@ -217,7 +217,15 @@ function applyWrites(
   deletions: Map<string, bigint>,
 ): void {
   const { zxid, timeMs } = header
-  const written = { created: null, mzxid: zxid, mtime: timeMs, pzxid: 0n, version: 0, aversion: 0, ephemeral: false }
+  const writeDefaults = {
+    created: null,
+    mzxid: zxid,
+    mtime: timeMs,
+    pzxid: 0n,
+    version: 0,
+    aversion: 0,
+    ephemeral: false,
+  }
   const change = (path: string, fields: Partial<ZnodeState>, fallback: ZnodeState | null = null): void => {
     const old = get(path) ?? fallback
     if (old !== null) into.set(path, { ...old, checksum: undefined, ...fields })
@@ -226,11 +234,12 @@ function applyWrites(
     if (!('path' in write) || write.path === null) continue
     const path = textOf(write.path) || '/'
     const value = 'data' in write ? valueFingerprint(path, write.data) : undefined
-    if (write.kind === 'setData') change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, written)
+    if (write.kind === 'setData')
+      change(path, { mzxid: zxid, mtime: timeMs, version: write.version, value }, writeDefaults)
     else if (write.kind === 'setACL') change(path, { aversion: write.version, acl: undefined })
     else {
       const ephemeral = write.kind === 'create' && write.ephemeral
-      const created = { ...written, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value }
+      const created = { ...writeDefaults, created: { zxid, timeMs }, pzxid: zxid, ephemeral, value }
       into.set(path, write.kind === 'delete' ? null : created)
       if (write.kind === 'delete') deletions.set(path, zxid)
       change(parentPath(path), { pzxid: zxid })

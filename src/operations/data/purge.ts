@@ -80,33 +80,33 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
     logs: logs.length,
     anchor: anchor?.file ?? null,
   }
-  const nothing = { kind: 'data purge', base, steps: [], loses: lossOf([], undefined), undo: 'Nothing is changed.' }
+  const noOpPlan = { kind: 'data purge', base, steps: [], loses: lossOf([], undefined), undo: 'Nothing is changed.' }
   const unfinished = await unfinishedRefusal(root)
-  if (unfinished !== undefined) return refusedChange(makePlan(nothing), unfinished)
+  if (unfinished !== undefined) return refusedChange(makePlan(noOpPlan), unfinished)
   // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
   const isUnused =
     location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
   if (live.length === 0 && snapshots.length > 0) {
-    if (!isUnused) return refusedChange(makePlan(nothing), noLogs(location), findings)
-    return idleChange(makePlan(nothing), findings)
+    if (!isUnused) return refusedChange(makePlan(noOpPlan), noLogs(location), findings)
+    return idleChange(makePlan(noOpPlan), findings)
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
-  if (unknown !== undefined) return refusedChange(makePlan(nothing), unknown, findings)
+  if (unknown !== undefined) return refusedChange(makePlan(noOpPlan), unknown, findings)
   const unchanged = (message: string, remedy?: string): PurgeChange => {
     const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
-    if (remedy === undefined) return idleChange(makePlan(nothing), [...findings, finding])
-    return { ...idleChange(makePlan(nothing), [...findings, { ...finding, remedy }]), blocked: true }
+    if (remedy === undefined) return idleChange(makePlan(noOpPlan), [...findings, finding])
+    return { ...idleChange(makePlan(noOpPlan), [...findings, { ...finding, remedy }]), blocked: true }
   }
   if (anchor === undefined) {
     // The damaged snapshots block the purge only if it would otherwise have deleted something.
     const blocked = counted + findings.length > (options.keep ?? 1)
-    return unchanged(keepsAll(options, counted), blocked ? remedyFor(counted, location, options) : undefined)
+    return unchanged(nothingToDeleteText(options, counted), blocked ? remedyFor(counted, location, options) : undefined)
   }
   // A stray copy never substitutes for a log.
   const needed = logsFrom(live, anchor.nameZxid! + 1n)
   const chain = await verifyLogs({ ...options, logPaths: needed.map(({ file }) => file) })
   const damaged = damageRefusal(chain)
-  if (damaged !== undefined) return refusedChange(makePlan(nothing), damaged, [...findings, ...chain.findings])
+  if (damaged !== undefined) return refusedChange(makePlan(noOpPlan), damaged, [...findings, ...chain.findings])
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const lastGap = gaps.at(-1)
   if (lastGap !== undefined) {
@@ -145,7 +145,7 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
   return { plan, refused: null, findings, apply: () => runLocked(() => apply(toDelete, anchor, location)) }
 }
 
-function keepsAll({ keep, keepForMs }: PurgeOptions, counted: number): string {
+function nothingToDeleteText({ keep, keepForMs }: PurgeOptions, counted: number): string {
   return keepForMs === undefined
     ? `nothing to delete: found ${counted} valid snapshots, and --keep is ${keep}`
     : 'nothing to delete: no valid snapshot is older than --keep-for'
@@ -211,17 +211,17 @@ async function apply(
   const isOpen = openFileCheck()
   let done = 0
   for (const { file, inode, changedMs } of toDelete) {
-    const now = await stat(file).catch(() => undefined)
-    if (now !== undefined && (now.ino !== inode || now.mtimeMs !== changedMs))
-      stopped(file, 'was modified during the purge', done)
+    const currentStat = await stat(file).catch(() => undefined)
+    if (currentStat !== undefined && (currentStat.ino !== inode || currentStat.mtimeMs !== changedMs))
+      abortPurge(file, 'was modified during the purge', done)
     // A leader reads old logs when it syncs a learner.
-    if (isOpen(await realpath(file).catch(() => file))) stopped(file, 'is open in another process', done)
+    if (isOpen(await realpath(file).catch(() => file))) abortPurge(file, 'is open in another process', done)
     try {
       await unlink(file)
     } catch (error) {
       // The server's own purge may have deleted the file.
       if (systemErrorCode(error) !== 'ENOENT')
-        stopped(file, `cannot be deleted (${systemErrorCode(error)})`, done, error)
+        abortPurge(file, `cannot be deleted (${systemErrorCode(error)})`, done, error)
     }
     done++
   }
@@ -229,7 +229,12 @@ async function apply(
     await syncDirectory(dirPath).catch((error) => {
       const code = systemErrorCode(error)
       if (code === undefined) throw error
-      stopped(dirPath, `cannot be synced (${code}), so deleted files may reappear after a power failure`, done, error)
+      abortPurge(
+        dirPath,
+        `cannot be synced (${code}), so deleted files may reappear after a power failure`,
+        done,
+        error,
+      )
     })
   }
   const anchorExists = snapshotsIn(listDirectory(location.snapshots), true).some(({ file }) => file === anchor.file)
@@ -237,7 +242,7 @@ async function apply(
   return { stepsDone: done, verified: [{ check: 'the window', ok: anchorExists, detail }], journal: null, undo: null }
 }
 
-function stopped(file: string, why: string, done: number, cause?: unknown): never {
+function abortPurge(file: string, why: string, done: number, cause?: unknown): never {
   throw new ZkopsError('stopped.purge', `${file} ${why}; ${done} files were deleted, and all required files remain`, {
     file,
     cause,

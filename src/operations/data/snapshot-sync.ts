@@ -13,6 +13,6 @@ export function withoutDeadBranches(logs: CompareLogsResult): CompareLogsResult 
 
 /** Members agree if they have the same tree at the same zxid. Their logs may start at different points. */
 export function membersAgree({ data, directories, findings }: CompareDataResult): boolean {
-  const level = directories.every(({ lastZxid }) => lastZxid === directories[0]!.lastZxid)
-  return data.verdict === 'same' && level && findings.every(({ severity }) => severity === 'info')
+  const haveSameZxid = directories.every(({ lastZxid }) => lastZxid === directories[0]!.lastZxid)
+  return data.verdict === 'same' && haveSameZxid && findings.every(({ severity }) => severity === 'info')
 }

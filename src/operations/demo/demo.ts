@@ -6,7 +6,7 @@
  */
 import { missingPrograms } from './children.ts'
 import { showEnsemble } from './ensemble.ts'
-import { breakSamples, showFiles, showGenerate, showIncidents } from './samples.ts'
+import { corruptSamples, showFiles, showGenerate, showIncidents } from './samples.ts'
 import { type DemoOptions, type DemoResult, guideOf } from './steps.ts'
 
 export type { DemoResult } from './steps.ts'
@@ -24,7 +24,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoResult> {
   } else {
     guide.skip('the real ensemble', `${missing.join(' and ')} not found; install Java and Maven to see it`)
     await showFiles(guide)
-    await breakSamples(guide)
+    await corruptSamples(guide)
   }
   await showIncidents(guide)
   return guide.result()

@@ -11,7 +11,7 @@ const ZXID = '0x6b'
 
 /** Generates the files of three members from a hardware profile, and lints them. */
 export function showGenerate({ zkops }: Guide): Promise<void> {
-  return inTemporary(async (directory) => {
+  return withTemporaryDirectory(async (directory) => {
     const output = join(directory, 'members')
     const facts = ['--profile', 'medium', '--ram', '8GiB', '--log-dir', '/ssd/zookeeper', '--log-device', 'ssd']
     const servers = ['--server', '1=zk1:2888:3888', '2=zk2:2888:3888', '3=zk3:2888:3888']
@@ -48,15 +48,15 @@ export async function showIncidents({ root, zkops, exiting }: Guide): Promise<vo
     samples,
     ...pointsInTime,
   )
-  await inTemporary(async (directory) => {
+  await withTemporaryDirectory(async (directory) => {
     const build = ['snapshot', 'build', samples, '--at', `before delete ${DELETED}`]
     await zkops('Restore the state before the deletion', ...build, '--output', join(directory, 'restored'), '--execute')
   })
 }
 
 /** Corrupts a copy of the samples, for when no real ensemble is available. */
-export function breakSamples({ root, step, zkops, exiting }: Guide): Promise<void> {
-  return inTemporary(async (directory) => {
+export function corruptSamples({ root, step, zkops, exiting }: Guide): Promise<void> {
+  return withTemporaryDirectory(async (directory) => {
     const tooShort = join(directory, 'version-2', 'log.f0')
     await step('Corrupt a copy of the data', `printf 'too short' > ${tooShort}`, async () => {
       await cp(samplesOf(root), join(directory, 'version-2'), { recursive: true })
@@ -70,7 +70,7 @@ export function breakSamples({ root, step, zkops, exiting }: Guide): Promise<voi
 
 const samplesOf = (root: string): string => relative(process.cwd(), join(root, 'templates/samples/version-2'))
 
-async function inTemporary(work: (directory: string) => Promise<void>): Promise<void> {
+async function withTemporaryDirectory(work: (directory: string) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'zkops-demo-'))
   try {
     await work(directory)

@@ -1,9 +1,9 @@
 /* Merges the findings of the logs, the hosts, the doctor, lint and the health check. */
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
-import type { Examined } from './directories.ts'
+import type { ExaminedDirectory } from './directories.ts'
 import type { LogFinding } from './log-findings.ts'
-import { ordered } from './order.ts'
+import { orderDiagnosisFindings } from './order.ts'
 import type { LiveState } from './present.ts'
 import { isDataFault } from './problem.ts'
 import type { DiagnosisFinding } from './result.ts'
@@ -11,7 +11,7 @@ import type { DiagnosisFinding } from './result.ts'
 export interface Parts {
   readonly logs: readonly LogFinding[]
   readonly hosts: readonly DiagnosisFinding[]
-  readonly directories: readonly Examined[]
+  readonly directories: readonly ExaminedDirectory[]
   readonly lint: readonly Finding[]
   readonly configs: readonly string[]
   readonly health: readonly Finding[]
@@ -24,7 +24,7 @@ export function compose(parts: Parts): readonly DiagnosisFinding[] {
   const confirmed = new Set<Finding>()
   const fromLogs = logs.map((one) => {
     const examined = directories.find(({ member }) => member === one.member)
-    return examined === undefined ? one : { ...one, finding: checked(one.finding, examined, confirmed) }
+    return examined === undefined ? one : { ...one, finding: confirmWithDoctor(one.finding, examined, confirmed) }
   })
   const next = ['zkops config lint', ...configs.map(quoted)].join(' ')
   const others: readonly DiagnosisFinding[] = [
@@ -34,7 +34,7 @@ export function compose(parts: Parts): readonly DiagnosisFinding[] {
     ...health.map(healthFinding),
     ...notes,
   ]
-  return ordered(fromLogs, others, present)
+  return orderDiagnosisFindings(fromLogs, others, present)
 }
 
 /** The health check warns about these layouts, but they explain no fault. */
@@ -45,9 +45,9 @@ function healthFinding(finding: Finding): DiagnosisFinding {
 }
 
 /** Checks a data finding against the files, which determine which of several possible codes applies. */
-function checked(
+function confirmWithDoctor(
   finding: DiagnosisFinding,
-  { result, directory, command }: Examined,
+  { result, directory, command }: ExaminedDirectory,
   confirmed: Set<Finding>,
 ): DiagnosisFinding {
   if (finding.recovered || !isDataFault(finding.code)) return finding
@@ -77,7 +77,7 @@ function checked(
 }
 
 function doctorFindings(
-  { result, isHealthy, server, command }: Examined,
+  { result, isHealthy, server, command }: ExaminedDirectory,
   confirmed: ReadonlySet<Finding>,
 ): readonly DiagnosisFinding[] {
   const { reason } = result.prediction
@@ -96,6 +96,6 @@ function doctorFindings(
 }
 
 /** The command of the remedy with the least data loss. It shows its plan and prompts before changing anything. */
-function repairCommand({ remedies }: Examined['result']): string | undefined {
+function repairCommand({ remedies }: ExaminedDirectory['result']): string | undefined {
   return remedies[0]?.command.startsWith('zkops ') ? remedies[0].command : undefined
 }

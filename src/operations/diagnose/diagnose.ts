@@ -12,7 +12,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { absences } from './absences.ts'
 import { compose } from './compose.ts'
-import type { Examined } from './directories.ts'
+import type { ExaminedDirectory } from './directories.ts'
 import { findInputs, incomplete } from './inputs.ts'
 import { checkLive, collectHint } from './live.ts'
 import { type LogFinding, logFindings } from './log-findings.ts'
@@ -188,7 +188,7 @@ async function lintFindings(
 }
 
 async function writeRates(
-  examined: readonly Examined[],
+  examined: readonly ExaminedDirectory[],
   from: number,
   to: number,
   options: LogOptions,

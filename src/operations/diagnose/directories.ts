@@ -13,7 +13,7 @@ import { type DoctorResult, diagnose, isHealthyResult } from '../data/doctor/doc
 import { type Inputs, incomplete } from './inputs.ts'
 import type { DiagnosedDirectory, DiagnosisFinding } from './result.ts'
 
-export interface Examined extends DiagnosedDirectory {
+export interface ExaminedDirectory extends DiagnosedDirectory {
   readonly member: Member | undefined
   readonly result: DoctorResult
   /** Whether the doctor exits with 0. */
@@ -42,8 +42,8 @@ export interface DirectoryOptions {
 export async function examineDirectories(
   inputs: Inputs,
   { members, suspects, signal, progress }: DirectoryOptions,
-): Promise<{ examined: readonly Examined[]; findings: readonly DiagnosisFinding[] }> {
-  const examined: Examined[] = []
+): Promise<{ examined: readonly ExaminedDirectory[]; findings: readonly DiagnosisFinding[] }> {
+  const examined: ExaminedDirectory[] = []
   const findings: DiagnosisFinding[] = []
   const covered = new Set<string>()
   // Examine each dataDir first, because that also covers its log directory.
@@ -52,7 +52,7 @@ export async function examineDirectories(
     ...stores.map(
       (directory): Candidate => ({ directory, config: configOf(directory, inputs.configs), foundIn: 'arguments' }),
     ),
-    ...inputs.configs.flatMap((config) => configured(config, 'arguments')),
+    ...inputs.configs.flatMap((config) => candidatesFromConfig(config, 'arguments')),
     ...suspects.flatMap(namedInLog),
   ]
   const dataDirs = stores.filter((store) => !isLogsOnly(store)).length
@@ -131,7 +131,7 @@ function configOf(directory: string, configs: readonly string[]): string | undef
   return configs.find((config) => isSamePath(dataDirOf(config) ?? config, directory))
 }
 
-function configured(config: string, foundIn: Candidate['foundIn']): readonly Candidate[] {
+function candidatesFromConfig(config: string, foundIn: Candidate['foundIn']): readonly Candidate[] {
   const directory = dataDirOf(config)
   return directory !== undefined && hasData(storeAt(directory)) ? [{ directory, config, foundIn }] : []
 }

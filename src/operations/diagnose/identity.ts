@@ -10,12 +10,12 @@ const DIALING_MS = 10_000
 const REPEATED = 3
 
 export function duplicateIds({ members }: History): readonly Problem[] {
-  return [...groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((twins): Problem[] => {
-    const all = twins.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
+  return [...groupBy(members, ({ id, name }) => id ?? name).values()].flatMap((duplicates): Problem[] => {
+    const all = duplicates.flatMap(({ events }) => events).sort((a, b) => a.order - b.order)
     const claims = all.filter(({ kind }) => kind === 'duplicate-id')
-    const { id, name } = twins[0]!
+    const { id, name } = duplicates[0]!
     const problem = { code: 'diagnose.duplicate-id', severity: 'error', recovery: undefined } as const
-    if (twins.length === 1) {
+    if (duplicates.length === 1) {
       if (claims.length === 0) return []
       const recovery = restartedAfter(claims.at(-1)!)
       const message = `${name} was contacted by a server with the same id: two servers have this myid, or the server.N entry of another member leads to this one`
@@ -24,14 +24,14 @@ export function duplicateIds({ members }: History): readonly Problem[] {
       ]
     }
     // Standalone servers do not use their ids.
-    if (claims.length === 0 && twins.every(({ role }) => role === 'standalone')) return []
-    const firstStates = twins.flatMap(({ states }) => states.slice(0, 1)).sort((a, b) => a.order - b.order)
+    if (claims.length === 0 && duplicates.every(({ role }) => role === 'standalone')) return []
+    const firstStates = duplicates.flatMap(({ states }) => states.slice(0, 1)).sort((a, b) => a.order - b.order)
     const events = claims.length > 0 ? claims : firstStates
-    const outsiders = twins.filter(({ states }) => !states.some(({ kind }) => kind === 'serving'))
+    const outsiders = duplicates.filter(({ states }) => !states.some(({ kind }) => kind === 'serving'))
     const outsiderText = outsiders.length === 1 ? `; the one of ${outsiders[0]!.origin} never joined` : ''
-    const message = `the servers of ${listText(twins.map(({ origin }) => origin))} had the id ${id} at the same time${outsiderText}`
+    const message = `the servers of ${listText(duplicates.map(({ origin }) => origin))} had the id ${id} at the same time${outsiderText}`
     const shown = claims[0] ?? outsiders[0]?.states[0] ?? firstStates.at(-1)!
-    return [{ ...problem, message, events, shown, involved: twins }]
+    return [{ ...problem, message, events, shown, involved: duplicates }]
   })
 }
 

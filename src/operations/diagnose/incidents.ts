@@ -14,9 +14,9 @@ export function incidentsOf(
   const starts = [0]
   let latest = new Map<MemberEvent['member'], MemberEvent>()
   for (const [i, event] of events.entries()) {
-    const isOver = (last: MemberEvent): boolean =>
+    const hasEnded = (last: MemberEvent): boolean =>
       event.time - last.until > RELAPSE_MS && event.time - (recoveryAfter(last)?.time ?? Number.NaN) > RELAPSE_MS
-    if (latest.size > 0 && [...latest.values()].every(isOver)) {
+    if (latest.size > 0 && [...latest.values()].every(hasEnded)) {
       starts.push(i)
       latest = new Map()
     }

@@ -4,7 +4,7 @@ import { DATA_FINDINGS } from '../../datadir/startup/findings.ts'
 import { LOG_FINDINGS } from '../../formats/txnlog/findings.ts'
 import { CLIENT_LOG_FINDINGS } from '../../serverlog/client-findings.ts'
 import { SERVER_LOG_FINDINGS } from '../../serverlog/findings.ts'
-import type { Leaderless } from '../../serverlog/leaderless.ts'
+import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History, Member } from '../../serverlog/members.ts'
 import type { FindingCatalogue, Severity } from '../../support/finding.ts'
 import { isStall } from './causality.ts'
@@ -48,7 +48,7 @@ const SHORT_LOG = ['log.empty', 'log.header-short']
 
 export function logFindings(
   history: History,
-  periods: readonly Leaderless[],
+  periods: readonly LeaderlessPeriod[],
   present: LiveState | undefined,
 ): readonly LogFinding[] {
   const failures = startFailures(history)

@@ -50,7 +50,7 @@ export function isCause({ code, severity, source }: DiagnosisFinding): boolean {
 }
 
 /** `logs` are already ranked, and keep their order within a tier. */
-export function ordered(
+export function orderDiagnosisFindings(
   logs: readonly LogFinding[],
   others: readonly DiagnosisFinding[],
   present: LiveState | undefined,
@@ -114,7 +114,7 @@ export function ordered(
   return sorted.map((entry, i) =>
     entry.tier === 'outage in the health check'
       ? linkedOutage(entry, sorted.slice(0, i), unavailable, reason)
-      : linked(entry, sorted.slice(0, i)),
+      : linkToCause(entry, sorted.slice(0, i)),
   )
 }
 
@@ -138,7 +138,7 @@ function withoutRepeats(entries: readonly Entry[]): readonly Entry[] {
 }
 
 /** Links a member's absence, and the other members' log messages about it, to a current cause. */
-function linked({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): DiagnosisFinding {
+function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entry[]): DiagnosisFinding {
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
   const cause = earlier.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false

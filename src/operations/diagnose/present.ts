@@ -70,14 +70,14 @@ export function resultOf({ at, hasQuorum, members }: LiveState): Present {
 }
 
 /** A member at its connection limit closes connections from this machine, but still serves other addresses. */
-export function withConnectionLimits(now: LiveState, limited: readonly (number | null)[]): LiveState {
-  const members = now.members.map((member): LiveMemberState => {
+export function withConnectionLimits(liveState: LiveState, limited: readonly (number | null)[]): LiveState {
+  const members = liveState.members.map((member): LiveMemberState => {
     const isRefusing =
-      /^(?:down|unreachable)$/.test(member.condition) && !member.isStopped && isAmong(member, limited, now)
+      /^(?:down|unreachable)$/.test(member.condition) && !member.isStopped && isAmong(member, limited, liveState)
     return isRefusing ? { ...member, condition: member.reportsServing ? 'serving' : 'unknown' } : member
   })
-  const isHidden = members.some((member, i) => member !== now.members[i] && member.condition === 'unknown')
-  return { ...now, members, hasQuorum: isHidden && !now.hasQuorum ? null : now.hasQuorum }
+  const isHidden = members.some((member, i) => member !== liveState.members[i] && member.condition === 'unknown')
+  return { ...liveState, members, hasQuorum: isHidden && !liveState.hasQuorum ? null : liveState.hasQuorum }
 }
 
 /** A standalone server has no id. */
@@ -86,13 +86,15 @@ function isAmong({ id }: PresentMember, ids: readonly (number | null)[], { membe
 }
 
 /** Whether a stall on these members could explain why the ensemble, or one of these members, is not serving. */
-export function canBeStalled(now: LiveState, ids: readonly (number | null)[]): boolean {
-  const stopped = now.members.filter(({ isStopped }) => isStopped)
-  const isStuck = now.members.some(
+export function canBeStalled(liveState: LiveState, ids: readonly (number | null)[]): boolean {
+  const stopped = liveState.members.filter(({ isStopped }) => isStopped)
+  const isStuck = liveState.members.some(
     (member) =>
-      !member.isStopped && (now.hasQuorum === false || member.condition !== 'serving') && isAmong(member, ids, now),
+      !member.isStopped &&
+      (liveState.hasQuorum === false || member.condition !== 'serving') &&
+      isAmong(member, ids, liveState),
   )
-  return isStuck && 2 * stopped.length < now.members.length
+  return isStuck && 2 * stopped.length < liveState.members.length
 }
 
 /** Whether the health check found all of these members serving. */

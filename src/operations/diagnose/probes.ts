@@ -8,7 +8,7 @@ import { groupBy } from '../../support/group.ts'
 import { lastTime, listText, occurrences, seriesOf } from './problem.ts'
 
 /** Clients and members retry at least this often. */
-const VISIT_GAP_MS = 90_000
+const SERIES_GAP_MS = 90_000
 const RETRIES = { count: 3, ms: 2000 }
 /** A scanner also tries one protocol several times. */
 const RETRIES_IN_SCAN = { count: 10, ms: 5 * 60_000 }
@@ -28,14 +28,14 @@ export function markProbes({ members }: History, isComplete: (member: Member) =>
     const suspects = groupBy(member.events, (event) =>
       isGreeting(event) || isUnparsable(event) ? `${event.code} ${event.advice?.variant}` : undefined,
     )
-    for (const visit of [...suspects.values()].flatMap((events) => seriesOf(events, VISIT_GAP_MS))) {
+    for (const series of [...suspects.values()].flatMap((events) => seriesOf(events, SERIES_GAP_MS))) {
       const mayBeExcerpt = member.states.length === 0 && !isComplete(member)
-      const isExcerpt = mayBeExcerpt && !(member.lastTime - lastTime(visit) > EXCERPT_MS)
-      const isProbe = isDuringScan(visit, foreign)
-        ? !keepsRetrying(visit, RETRIES_IN_SCAN)
-        : visit.every(isGreeting) && !isExcerpt && !keepsRetrying(visit, RETRIES)
+      const isExcerpt = mayBeExcerpt && !(member.lastTime - lastTime(series) > EXCERPT_MS)
+      const isProbe = isDuringScan(series, foreign)
+        ? !keepsRetrying(series, RETRIES_IN_SCAN)
+        : series.every(isGreeting) && !isExcerpt && !keepsRetrying(series, RETRIES)
       if (!isProbe) continue
-      for (const event of visit)
+      for (const event of series)
         Object.assign(event, { kind: 'foreign-protocol', code: 'diagnose.foreign-protocol', advice: undefined })
     }
   }
@@ -53,14 +53,14 @@ function isUnparsable({ kind, text }: MemberEvent): boolean {
   )
 }
 
-function keepsRetrying(visit: readonly MemberEvent[], { count, ms }: typeof RETRIES): boolean {
-  return occurrences(visit) >= count && !(lastTime(visit) - visit[0]!.time < ms)
+function keepsRetrying(series: readonly MemberEvent[], { count, ms }: typeof RETRIES): boolean {
+  return occurrences(series) >= count && !(lastTime(series) - series[0]!.time < ms)
 }
 
 /** A scanner tries several protocols, whereas a monitor always uses the same one. */
-function isDuringScan(visit: readonly MemberEvent[], foreign: readonly MemberEvent[]): boolean {
-  const [from, to] = [visit[0]!.time - VISIT_GAP_MS, lastTime(visit) + VISIT_GAP_MS]
-  const addresses = visit.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])
+function isDuringScan(series: readonly MemberEvent[], foreign: readonly MemberEvent[]): boolean {
+  const [from, to] = [series[0]!.time - SERIES_GAP_MS, lastTime(series) + SERIES_GAP_MS]
+  const addresses = series.flatMap(({ text }) => /message from \/?(\S+):\d+ /.exec(text)?.[1] ?? [])
   const near = foreign.filter(
     ({ time, until, subject }) =>
       !(time > to || until < from) && (subject === undefined || addresses.every((address) => address === subject)),

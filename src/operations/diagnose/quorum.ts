@@ -1,5 +1,5 @@
 /* Findings that follow from the order of events: election loops, missing peers and a missing leader. */
-import type { Leaderless } from '../../serverlog/leaderless.ts'
+import type { LeaderlessPeriod } from '../../serverlog/leaderless.ts'
 import type { History, Member, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
 import { incidentsOf } from './incidents.ts'
@@ -93,7 +93,7 @@ function frequentElections({ states }: Member): MemberEvent[][] {
  */
 export function missingPeers(
   history: History,
-  periods: readonly Leaderless[],
+  periods: readonly LeaderlessPeriod[],
   explained: ReadonlySet<MemberEvent>,
 ): readonly Problem[] {
   const peerErrors = history.events.filter((event) => event.kind.startsWith('peer-') && !explained.has(event))
@@ -104,24 +104,24 @@ export function missingPeers(
   return [...groupBy(peerErrors, ({ peer }) => peer ?? (hasPeerIds ? undefined : 'unnamed')).values()].flatMap(
     (all): Problem[] => {
       const { peer } = all[0]!
-      const seen = lastSeen(history, all[0]!)
+      const peerActivity = lastSeen(history, all[0]!)
       const current = [...groupBy(all, ({ member }) => member).values()]
         .filter((own) => !isOutdated(own.at(-1)!))
         .flat()
       const open = current
-        .filter((event) => isStillUnresolved(event) || !seen.isAfter(event))
+        .filter((event) => isStillUnresolved(event) || !peerActivity.isAfter(event))
         .sort((a, b) => a.order - b.order)
       const past = all.filter((event) => outages.has(event))
       return (open.length > 0 ? [open] : incidentsOf(past, servingAfter)).map((events): Problem => {
         const shown = events.findLast(({ kind }) => kind === 'peer-unresolved') ?? events.at(-1)!
-        const isRecent = seen.wasUp && history.end - events[0]!.time < RESTART_MS
+        const isRecent = peerActivity.wasUp && history.end - events[0]!.time < RESTART_MS
         const caveat = open.length === 0 || isLeaderless ? undefined : caveatFor(events, shown, isRecent)
         const severity = caveat !== undefined ? 'info' : open.length > 0 && isLeaderless ? 'error' : 'warning'
-        const what = shown.kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
+        const action = shown.kind === 'peer-unresolved' ? 'resolve the host name of' : 'reach the election port of'
         const target = peer === undefined ? 'a member' : `server ${peer}${shown.subject ? ` at ${shown.subject}` : ''}`
         const isBlocked =
           shown.kind === 'peer-unreachable' && history.members.some((own) => own.id === peer && wasRunning(own, shown))
-        const message = `${namesOf(events)} could not ${what} ${target}${caveat ?? (isBlocked ? ', although that server was running' : '')}`
+        const message = `${namesOf(events)} could not ${action} ${target}${caveat ?? (isBlocked ? ', although that server was running' : '')}`
         const recovery =
           open.length > 0
             ? undefined
@@ -197,7 +197,7 @@ function outagePeerErrors(member: Member, peerErrors: readonly MemberEvent[]): r
   })
 }
 
-export function missingLeader({ members, end }: History, periods: readonly Leaderless[]): readonly Problem[] {
+export function missingLeader({ members, end }: History, periods: readonly LeaderlessPeriod[]): readonly Problem[] {
   const isLeaderless = periods.some(({ to }) => Number.isNaN(to))
   const events = members.flatMap((member) => {
     if (member.states.length === 0)

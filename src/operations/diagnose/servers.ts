@@ -1,10 +1,13 @@
 /* Describes each server from its log and its data directory. */
 import type { Fact } from '../../datadir/resolve/fact.ts'
 import type { Member } from '../../serverlog/members.ts'
-import type { Examined } from './directories.ts'
+import type { ExaminedDirectory } from './directories.ts'
 import { type DiagnosedClient, type DiagnosedServer, isoOrNull } from './result.ts'
 
-export function describeServers(members: readonly Member[], examined: readonly Examined[]): readonly DiagnosedServer[] {
+export function describeServers(
+  members: readonly Member[],
+  examined: readonly ExaminedDirectory[],
+): readonly DiagnosedServer[] {
   return [
     ...members.map((member) =>
       withDirectories(
@@ -12,7 +15,7 @@ export function describeServers(members: readonly Member[], examined: readonly E
         examined.find((one) => one.member === member),
       ),
     ),
-    ...examined.filter(({ member }) => member === undefined).map((one) => withDirectories(unloggedServer(one), one)),
+    ...examined.filter(({ member }) => member === undefined).map((one) => withDirectories(serverWithoutLog(one), one)),
   ]
 }
 
@@ -56,7 +59,7 @@ function serverOf({
 }
 
 /** A server that is known only from its data directory. */
-function unloggedServer({ server: id, directory }: Examined): DiagnosedServer {
+function serverWithoutLog({ server: id, directory }: ExaminedDirectory): DiagnosedServer {
   const name = id === null ? `the server of ${directory}` : `server ${id}`
   return {
     id,
@@ -73,14 +76,14 @@ function unloggedServer({ server: id, directory }: Examined): DiagnosedServer {
 }
 
 /** Fills in the fields that are missing from the log with values from the data directory. */
-function withDirectories(server: DiagnosedServer, examined: Examined | undefined): DiagnosedServer {
+function withDirectories(server: DiagnosedServer, examined: ExaminedDirectory | undefined): DiagnosedServer {
   if (examined === undefined) return server
   const { dataDir, dataLogDir, role } = examined.result.evidence
-  const known = <T>({ status, value }: Fact<T>): T | null => (status === 'unknown' ? null : value)
+  const valueOrNull = <T>({ status, value }: Fact<T>): T | null => (status === 'unknown' ? null : value)
   return {
     ...server,
-    dataDir: server.dataDir ?? known(dataDir),
-    dataLogDir: server.dataLogDir ?? known(dataLogDir),
-    role: server.role ?? known(role),
+    dataDir: server.dataDir ?? valueOrNull(dataDir),
+    dataLogDir: server.dataLogDir ?? valueOrNull(dataLogDir),
+    role: server.role ?? valueOrNull(role),
   }
 }

@@ -52,13 +52,13 @@ export function startFailures({ members }: History): readonly Problem[] {
         const code = codeOf(shown)
         const later = statesAfter(shown)
         const recovery = restartAfter(shown)
-        const isReplaced = later.some(({ kind }) => kind === 'start-failed')
-        const advised = adviceText(shown)
-        const reason = advised === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advised}`
+        const hasLaterFailure = later.some(({ kind }) => kind === 'start-failed')
+        const advicePhrase = adviceText(shown)
+        const reason = advicePhrase === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advicePhrase}`
         const suffix =
           recovery !== undefined
             ? ''
-            : isReplaced
+            : hasLaterFailure
               ? '; a later start failed for another reason'
               : later.length > 0
                 ? '; the log ends during the next start'
@@ -66,7 +66,7 @@ export function startFailures({ members }: History): readonly Problem[] {
         const message = `${name} failed to start${reason}${suffix}`
         return {
           code,
-          severity: recovery === undefined && !isReplaced ? 'error' : 'warning',
+          severity: recovery === undefined && !hasLaterFailure ? 'error' : 'warning',
           message,
           events,
           shown,

@@ -73,24 +73,24 @@ export function unexplained({ events }: History, quoted: ReadonlySet<MemberEvent
   const errors = groupsOf('unknown-error')
   const applicationErrors = errors.filter(([first]) => isFromApplication(first!))
   return [
-    ...bounded(
+    ...summarizeGroups(
       errors.filter(([first]) => !isFromApplication(first!)),
       MAX_ERRORS,
       { code: 'diagnose.unknown-error', severity: 'warning', one: 'an error that no rule explains', many: 'errors' },
     ),
-    ...bounded(applicationErrors, MAX_WARNINGS, {
+    ...summarizeGroups(applicationErrors, MAX_WARNINGS, {
       code: 'diagnose.unknown-error',
       severity: 'info',
       one: 'an error that does not come from ZooKeeper',
       many: 'errors',
     }),
-    ...bounded([...warnings.filter(isFlood), ...groupsOf('flood')], MAX_WARNINGS, {
+    ...summarizeGroups([...warnings.filter(isFlood), ...groupsOf('flood')], MAX_WARNINGS, {
       code: 'diagnose.log-flood',
       severity: 'warning',
       one: 'one warning over and over',
       many: 'warnings',
     }),
-    ...bounded(
+    ...summarizeGroups(
       warnings.filter((group) => !isFlood(group)),
       MAX_WARNINGS,
       { code: 'diagnose.unknown-warning', severity: 'info', one: 'a warning that no rule explains', many: 'warnings' },
@@ -112,7 +112,7 @@ function isFlood(group: readonly MemberEvent[]): boolean {
   )
 }
 
-interface Wording {
+interface ProblemTemplate {
   readonly code: string
   readonly severity: Severity
   readonly one: string
@@ -120,10 +120,10 @@ interface Wording {
 }
 
 /** Returns one problem for each of the most frequent and most recent groups, and one that summarizes the rest. */
-function bounded(
+function summarizeGroups(
   groups: readonly (readonly MemberEvent[])[],
   limit: number,
-  { code, severity, one, many }: Wording,
+  { code, severity, one, many }: ProblemTemplate,
 ): readonly Problem[] {
   const named = groups.filter(([first]) => first!.subject !== REMAINDER)
   const frequent = [...named].sort((a, b) => occurrences(b) - occurrences(a)).slice(0, limit / 2)

@@ -5,13 +5,13 @@ import { FIELD } from '../../formats/txnlog/fields.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { isKind } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
-import type { Examined } from './directories.ts'
+import type { ExaminedDirectory } from './directories.ts'
 import type { WriteRate } from './result.ts'
 
 const MAX_BUCKETS = 240
 
 export async function writeRateOf(
-  { directory, logs, server }: Examined,
+  { directory, logs, server }: ExaminedDirectory,
   from: number,
   to: number,
   context: { readonly signal: AbortSignal; readonly progress: Progress },

@@ -7,7 +7,7 @@ import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
-import { type Answer, need, no, noFaultIn, unknown } from '../../ensemble/preflight/answer.ts'
+import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
 import { routesOf } from '../../ensemble/routes.ts'
@@ -48,7 +48,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
   const [evidence, data] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
-    sameData(request),
+    checkDataConsistency(request),
   ])
   const tls = judgeQuorumTls(evidence, restarts)
   const own = members.filter(({ id }) => judged.includes(id)).flatMap(judgeMember)
@@ -69,12 +69,12 @@ function tlsMember(member: PreflightMember): TlsMember {
 }
 
 /** Opening a session is a transaction. After the first one, 3.4 has a log but no snapshot, which 3.5 rejects. */
-export function mustStayUnwritten(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
-  const written = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
-  return !written && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
+export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
+  const hasTransactions = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
+  return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
-async function sameData({
+async function checkDataConsistency({
   target,
   members,
   auth,
@@ -82,8 +82,9 @@ async function sameData({
   joiningOrPromoted,
   signal,
 }: PreflightRequest): Promise<Answer> {
-  const about = { question: 'data', server: null } as const
-  if (mustStayUnwritten(members)) return { ...about, ...unknown('3.4 has no transaction in this epoch to compare at') }
+  const baseFields = { question: 'data', server: null } as const
+  if (mustAvoidWrites(members))
+    return { ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }
   const observed = members.map((member) => member.observed)
   const { answer, detail, resolvesDivergence } = await checkMemberData({
     target,
@@ -94,6 +95,6 @@ async function sameData({
     signal,
   })
   if (answer === 'no')
-    return { ...about, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
-  return { ...about, ...noFaultIn([need(`all running members, ${detail}`, answer === 'yes', detail)]) }
+    return { ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
+  return { ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }
 }

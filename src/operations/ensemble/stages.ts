@@ -44,7 +44,7 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
     const sum = counterIncrease(before, after, `sum_${name}`)
     return count === null || sum === null || count === 0 ? null : { count, ms: sum / count }
   }
-  const both = (...names: readonly string[]): Mean | null => {
+  const combinedMean = (...names: readonly string[]): Mean | null => {
     const means = names.flatMap((name) => mean(name) ?? [])
     const count = means.reduce((sum, one) => sum + one.count, 0)
     return count === 0 ? null : { count, ms: means.reduce((sum, one) => sum + one.count * one.ms, 0) / count }
@@ -67,8 +67,8 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
       'sync_processor_queue_size',
     ),
     ...stage('quorum', subtract(acknowledged, sync), null),
-    ...stage('commit', both('local_write_committed_time_ms', 'server_write_committed_time_ms'), null),
-    ...stage('final', null, both('write_final_proc_time_ms', 'read_final_proc_time_ms')),
+    ...stage('commit', combinedMean('local_write_committed_time_ms', 'server_write_committed_time_ms'), null),
+    ...stage('final', null, combinedMean('write_final_proc_time_ms', 'read_final_proc_time_ms')),
   ]
 }
 

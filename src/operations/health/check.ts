@@ -37,7 +37,7 @@ import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
 import { measureLatency } from './measure.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { backupAge } from './rules/backup-age.ts'
-import { ignoredState, locked, stateFinding, stateTarget, writeState } from './state-file.ts'
+import { ignoredState, stateFinding, stateTarget, withStateLock, writeState } from './state-file.ts'
 import { expectationsOf, healthView } from './view.ts'
 
 export interface CheckOptions extends LiveOptions, LimitFlags {
@@ -109,7 +109,9 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
   const run = { found, rules, limits, options: { ...options, backup: repository }, file, ensembleFile }
   if (file === null) return check(run, { state: null, problem: null })
-  return locked(file, target, async () => check(run, await readHealthState(file, stateTarget(target, options.server))))
+  return withStateLock(file, target, async () =>
+    check(run, await readHealthState(file, stateTarget(target, options.server))),
+  )
 }
 
 interface Run {
@@ -151,11 +153,11 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
       ? []
       : [stateFinding('health.silence-ignored', `a maintenance window was ignored: ${silenceProblem}`)]),
   ]
-  const unwritten =
+  const writeFindings =
     file === null ? [] : await writeState(file, nextState(view, stateTarget(target, options.server), judged))
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
-  const findings = [...judged, ...notes, ...unwritten, ...localFindings]
+  const findings = [...judged, ...notes, ...writeFindings, ...localFindings]
   const status = statusOf(view, findings)
   return {
     ensemble: name,
@@ -188,7 +190,7 @@ const RACE_MS = 1000
 async function observeConfirmed(found: FoundTarget, options: FoundOptions): Promise<ObservedTarget> {
   const { server, signal } = options
   const first = await assessEnsemble(found, options)
-  if (server !== undefined) return withRealRole(only(first, server), found, { ...options, server })
+  if (server !== undefined) return withRealRole(restrictToServer(first, server), found, { ...options, server })
   if (first.overview.members.filter((member) => stateOf(member) === 'leading').length < 2) return first
   await sleep(RACE_MS, undefined, { signal })
   return assessEnsemble(found, options)
@@ -196,18 +198,21 @@ async function observeConfirmed(found: FoundTarget, options: FoundOptions): Prom
 
 /** With leaderServes=no, the leader replies like a server in an election. Only the other members show the difference. */
 async function withRealRole(
-  alone: ObservedTarget,
+  singleServer: ObservedTarget,
   found: FoundTarget,
   options: FoundOptions & { readonly server: number },
 ): Promise<ObservedTarget> {
-  if (!alone.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw')) return alone
+  if (!singleServer.overview.members.some(({ answer }) => answer?.state === 'looking' && answer.via === '4lw'))
+    return singleServer
   const all = await observeFound(found, { ...options, server: undefined })
   const { leader } = all.overview
-  return leader?.answer?.refusesClients && idOf(leader) === options.server ? only(all, options.server) : alone
+  return leader?.answer?.refusesClients && idOf(leader) === options.server
+    ? restrictToServer(all, options.server)
+    : singleServer
 }
 
 /** A member that does not report its id may be the requested one. Throws `usage` if there is no such member. */
-function only(observed: ObservedTarget, server: number): ObservedTarget {
+function restrictToServer(observed: ObservedTarget, server: number): ObservedTarget {
   const { members: all, membership } = observed.overview
   const named = all.filter((member) => idOf(member) === server)
   const members = named.length > 0 || membership !== null ? named : all.filter((member) => idOf(member) === null)

@@ -1,7 +1,7 @@
 /* The status of each selected rule, and what was not checked. */
 
 import type { Finding } from '../../support/finding.ts'
-import { type Gap, gapOf, gapText, isLasting } from './coverage.ts'
+import { type Gap, gapOf, gapText, isPersistentGap } from './coverage.ts'
 import { type HealthStatus, statusOfCheck } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import type { LimitsOf } from './limits.ts'
@@ -46,7 +46,7 @@ export function checksOf(
     gaps.set(code, gap)
     return { code, status, notChecked: gapText(gap) }
   })
-  const isUnchecked = (name: string): boolean => isLasting(gaps.get(name) ?? gaps.get(`health.${name}`))
+  const isUnchecked = (name: string): boolean => isPersistentGap(gaps.get(name) ?? gaps.get(`health.${name}`))
   return {
     checks,
     isUnanswered: (only) => only.length > 0 && (applied.length < rules.length || only.every(isUnchecked)),

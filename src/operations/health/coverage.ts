@@ -30,7 +30,7 @@ export interface Gap {
 type Need = (view: HealthView, limits: Limits) => Gap | undefined
 type HasData = (member: ObservedMember, view: HealthView, limits: Limits) => boolean
 
-const isSilent = (member: ObservedMember): boolean => member.answer === null || stateOf(member) === 'looking'
+const isUnresponsive = (member: ObservedMember): boolean => member.answer === null || stateOf(member) === 'looking'
 
 const ensembleNeed =
   (reason: Reason, has: (view: HealthView) => boolean): Need =>
@@ -43,7 +43,7 @@ const memberNeed =
     const lacking = view.members.filter((member) => !has(member, view, limits))
     if (lacking.length === 0) return undefined
     const members = lacking.length === view.members.length ? undefined : lacking
-    return { reason: reason !== 'host' && lacking.every(isSilent) ? 'silent' : reason, members }
+    return { reason: reason !== 'host' && lacking.every(isUnresponsive) ? 'silent' : reason, members }
   }
 
 /** The first gap that is not explained by an unresponsive member, or else the first gap. */
@@ -197,7 +197,7 @@ const NEEDS: Readonly<Record<string, Need>> = {
     REQUESTS,
     (member, view) => hasRecentRun(member, view) && view.delta(member, 'packets_received') !== null,
   ),
-  'update-latency': timed(WRITES, (member, { measured }) => !isSilent(member) && measured?.write !== undefined),
+  'update-latency': timed(WRITES, (member, { measured }) => !isUnresponsive(member) && measured?.write !== undefined),
   'read-latency': timed(READS),
   outstanding: reports('outstanding_requests'),
   'fsync-mean': timed(FSYNCS),
@@ -267,7 +267,7 @@ export function gapOf({ code }: Rule, view: HealthView, limits: Limits): Gap | u
 }
 
 /** Whether the rule could not check any member, for a reason that will persist in the next run. */
-export const isLasting = (gap: Gap | undefined): boolean =>
+export const isPersistentGap = (gap: Gap | undefined): boolean =>
   gap !== undefined && gap.members === undefined && gap.reason !== 'history'
 
 export const gapText = ({ reason, members }: Gap): string =>

@@ -49,16 +49,19 @@ export interface CollectedDetails {
 }
 
 export async function collectDetails(
-  seen: Overview,
+  initialOverview: Overview,
   target: Target,
   options: DetailOptions,
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
-  const machines = HOST_RULES.some(isSelected) ? await locally(seen, target, options) : null
-  const overview = machines === null ? seen : { ...seen, members: seen.members.map((one) => completed(one, machines)) }
+  const hostDetails = HOST_RULES.some(isSelected) ? await collectHostDetails(initialOverview, target, options) : null
+  const overview =
+    hostDetails === null
+      ? initialOverview
+      : { ...initialOverview, members: initialOverview.members.map((one) => withHostMetrics(one, hostDetails)) }
   const [certificates, clients, data, backup] = await Promise.all([
     isSelected('health.certificate-expiry')
-      ? certificatesOf(target, overview, machines?.configs ?? [], options.signal)
+      ? certificatesOf(target, overview, hostDetails?.configs ?? [], options.signal)
       : [],
     isSelected('health.client-connections') ? clientsOf(overview, target, options.signal) : NO_DETAILS.clients,
     isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
@@ -69,10 +72,10 @@ export async function collectDetails(
       : null,
   ])
   const nextStarts =
-    machines === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, machines.surveys)
+    hostDetails === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys)
   return {
     overview,
-    details: { nextStarts, local: machines?.facts ?? NO_DETAILS.local, certificates, clients, data, backup },
+    details: { nextStarts, local: hostDetails?.facts ?? NO_DETAILS.local, certificates, clients, data, backup },
   }
 }
 
@@ -85,14 +88,18 @@ const HOST_RULES: readonly Rule['code'][] = [
   'health.next-start',
 ]
 
-async function locally({ members }: Overview, target: Target, options: DetailOptions): Promise<HostDetails | null> {
+async function collectHostDetails(
+  { members }: Overview,
+  target: Target,
+  options: DetailOptions,
+): Promise<HostDetails | null> {
   const { local, signal } = options
   if (local === false || (local === undefined && target.servers.every(({ exec }) => exec === null))) return null
   const { surveyHosts } = await import('./local.ts')
   return surveyHosts(members, target, { includeLocal: local === true, signal })
 }
 
-function completed(member: ObservedMember, { metrics, unseen }: HostDetails): ObservedMember {
+function withHostMetrics(member: ObservedMember, { metrics, unseen }: HostDetails): ObservedMember {
   const { answer } = member
   if (answer === null) return member
   const key = memberKey(member)

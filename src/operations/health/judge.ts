@@ -69,18 +69,18 @@ const HOUR_MS = 3_600_000
 /** The state that the next run compares with. Members that do not respond keep their previous entry. */
 export function nextState(view: HealthView, target: string, findings: readonly Finding[]): Omit<HealthState, 'form'> {
   const { at, before, leader, quorum } = view
-  const seen = leader === null ? null : idOf(leader)
-  const changed = before !== null && before.leader !== null && seen !== null && seen !== before.leader
+  const leaderId = leader === null ? null : idOf(leader)
+  const changed = before !== null && before.leader !== null && leaderId !== null && leaderId !== before.leader
   const hourAgo = at.getTime() - HOUR_MS
   const earlier = (before?.leaderChanges ?? []).filter((timestamp) => Date.parse(timestamp) > hourAgo)
   const members = view.members.flatMap((member): [string, StoredSample][] => {
-    const memory = memoryOf(member, view)
-    return memory === null ? [] : [[memberKey(member), memory]]
+    const sample = storedSampleOf(member, view)
+    return sample === null ? [] : [[memberKey(member), sample]]
   })
   return {
     target,
     at: at.toISOString(),
-    leader: seen ?? before?.leader ?? null,
+    leader: leaderId ?? before?.leader ?? null,
     leaderChanges: changed ? [...earlier, at.toISOString()] : earlier,
     voters: Math.max(before?.voters ?? 0, quorum.voters),
     places: storedIdentities(view),
@@ -113,13 +113,13 @@ function storedIdentity(member: ObservedMember): readonly (readonly [string, Sto
   return id === null ? [] : [[addressKey(member.address), { id, role }]]
 }
 
-function memoryOf(member: ObservedMember, view: HealthView): StoredSample | null {
+function storedSampleOf(member: ObservedMember, view: HealthView): StoredSample | null {
   const { answer } = member
   if (answer === null) return null
   const known = view.lastSample(member)
   const highest = known?.highestZxid == null ? 0n : BigInt(known.highestZxid)
   // The first zxid of an epoch is not a transaction, so a member may report a lower one after a restart.
-  const shown = answer.zxid !== null && counterOf(answer.zxid) > 0n ? maxOf(answer.zxid, highest) : highest
+  const highestReported = answer.zxid !== null && counterOf(answer.zxid) > 0n ? maxOf(answer.zxid, highest) : highest
   const storedNames = new Set(RULES.flatMap(({ storedMetrics }) => storedMetrics))
   const metrics = Object.fromEntries([...answer.metrics].filter(([name]) => storedNames.has(name)))
   const counted = RULES.flatMap(({ counts }) => counts).map((name) => [name, growthOf(member, name, view)] as const)
@@ -128,7 +128,7 @@ function memoryOf(member: ObservedMember, view: HealthView): StoredSample | null
   return {
     at: view.at.toISOString(),
     state: answer.state,
-    highestZxid: shown === 0n ? null : hex64(shown),
+    highestZxid: highestReported === 0n ? null : hex64(highestReported),
     zxid: answer.zxid === null ? null : hex64(answer.zxid),
     metrics: {
       ...metrics,

@@ -37,7 +37,7 @@ interface Period {
 /** A run older than this does not reflect the current latency. */
 const RECENT_MS = 15 * 60_000
 /** This many zero-latency requests are added to each period, so that a single outlier does not make it slow. */
-const SPARE_REQUESTS = 4
+const PADDING_REQUESTS = 4
 
 export const hasRecentRun = (member: ObservedMember, view: HealthView): boolean =>
   (view.elapsedMs(member) ?? Infinity) <= RECENT_MS
@@ -62,7 +62,7 @@ export function latencyOf(member: ObservedMember, view: HealthView, timer: Timer
   const busy = periods.filter(({ count }) => count > 0)
   if (busy.length === 0) return { kind: 'idle' }
   if (meanOf(busy.at(-1)!) < limit) return { kind: 'fast' }
-  const slow = busy.filter(({ timeMs, count }) => timeMs / (count + SPARE_REQUESTS) >= limit)
+  const slow = busy.filter(({ timeMs, count }) => timeMs / (count + PADDING_REQUESTS) >= limit)
   if (slow.length < 2) return { kind: 'suspect' }
   return { kind: 'slow', meanMs: Math.min(...slow.map(meanOf)), when: 'during this check' }
 }
@@ -93,8 +93,8 @@ const PERCENTILE_REQUESTS = 1000
 
 export function percentileNote(member: ObservedMember, name: string, what: string, limits: Limits): Issue | undefined {
   const value = metric(member, `p99_${name}`)
-  const isFew = (metric(member, `cnt_${name}`) ?? PERCENTILE_REQUESTS) < PERCENTILE_REQUESTS
-  if (value === null || isFew || value < lowestLimit(limits)) return undefined
+  const hasFewRequests = (metric(member, `cnt_${name}`) ?? PERCENTILE_REQUESTS) < PERCENTILE_REQUESTS
+  if (value === null || hasFewRequests || value < lowestLimit(limits)) return undefined
   // Only the default provider reports a maximum.
   const period = metric(member, `max_${name}`) === null ? 'of up to ten minutes' : 'of the whole uptime'
   return {

@@ -88,12 +88,12 @@ export async function surveyHosts(
     }),
   )
   const all = results.flat()
-  const seen = all.flatMap((one) => ('facts' in one ? [one] : []))
+  const surveyed = all.flatMap((one) => ('facts' in one ? [one] : []))
   return {
-    surveys: new Map(seen.map(({ key, survey }) => [key, survey])),
-    facts: new Map(seen.map(({ key, facts }) => [key, facts])),
-    metrics: new Map(seen.map(({ key, metrics }) => [key, metrics])),
-    configs: seen.flatMap(({ isLocal, facts }) =>
+    surveys: new Map(surveyed.map(({ key, survey }) => [key, survey])),
+    facts: new Map(surveyed.map(({ key, facts }) => [key, facts])),
+    metrics: new Map(surveyed.map(({ key, metrics }) => [key, metrics])),
+    configs: surveyed.flatMap(({ isLocal, facts }) =>
       isLocal && facts.config !== null ? configAt(facts.config.file) : [],
     ),
     unseen: new Map(all.flatMap((one) => ('unseen' in one ? [[one.key, one.unseen] as const] : []))),
@@ -132,8 +132,9 @@ function hostFailure(why: string, timedOut: boolean): HostFailure {
 
 /** The directories that the server reports, or else those in the inventory. */
 function directoriesOf({ answer }: ObservedMember, server: TargetServer | undefined): [string | null, string | null] {
-  const of = (name: 'dataDir' | 'dataLogDir'): string | null => answer?.settings.get(name) ?? server?.[name] ?? null
-  return [of('dataDir'), of('dataLogDir')]
+  const directorySetting = (name: 'dataDir' | 'dataLogDir'): string | null =>
+    answer?.settings.get(name) ?? server?.[name] ?? null
+  return [directorySetting('dataDir'), directorySetting('dataLogDir')]
 }
 
 function factsOf(

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { accessOf } from '../../ensemble/access.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
-import { restMs } from '../../net/exchange.ts'
+import { remainingTimeoutMs } from '../../net/exchange.ts'
 import { resample } from '../../net/observe/ensemble.ts'
 import { isInQuorum, type Metrics, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { clientEndpoint } from '../../net/observe/source.ts'
@@ -40,17 +40,17 @@ export async function measureLatency(
   const deadline = performance.now() + target.timeoutMs
   const access = async (): Promise<ObserveOptions> => ({
     ...(await accessOf(target)),
-    timeoutMs: restMs({ deadline }),
+    timeoutMs: remainingTimeoutMs({ deadline }),
     signal,
   })
   const timed = rules.filter((rule) => rule.code in TIMERS && lowestLimit(limitsOf(rule)) < Infinity)
   const samples = new Map<string, Metrics[]>()
   const current: HealthView = { ...view, measured: { samples } }
-  const isOpen = (member: ObservedMember): boolean =>
+  const isInconclusive = (member: ObservedMember): boolean =>
     timed.some((rule) =>
       ['suspect', 'unsampled'].includes(latencyOf(member, current, TIMERS[rule.code]!, limitsOf(rule)).kind),
     )
-  for (let i = 0; i < PERIODS && view.members.some(isOpen); i++) {
+  for (let i = 0; i < PERIODS && view.members.some(isInconclusive); i++) {
     await sleep(Math.min(PERIOD_MS, target.timeoutMs / 4), undefined, { signal })
     const later = await resample(view.members, await access())
     for (const [n, { answer }] of later.entries()) {
@@ -89,12 +89,15 @@ async function fastestSession(
   deadline: number,
   { tls, routes, signal }: ObserveOptions,
 ): Promise<number | undefined> {
-  const at = clientEndpoint({ address, tls })
-  if (at === null) return undefined
+  const endpoint = clientEndpoint({ address, tls })
+  if (endpoint === null) return undefined
   const { timeSession } = await import('../../net/client/session-probe.ts')
   const times: number[] = []
-  while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && restMs({ deadline }) > limitMs) {
-    const timed = await timeSession({ host: address.host, ...at }, { timeoutMs: restMs({ deadline }), routes, signal })
+  while (times.length < SESSIONS && times.every((ms) => ms >= limitMs) && remainingTimeoutMs({ deadline }) > limitMs) {
+    const timed = await timeSession(
+      { host: address.host, ...endpoint },
+      { timeoutMs: remainingTimeoutMs({ deadline }), routes, signal },
+    )
     if (timed === undefined) break
     // An attempt that was interrupted by the deadline provides only a lower bound.
     if (timed.granted || (times.length === 0 && timed.ms >= limitMs)) times.push(timed.ms)

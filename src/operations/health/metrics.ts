@@ -73,8 +73,8 @@ function valuesOf(overview: Overview, singleMember: boolean): readonly Value[] {
     ...ensemble,
     ...members.flatMap((member): Value[] => {
       const { host, clientPort, securePort } = member.address
-      const of = { member: idOf(member), host: hostText(host, clientPort ?? securePort) }
-      return memberValues(member, overview).map((one) => ({ ...one, ...of }))
+      const labels = { member: idOf(member), host: hostText(host, clientPort ?? securePort) }
+      return memberValues(member, overview).map((one) => ({ ...one, ...labels }))
     }),
   ]
 }

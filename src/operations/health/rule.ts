@@ -40,7 +40,7 @@ export interface Rule {
   check(view: HealthView, limits: Limits): Iterable<Issue>
 }
 
-interface Head extends FindingExplanation {
+interface RuleDefinition extends FindingExplanation {
   readonly code: Rule['code']
   readonly limits?: Rule['limits']
   /** False for faults that maintenance never explains: lost quorum, and diverged or lost data. */
@@ -59,7 +59,7 @@ export function rule(
     storedMetrics = [],
     counts = [],
     ...explanation
-  }: Head,
+  }: RuleDefinition,
   check: Rule['check'],
 ): Rule {
   return { code, explanation, limits, expectedInMaintenance, perMember, storedMetrics, counts, check }
@@ -69,10 +69,10 @@ type MemberIssue = Omit<Issue, 'member'>
 
 /** Creates a rule that checks each responding member. */
 export function memberRule(
-  head: Head,
+  definition: RuleDefinition,
   check: (member: ObservedMember, view: HealthView, limits: Limits) => Iterable<MemberIssue>,
 ): Rule {
-  return rule({ ...head, perMember: true }, function* (view, limits) {
+  return rule({ ...definition, perMember: true }, function* (view, limits) {
     for (const member of view.members) {
       if (member.answer === null) continue
       for (const issue of check(member, view, limits)) yield { member, ...issue }
@@ -85,18 +85,22 @@ export function memberRule(
  * as noise: the severity is lowered by one level until the breach has lasted three runs or five minutes.
  */
 export function limitRule(
-  head: Head & { readonly limits: Limits & { readonly unit: Unit }; readonly sustained?: boolean },
+  definition: RuleDefinition & { readonly limits: Limits & { readonly unit: Unit }; readonly sustained?: boolean },
   value: (member: ObservedMember, view: HealthView) => number | null,
-  sentence: (value: string, member: ObservedMember, view: HealthView) => string,
+  formatMessage: (value: string, member: ObservedMember, view: HealthView) => string,
 ): Rule {
-  const { sustained: slow = false, ...rest } = head
+  const { sustained: requiresSustained = false, ...rest } = definition
   return memberRule(rest, function* (member, view, limits) {
-    const seen = value(member, view)
-    const reached = seen === null ? null : severityOf(seen, limits)
-    if (seen === null || reached === null) return
-    const severity = slow && !isSustained(view, head.code, member) ? lowered(reached) : reached
-    const evidence = { value: seen, warn: limits.warn, critical: limits.critical }
-    yield { severity, message: sentence(`${rounded(seen)}${unitText(head.limits.unit)}`, member, view), evidence }
+    const measuredValue = value(member, view)
+    const reached = measuredValue === null ? null : severityOf(measuredValue, limits)
+    if (measuredValue === null || reached === null) return
+    const severity = requiresSustained && !isSustained(view, definition.code, member) ? lowerSeverity(reached) : reached
+    const evidence = { value: measuredValue, warn: limits.warn, critical: limits.critical }
+    yield {
+      severity,
+      message: formatMessage(`${rounded(measuredValue)}${unitText(definition.limits.unit)}`, member, view),
+      evidence,
+    }
   })
 }
 
@@ -113,7 +117,7 @@ export function isSustained(view: HealthView, code: string, member?: ObservedMem
   return runs >= SUSTAINED_RUNS || forMs >= SUSTAINED_MS
 }
 
-export function lowered(severity: Severity): Severity {
+export function lowerSeverity(severity: Severity): Severity {
   return severity === 'error' ? 'warning' : 'info'
 }
 
@@ -125,9 +129,9 @@ export const rounded = (value: number): number => (value < 100 ? Math.round(valu
 /** Groups members by the key that `of` returns. Members with an undefined key are omitted. */
 export function groupMembers(
   members: readonly ObservedMember[],
-  of: (member: ObservedMember) => string | undefined,
+  keyOf: (member: ObservedMember) => string | undefined,
 ): ReadonlyMap<string, readonly ObservedMember[]> {
-  return groupBy(members, of)
+  return groupBy(members, keyOf)
 }
 
 /** `server 1, server 2 and server 3`. */

@@ -15,7 +15,7 @@ export function stateTarget(target: Target, server: number | undefined): string 
 }
 
 /** Serializes runs for the same target. If the lock cannot be created (a full disk), the check runs without it. */
-export async function locked<T>(file: string, { timeoutMs }: Target, run: () => Promise<T>): Promise<T> {
+export async function withStateLock<T>(file: string, { timeoutMs }: Target, run: () => Promise<T>): Promise<T> {
   const lock = join(dirname(file), `.${basename(file)}.lock`)
   let started = false
   const once = () => {

@@ -66,12 +66,12 @@ export function healthView(
 ): HealthView {
   const msSince = (timestamp: string) => overview.at.getTime() - Date.parse(timestamp)
   const lastSample = (member: ObservedMember) => {
-    const memory = before?.members[memberKey(member)]
-    return before === null || memory === undefined ? null : { at: before.at, ...memory }
+    const sample = before?.members[memberKey(member)]
+    return before === null || sample === undefined ? null : { at: before.at, ...sample }
   }
   const elapsedMs = (member: ObservedMember) => {
-    const memory = lastSample(member)
-    return memory === null ? null : msSince(memory.at)
+    const sample = lastSample(member)
+    return sample === null ? null : msSince(sample.at)
   }
   const earlierGrowth = (member: ObservedMember, name: string, ms: number) =>
     (lastSample(member)?.grown?.[name] ?? []).filter(({ since }) => msSince(since) <= ms)
@@ -111,13 +111,13 @@ export function healthView(
 
 export const breachKey = (code: string, member: string | null): string => `${code} ${member ?? ''}`
 
-function ticks({ members }: Overview, setting: string, otherwise: number): number {
+function ticks({ members }: Overview, setting: string, defaultTicks: number): number {
   const numbers = members.map(({ answer }) => ({
-    ticks: Number(answer?.settings.get(setting) ?? otherwise),
+    ticks: Number(answer?.settings.get(setting) ?? defaultTicks),
     tickMs: Number(answer?.settings.get('tickTime') ?? 2000),
   }))
   const longest = Math.max(...numbers.map((one) => one.ticks * one.tickMs))
-  return Number.isFinite(longest) ? longest : otherwise * 2000
+  return Number.isFinite(longest) ? longest : defaultTicks * 2000
 }
 
 export function votersAmong({ members, membership }: Overview): readonly ObservedMember[] {

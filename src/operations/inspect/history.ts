@@ -11,7 +11,7 @@ import type { Tracker } from '../../apps/history/tracker.ts'
 import { trackersFor } from '../../apps/history/trackers.ts'
 import { createReport, type Report } from '../../apps/report.ts'
 import { readLogHistory } from '../../datadir/history/read-history.ts'
-import { reachOf } from '../../datadir/read/restore.ts'
+import { highestReflectedZxid } from '../../datadir/read/restore.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { findSnapshots } from '../../datadir/snapshot-files.ts'
 import { decodeTxn } from '../../formats/txnlog/decode.ts'
@@ -137,7 +137,7 @@ async function startingTree(tree: DataInput, first: bigint, last = NEVER): Promi
     const snapshotTree = await openOfflineTree({ ...options, ...only }).catch(ignoreInputError)
     if (snapshotTree === undefined) continue
     // A fuzzy snapshot is consistent only once the transactions that it overlaps have been replayed.
-    const reach = reachOf({ ...snapshotTree.snapshot!, zxid: snapshotTree.zxid! })
+    const reach = highestReflectedZxid({ ...snapshotTree.snapshot!, zxid: snapshotTree.zxid! })
     if (reach <= snapshotTree.zxid!) return snapshotTree
     const replayed = await openOfflineTree({ ...options, at: { zxid: reach } }).catch(ignoreInputError)
     if (replayed !== undefined) return replayed

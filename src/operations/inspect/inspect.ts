@@ -2,7 +2,7 @@
 
 import { type Application, type Context, dateOf, NO_SESSIONS, type Sessions } from '../../apps/application.ts'
 import { reportUncovered } from '../../apps/coverage.ts'
-import { type Entries, findElections, findKind, type Kind, skippedFor } from '../../apps/detect.ts'
+import { type Entries, findElections, findKind, type Kind, skipRuleFor } from '../../apps/detect.ts'
 import { shell } from '../../apps/quote.ts'
 import { createReport, type Report, worstFirst } from '../../apps/report.ts'
 import { type Survey, surveyTree } from '../../apps/survey.ts'
@@ -38,7 +38,7 @@ export interface Inspection {
   readonly findings: readonly Finding[]
 }
 
-export interface Inspected<Entry> extends Inspection {
+export interface InspectionResult<Entry> extends Inspection {
   readonly entries: readonly Entry[]
 }
 
@@ -54,10 +54,10 @@ type ContextFor = (applications: readonly Application[]) => Promise<Context>
 type SessionLookup = (paths: readonly string[], report: Report) => Promise<Sessions>
 
 /** Throws as openOfflineTree and withLiveTree do. */
-export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): Promise<Inspected<Entries[K]>> {
+export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): Promise<InspectionResult<Entries[K]>> {
   return inspect(options, {
     kind,
-    skip: skippedFor(kind),
+    skip: skipRuleFor(kind),
     async read(survey, report, contextFor) {
       const isNamed = kind === 'elections' && options.root !== undefined
       const found = await (isNamed ? findElections(survey, report) : findKind(survey, kind, report))
@@ -71,7 +71,10 @@ export function inspectKind<K extends Kind>(kind: K, options: InspectOptions): P
 /** These findings mean that the tree does not match the requested point in time. */
 const GAPS: ReadonlySet<string> = new Set(['tree.hole', 'tree.short', 'tree.digest'])
 
-export async function inspect<Entry>(options: InspectOptions, inspector: Inspector<Entry>): Promise<Inspected<Entry>> {
+export async function inspect<Entry>(
+  options: InspectOptions,
+  inspector: Inspector<Entry>,
+): Promise<InspectionResult<Entry>> {
   const { input, root = '/', signal, progress } = options
   if ('live' in input) {
     const { withLiveTree } = await import('../../znodes/live/source.ts')
@@ -109,7 +112,7 @@ async function inspectSource<Entry>(
   root: string,
   inspector: Inspector<Entry>,
   lookUp: SessionLookup,
-): Promise<Inspected<Entry>> {
+): Promise<InspectionResult<Entry>> {
   const report = createReport()
   const survey = await surveyTree(source, root, inspector.skip)
   const nowMs = source.timeMs
@@ -163,7 +166,7 @@ async function reportOwners(
 /** Builds the --json result, with the entries under the command-specific key `name`. */
 export function withList<Name extends string, Entry>(
   name: Name,
-  { entries, history, findings, ...head }: Inspected<Entry>,
+  { entries, history, findings, ...head }: InspectionResult<Entry>,
 ): Inspection & Readonly<Record<Name, readonly Entry[]>> {
   const list = { [name]: entries } as Record<Name, readonly Entry[]>
   return { ...head, ...list, ...(history === undefined ? {} : { history }), findings }

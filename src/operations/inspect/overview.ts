@@ -1,13 +1,13 @@
 /* All applications in a tree, with their sizes and problems. */
 import type { Application, Context, Module } from '../../apps/application.ts'
-import { claimsOf } from '../../apps/claims.ts'
+import { createOwnerLookup } from '../../apps/claims.ts'
 import { reportUncovered } from '../../apps/coverage.ts'
-import { type Examinable, findAll, MODULES } from '../../apps/detect.ts'
+import { type DetectedApplication, findAll, MODULES } from '../../apps/detect.ts'
 import { compareText } from '../../apps/node.ts'
 import type { Report } from '../../apps/report.ts'
 import { groupBy } from '../../support/group.ts'
 import type { Count } from '../../support/json-types.ts'
-import { type Inspected, type InspectOptions, inspect } from './inspect.ts'
+import { type InspectionResult, type InspectOptions, inspect } from './inspect.ts'
 import { reportUnknown } from './unknown.ts'
 
 export interface ApplicationSummary {
@@ -32,7 +32,7 @@ export interface ApplicationSummary {
 const MAX_CHECKED_NODES = 20_000
 
 /** Throws as `inspect` does. */
-export function inspectAll(options: InspectOptions): Promise<Inspected<ApplicationSummary>> {
+export function inspectAll(options: InspectOptions): Promise<InspectionResult<ApplicationSummary>> {
   return inspect(options, {
     kind: undefined,
     skip: () => false,
@@ -41,22 +41,26 @@ export function inspectAll(options: InspectOptions): Promise<Inspected<Applicati
       const applications = inspectable.map(({ application }) => application)
       const context = await contextFor(applications)
       const restricted = new Set([
-        ...survey.unreadable.map(claimsOf(applications)),
+        ...survey.unreadable.map(createOwnerLookup(applications)),
         ...reportUncovered(applications, report),
       ])
-      const examined = await Promise.all(
+      const summaries = await Promise.all(
         inspectable.map((one) => examine(one, context, restricted.has(one.application))),
       )
       reportUnchecked(others, report)
       const all = [...applications, ...others]
       // If nothing is found in a subtree, the enclosing application, if any, is reported instead.
       if (all.length > 0 || survey.root.path === '/') reportUnknown(survey.root, all, report)
-      return [...examined, ...others.map(measure)].sort((a, b) => compareText(a.path, b.path))
+      return [...summaries, ...others.map(measure)].sort((a, b) => compareText(a.path, b.path))
     },
   })
 }
 
-async function examine(examinable: Examinable, context: Context, isRestricted: boolean): Promise<ApplicationSummary> {
+async function examine(
+  examinable: DetectedApplication,
+  context: Context,
+  isRestricted: boolean,
+): Promise<ApplicationSummary> {
   const { command, application } = examinable
   const module: Module<unknown> = MODULES[command]
   const entry = measure(application)

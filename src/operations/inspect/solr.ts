@@ -2,15 +2,21 @@ import { createReport } from '../../apps/report.ts'
 import type { SolrCluster } from '../../apps/solr/cluster.ts'
 import type { Finding } from '../../support/finding.ts'
 import { childPath, isWithin } from '../../support/znode-path.ts'
-import { type Inspected, type InspectOptions, inspectKind } from './inspect.ts'
+import { type InspectionResult, type InspectOptions, inspectKind } from './inspect.ts'
 
 /** Checking a collection requires its cluster, so a root inside `collections` filters the enclosing cluster. */
-export function inspectSolr(options: InspectOptions): Promise<Inspected<SolrCluster>> {
-  const [, above] = /^(.*)\/collections(?:\/[^/]+)?$/.exec(options.root ?? '') ?? []
-  return above === undefined ? inspectKind('solr', options) : inspectPart(options, above || '/', options.root!)
+export function inspectSolr(options: InspectOptions): Promise<InspectionResult<SolrCluster>> {
+  const [, clusterPath] = /^(.*)\/collections(?:\/[^/]+)?$/.exec(options.root ?? '') ?? []
+  return clusterPath === undefined
+    ? inspectKind('solr', options)
+    : inspectPart(options, clusterPath || '/', options.root!)
 }
 
-async function inspectPart(options: InspectOptions, cluster: string, root: string): Promise<Inspected<SolrCluster>> {
+async function inspectPart(
+  options: InspectOptions,
+  cluster: string,
+  root: string,
+): Promise<InspectionResult<SolrCluster>> {
   const includes = (path: string): boolean => path === cluster || isWithin(path, root)
   const { input: originalInput } = options
   const input =
@@ -24,7 +30,7 @@ async function inspectPart(options: InspectOptions, cluster: string, root: strin
     return isShown ? [{ ...entry, collections }] : []
   })
   // An unreadable znode outside the collections, such as live_nodes, also affects the selected collection.
-  const concerns = ({ code, path = root }: Finding): boolean =>
+  const isRelevant = ({ code, path = root }: Finding): boolean =>
     includes(path) ||
     isWithin(root, path) ||
     !(code.startsWith('solr.') || isWithin(path, childPath(cluster, 'collections')))
@@ -32,5 +38,5 @@ async function inspectPart(options: InspectOptions, cluster: string, root: strin
   if (entries.length === 0 && result.entries.some(({ path }) => path === cluster)) {
     report.add('inspect.no-root', 'info', `the Solr cluster at ${cluster} has no collection at ${root}`, { path: root })
   }
-  return { ...result, root, entries, findings: [...result.findings.filter(concerns), ...report.findings()] }
+  return { ...result, root, entries, findings: [...result.findings.filter(isRelevant), ...report.findings()] }
 }

@@ -14,7 +14,7 @@ const MIN_SHARE = 0.25
 const MAX_NAMED = 10
 const SERVER_SUBTREES = ['/zookeeper', '/keeper']
 
-interface Unknown extends Size {
+interface UnknownSubtree extends Size {
   readonly path: string
 }
 
@@ -29,7 +29,7 @@ export function reportUnknown(root: TreeNode, applications: readonly Application
   }
   const minNodes = Math.min(LARGE_NODES, Math.max(MIN_NODES, MIN_SHARE * root.size().nodes))
   const isLarge = ({ nodes, dataBytes }: Size): boolean => nodes >= minNodes || dataBytes >= LARGE_BYTES
-  const found: Unknown[] = []
+  const found: UnknownSubtree[] = []
   // The list grows during iteration. The sizes of a znode's small subtrees are added together.
   const directories = claimed.has(root.number) ? [] : [root]
   for (const directory of directories) {

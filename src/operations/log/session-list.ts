@@ -52,7 +52,7 @@ export async function listSessions(
   maxSessions: number,
 ): Promise<SessionList> {
   const table = new SessionTable()
-  const counts = Object.values(window).some((bound) => bound !== undefined) ? inWindow(window) : undefined
+  const isInWindow = Object.values(window).some((bound) => bound !== undefined) ? inWindow(window) : undefined
   const findings: Finding[] = []
   let readable = true
   const history = readLogHistory(options, window)
@@ -68,19 +68,19 @@ export async function listSessions(
     if (next.value.kind === 'end') {
       findings.push(...next.value.findings)
       readable &&= next.value.readable
-    } else count(table, next.value, counts)
+    } else count(table, next.value, isInWindow)
   }
 }
 
 function count(
   table: SessionTable,
   batch: LogBatch,
-  counts: ((zxid: bigint, timeMs: bigint) => boolean) | undefined,
+  isInWindow: ((zxid: bigint, timeMs: bigint) => boolean) | undefined,
 ): void {
   const { view } = batch
   for (let i = 0; i < batch.count; i++) {
     const at = batch.table[2 * i]!
-    if (counts !== undefined && !counts(view.getBigInt64(at + FIELD.zxid), view.getBigInt64(at + FIELD.timeMs)))
+    if (isInWindow !== undefined && !isInWindow(view.getBigInt64(at + FIELD.zxid), view.getBigInt64(at + FIELD.timeMs)))
       continue
     const high = view.getUint32(at + FIELD.session)
     const low = view.getUint32(at + FIELD.session + 4)

@@ -39,7 +39,7 @@ export interface LogSessionOptions extends ReadLogsOptions {
 }
 
 /** The location of a record. */
-interface Found extends TxnPoint {
+interface LocatedTxn extends TxnPoint {
   readonly file: string
   readonly offset: number
 }
@@ -48,9 +48,9 @@ export interface SessionSummary extends HistoryRange {
   readonly kind: 'life'
   readonly session: bigint
   /** Null if the session started before these logs or never existed. */
-  readonly created: (Found & { readonly timeoutMs: number }) | null
+  readonly created: (LocatedTxn & { readonly timeoutMs: number }) | null
   /** Null if the session is still open at the end of these logs, or is unknown. */
-  readonly ended: (Found & { readonly cxid: number; readonly how: SessionEnd }) | null
+  readonly ended: (LocatedTxn & { readonly cxid: number; readonly how: SessionEnd }) | null
   readonly txns: number
   readonly byType: readonly { readonly type: string; readonly count: number }[]
   /** The number of failed requests, including multis. */
@@ -72,7 +72,7 @@ export async function* logSession(
 ): AsyncGenerator<DumpBatch | HistoryLogEnd | SessionSummary> {
   const id = BigInt.asIntN(64, options.session)
   const { limit = Number.POSITIVE_INFINITY } = options
-  const shown = inWindow(options.window)
+  const isInWindow = inWindow(options.window)
   let records = 0
   const tracker = trackSession(id)
   // The window is not passed, because records after it also count.
@@ -88,7 +88,7 @@ export async function* logSession(
       continue
     }
     const batch = next.value
-    const own = keepOwn(batch, id, tracker, shown)
+    const own = selectSessionRows(batch, id, tracker, isInWindow)
     const count = Math.min(own, Math.max(0, limit - records))
     records += own
     if (count > 0) yield { ...batch, count }
@@ -98,11 +98,11 @@ export async function* logSession(
 type SessionTracker = ReturnType<typeof trackSession>
 
 /** Moves the session's rows that are inside the window to the front of the table, and returns their count. */
-function keepOwn(
+function selectSessionRows(
   batch: LogBatch,
   id: bigint,
   tracker: SessionTracker,
-  shown: (zxid: bigint, timeMs: bigint) => boolean,
+  isInWindow: (zxid: bigint, timeMs: bigint) => boolean,
 ): number {
   const { view, table } = batch
   const high = Number(id >> 32n)
@@ -111,10 +111,10 @@ function keepOwn(
   for (let row = 0; row < batch.count; row++) {
     const at = table[2 * row]!
     const own = view.getUint32(at + FIELD.session + 4) === low && view.getInt32(at + FIELD.session) === high
-    if (!own && !deletesOne(batch, row, tracker)) continue
+    if (!own && !mayDeleteEphemeral(batch, row, tracker)) continue
     const txn = decodeTxn(batch.bytes, at + 12, at + 12 + table[2 * row + 1]!)
     tracker.apply(txn, { file: batch.log.file, offset: at + batch.base }, own)
-    if (!own || !shown(txn.header.zxid, txn.header.timeMs)) continue
+    if (!own || !isInWindow(txn.header.zxid, txn.header.timeMs)) continue
     table[2 * kept + 1] = table[2 * row + 1]!
     table[2 * kept] = at
     kept++
@@ -123,7 +123,7 @@ function keepOwn(
 }
 
 /** Whether another session's record may delete an ephemeral of this one. */
-function deletesOne({ bytes, view, table }: LogBatch, row: number, { ephemerals }: SessionTracker): boolean {
+function mayDeleteEphemeral({ bytes, view, table }: LogBatch, row: number, { ephemerals }: SessionTracker): boolean {
   if (ephemerals.size === 0) return false
   const at = table[2 * row]!
   const type = view.getInt32(at + FIELD.type)

@@ -62,7 +62,7 @@ export async function verifyLogs(
   let records = 0
   let firstZxid: bigint | null = null
   /** The finding for the first long record of the current file. */
-  let long: Finding | undefined
+  let longRecordFinding: Finding | undefined
   const ahead = await startAhead(logs, oldPayloadLimit(options.juteMaxbuffer))
   const skip = (batch: LogBatch): number | undefined => {
     const run = ahead?.runAfter(batch)
@@ -77,14 +77,14 @@ export async function verifyLogs(
         firstZxid ??= zxidAt(part, 0)
         records += part.count
         order.batch(part)
-        long ??= longRecord(part, oldPayloadLimit(options.juteMaxbuffer))
+        longRecordFinding ??= longRecord(part, oldPayloadLimit(options.juteMaxbuffer))
         continue
       }
-      files.push(verified(part, records, firstZxid))
+      files.push(toVerifiedLog(part, records, firstZxid))
       if (part.end.kind === 'records') headers.push({ file: part.log.file, header: part.end.header })
       findings.push(...nameFindings(part.log, firstZxid), ...order.endOfFile(), ...part.findings)
-      if (long !== undefined) findings.push(long)
-      long = undefined
+      if (longRecordFinding !== undefined) findings.push(longRecordFinding)
+      longRecordFinding = undefined
       records = 0
       firstZxid = null
     }
@@ -123,7 +123,7 @@ function longRecord(batch: LogBatch, limit: number): Finding | undefined {
   return undefined
 }
 
-function verified({ log, end, tail, lastZxid }: LogDone, records: number, firstZxid: bigint | null): VerifiedLog {
+function toVerifiedLog({ log, end, tail, lastZxid }: LogDone, records: number, firstZxid: bigint | null): VerifiedLog {
   const usedBytes = end.kind === 'records' ? end.offset : 0
   const dbId = end.kind === 'records' ? end.header.dbId : null
   return { file: log.file, bytes: end.bytes, usedBytes, records, firstZxid, lastZxid, dbId, tail }

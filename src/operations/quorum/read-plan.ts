@@ -20,7 +20,7 @@ import { readTextInput } from '../../support/read-file.ts'
 
 export type Method = 'reconfig' | 'files'
 
-export interface GivenPlan extends QuorumPlan {
+export interface ParsedPlan extends QuorumPlan {
   readonly from: GivenMembership
   /** All memberships, including the initial one. */
   readonly memberships: readonly GivenMembership[]
@@ -28,7 +28,7 @@ export interface GivenPlan extends QuorumPlan {
   readonly open: boolean
 }
 
-interface Parts {
+interface PlanParts {
   now?: GivenMembership
   readonly memberships: GivenMembership[]
   readonly steps: Step[]
@@ -39,16 +39,16 @@ interface Parts {
 }
 
 /** Builds a plan that applies the membership lists in order. Throws `usage`. */
-export function planOfLists(lists: readonly string[], method: Method): GivenPlan {
-  const parts = noParts()
+export function planOfLists(lists: readonly string[], method: Method): ParsedPlan {
+  const parts = emptyParts()
   for (const list of lists) addMembership(parts, list, method)
   return toPlan(parts, '--servers')
 }
 
 /** Throws `input.*` for an unreadable file or an invalid plan. */
-export async function readPlan(file: string, method: Method): Promise<GivenPlan> {
+export async function readPlan(file: string, method: Method): Promise<ParsedPlan> {
   const text = await readTextInput(file, LIMITS.simulation)
-  const parts = noParts()
+  const parts = emptyParts()
   try {
     if (/^\s*[[{]/.test(text)) addJson(parts, text, method)
     else for (const [i, line] of text.split(/\r\n?|\n/).entries()) addLine(parts, line, i + 1, method)
@@ -59,18 +59,18 @@ export async function readPlan(file: string, method: Method): Promise<GivenPlan>
   }
 }
 
-function noParts(): Parts {
+function emptyParts(): PlanParts {
   return { memberships: [], steps: [], down: [], behind: [], empty: [], open: false }
 }
 
-function toPlan(parts: Parts, source: string): GivenPlan {
+function toPlan(parts: PlanParts, source: string): ParsedPlan {
   const { now: from, ...rest } = parts
   if (from === undefined) throw new ZkopsError('usage', `there is no membership in ${source}`)
   if (rest.steps.length === 0) throw new ZkopsError('usage', `there is no step in ${source}`)
   return { ...rest, from, emptyReturns: false }
 }
 
-function addMembership(parts: Parts, list: string, method: Method, open = true): void {
+function addMembership(parts: PlanParts, list: string, method: Method, open = true): void {
   const membership = parseMembership(entriesOf(list))
   parts.memberships.push(membership)
   if (parts.now === undefined) {
@@ -81,7 +81,7 @@ function addMembership(parts: Parts, list: string, method: Method, open = true):
   if (open) parts.open = true
 }
 
-function addLine(parts: Parts, line: string, number: number, method: Method): void {
+function addLine(parts: PlanParts, line: string, number: number, method: Method): void {
   const text = line.replace(/(^|\s)#.*/s, '').trim()
   if (text === '') return
   const [, keyword, list] = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s.exec(text) as unknown as [
@@ -97,7 +97,7 @@ function addLine(parts: Parts, line: string, number: number, method: Method): vo
   }
 }
 
-function addKeyword(parts: Parts, keyword: string | undefined, list: string, method: Method): void {
+function addKeyword(parts: PlanParts, keyword: string | undefined, list: string, method: Method): void {
   switch (keyword) {
     case undefined:
       return addMembership(parts, list, method)
@@ -142,7 +142,7 @@ export function idsOf(list: string): number[] {
   })
 }
 
-function addJson(parts: Parts, text: string, method: Method): void {
+function addJson(parts: PlanParts, text: string, method: Method): void {
   let json: unknown
   try {
     json = JSON.parse(text)

@@ -11,7 +11,7 @@ import { type GivenMembership, memberNames, parseMembership } from '../../quorum
 import { oneByOne } from '../../quorum/one-by-one.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Count, Int } from '../../support/json-types.ts'
-import { type GivenPlan, idsOf, type Method, planOfLists, readPlan } from './read-plan.ts'
+import { idsOf, type Method, type ParsedPlan, planOfLists, readPlan } from './read-plan.ts'
 
 export interface SimulateOptions {
   /** The plan file. If undefined, `servers` is used. */
@@ -79,10 +79,10 @@ export interface SimulateResult {
 
 /** Throws `usage`, `input.*`. */
 export async function simulateQuorum(options: SimulateOptions): Promise<SimulateResult> {
-  const given = await givenPlan(options)
+  const parsedPlan = await loadPlan(options)
   const plan = {
-    ...given,
-    down: [...given.down, ...idsOf(options.down)],
+    ...parsedPlan,
+    down: [...parsedPlan.down, ...idsOf(options.down)],
     failures: options.failures,
     emptyReturns: options.emptyReturns,
   }
@@ -93,9 +93,11 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
     safe,
     counterexample: counterexample === null ? null : counterexampleText(counterexample, names),
   })
-  const by = (method: Method) =>
+  const checkWithMethod = (method: Method) =>
     checkPlan({ ...plan, steps: plan.steps.map((step) => ('to' in step ? { ...step, kind: method } : step)) })
-  const methods = plan.open ? { files: describeVerdict(by('files')), reconfig: describeVerdict(by('reconfig')) } : null
+  const methods = plan.open
+    ? { files: describeVerdict(checkWithMethod('files')), reconfig: describeVerdict(checkWithMethod('reconfig')) }
+    : null
   return {
     ...describeVerdict(verdict),
     example: verdict.counterexample === null ? null : exampleOf(verdict.counterexample),
@@ -108,7 +110,7 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
   }
 }
 
-async function givenPlan({ plan, servers, method }: SimulateOptions): Promise<GivenPlan> {
+async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<ParsedPlan> {
   if (plan !== undefined && servers.length > 0) throw new ZkopsError('usage', 'pass a plan or --servers, not both')
   if (plan !== undefined) return readPlan(plan, method)
   if (servers.length < 2) {
@@ -120,7 +122,7 @@ async function givenPlan({ plan, servers, method }: SimulateOptions): Promise<Gi
 }
 
 /** A mistyped id would make a plan look safer than it is. */
-function refuseUnknown({ memberships, steps, down, behind, empty }: GivenPlan): void {
+function refuseUnknown({ memberships, steps, down, behind, empty }: ParsedPlan): void {
   const known = new Set(memberships.flatMap(({ servers }) => [...servers.keys()]))
   const named = [...down, ...behind, ...empty, ...steps.flatMap((step) => ('ids' in step ? step.ids : []))]
   const unknown = named.find((id) => !known.has(id))
@@ -139,7 +141,7 @@ function namesOf(memberships: readonly GivenMembership[], names: Names): Record<
   return Object.fromEntries([...ids].sort((a, b) => a - b).map((id) => [String(id), names(id)]))
 }
 
-function stepOf({ step, membership, down, survives }: StepOutcome, action: SimulatedStep['action'], plan: GivenPlan) {
+function stepOf({ step, membership, down, survives }: StepOutcome, action: SimulatedStep['action'], plan: ParsedPlan) {
   const ids = new Set(plan.memberships.flatMap(({ servers }) => [...servers.keys()]))
   const servers = [...ids]
     .sort((a, b) => a - b)
@@ -148,7 +150,7 @@ function stepOf({ step, membership, down, survives }: StepOutcome, action: Simul
 }
 
 /** The same change with one server at a time, or null if that is unsafe too. */
-function stepwiseAlternative(plan: GivenPlan): readonly string[] | null {
+function stepwiseAlternative(plan: ParsedPlan): readonly string[] | null {
   if (plan.memberships.some(({ groups }) => groups.size > 0)) return null
   const last = plan.memberships.at(-1)!
   const lists = [plan.from.servers, ...oneByOne(plan.from, last)].map((servers) =>

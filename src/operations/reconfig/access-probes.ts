@@ -7,12 +7,12 @@ import type { Session } from '../../net/client/session.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 
 const CONFIG = '/zookeeper/config'
-const UNREACHED_VERSION = 2 ** 31 - 2
+const IMPOSSIBLE_VERSION = 2 ** 31 - 2
 
 /** Returns whether the session may write /zookeeper/config, or null if unknown. The ACL is checked before the version. */
 export async function probeWriteAccess(session: Session): Promise<boolean | null> {
   try {
-    await session.set(CONFIG, Buffer.alloc(0), UNREACHED_VERSION)
+    await session.set(CONFIG, Buffer.alloc(0), IMPOSSIBLE_VERSION)
     return true
   } catch (error) {
     if (isCode(error, 'server.bad-version')) return true

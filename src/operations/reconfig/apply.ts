@@ -39,7 +39,7 @@ import {
 import { pathChecks } from './paths.ts'
 import type { ReconfigJournal, ReconfigStep } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
-import { moved, request } from './request.ts'
+import { request, versionChangedError } from './request.ts'
 import { type Stop, stopRemoved } from './stop-removed.ts'
 import { verifyReconfig } from './verify.ts'
 
@@ -79,7 +79,8 @@ export function applyReconfig(work: ReconfigWork): Promise<Applied> {
       seen.sessions.with(async (session) => {
         const lock = await requireLock(session, plan.kind)
         const now = await readCommittedConfig(session)
-        if (now === null || now.version !== committed.version) throw moved(now ?? committed, committed.version)
+        if (now === null || now.version !== committed.version)
+          throw versionChangedError(now ?? committed, committed.version)
         return run(lock)
       }),
   }
@@ -160,8 +161,8 @@ async function joinersReady(
   const until = clock.now() + JOIN_MS
   for (;;) {
     const joiners = await observeJoiners(lines, seen, signal)
-    const present = await currentStateOf(seen, committed, joiners)
-    const behind = joiners.filter(({ id }) => present.seen.get(id)?.synced !== true)
+    const currentState = await currentStateOf(seen, committed, joiners)
+    const behind = joiners.filter(({ id }) => currentState.seen.get(id)?.synced !== true)
     const [unverified] = behind.length > 0 ? behind : await joinersWithoutLock(joiners, seen, lock)
     if (unverified === undefined) return joiners
     if (clock.now() > until) {
@@ -186,14 +187,14 @@ async function requirePreflight(
   const memberAddresses = addressesAfter(step.committed, seen, joined)
   const until = clock.now() + (step.path[0] === requests[0]!.to ? 0 : REOPEN_MS)
   // A member removed by an earlier step may not listen until it is added again. Its paths were probed for the plan.
-  const returns = step.joiners.some(({ id }) => seen.access.committed!.membership.servers.has(id))
+  const isRejoining = step.joiners.some(({ id }) => seen.access.committed!.membership.servers.has(id))
   for (;;) {
     const overview = overviewOf(
       await observeEnsemble(memberAddresses, { ...seen.sessions.access, discover: false, signal }),
     )
     const now = { ...seen, overview }
     const checks = await Promise.all([
-      returns ? [] : pathChecks(now, step, accept.includes('blocked-path'), signal),
+      isRejoining ? [] : pathChecks(now, step, accept.includes('blocked-path'), signal),
       preflightChecks(now, step, requests.at(-1)!.to, accept, signal),
     ])
     const fault = checks.flat().find(({ result }) => result === 'refused')

@@ -15,7 +15,7 @@ const SUBJECT = 'reconfigEnabled and write access'
 const UNREPORTED = "servers do not report reconfigEnabled, and the leader's value decides"
 const WRITE = 2
 
-export function authorised(seen: EnsembleObservation): PreCheck {
+export function checkAuthorization(seen: EnsembleObservation): PreCheck {
   const { access, target, configs, overview } = seen
   const { granted, why } = writeAccess(seen)
   const leader = configs.find(({ member }) => member === overview.leader)
@@ -64,8 +64,8 @@ function writeAccess({ access, target: { auth, sasl }, sessions }: EnsembleObser
       identities?.some(({ scheme, user }) => entry.scheme === scheme && entry.id === user),
   )
   if (matching !== undefined) return { granted: true, why: `${matching.scheme} may write /zookeeper/config` }
-  const judged = acl !== null && writers.every(({ scheme }) => ['digest', 'world', 'x509'].includes(scheme))
-  if (judged && (identities !== null || (auth === null && sasl === undefined && sessions.access.tls === null)))
+  const isAclConclusive = acl !== null && writers.every(({ scheme }) => ['digest', 'world', 'x509'].includes(scheme))
+  if (isAclConclusive && (identities !== null || (auth === null && sasl === undefined && sessions.access.tls === null)))
     return denied
   return { granted: null, why: 'write access to /zookeeper/config could not be tested' }
 }

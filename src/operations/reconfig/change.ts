@@ -6,7 +6,7 @@
  * 3. One refusal is reported, in this order of priority: a wrong joiner, the plan itself, any other check.
  */
 
-import { unfinishedOf } from '../../change/ensemble/find.ts'
+import { unfinishedJournals } from '../../change/ensemble/find.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
 import { enableCommand } from '../../ensemble/enable-command.ts'
@@ -17,7 +17,7 @@ import { type Change, emptyPlan, type Refusal, refusedChange } from '../../suppo
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
-import { authorised } from './authorised.ts'
+import { checkAuthorization } from './authorised.ts'
 import { type PreCheck, warningOf } from './check-result.ts'
 import { prechecks } from './ensemble-checks.ts'
 import { preflightChecks } from './host-checks.ts'
@@ -27,11 +27,11 @@ import { type CommittedConfig, currentStateOf, type EnsembleObservation, observe
 import { pathChecks } from './paths.ts'
 import { planReconfig, type ReconfigPlan } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
-import { namesUnlisted, type Request, wantedOf } from './requested.ts'
+import { namesUnlisted, type Request, resolveRequest } from './requested.ts'
 import { savePlan } from './save-plan.ts'
 import { sessionsFor } from './sessions.ts'
 import { stopsOf, withStops } from './stop-removed.ts'
-import { movedEntries, newLines, pathsOf, type Wanted } from './wanted.ts'
+import { type DesiredChange, movedEntries, newLines, pathsOf } from './wanted.ts'
 
 export interface ReconfigOptions {
   readonly live: LiveOptions
@@ -49,7 +49,7 @@ export interface PreparedReconfig {
 }
 
 /** Wraps a change whose plan cannot be saved. */
-export const prepared = (change: Change, checks: readonly PreCheck[] = []): PreparedReconfig => ({
+export const unsavableReconfig = (change: Change, checks: readonly PreCheck[] = []): PreparedReconfig => ({
   change,
   prechecks: checks,
   save: () => Promise.reject(new ZkopsError('usage', 'this plan cannot be saved')),
@@ -60,15 +60,15 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
   const { request } = options
-  if (committed === null) return prepared(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen))
-  const access = authorised(seen)
+  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(`reconfig ${request.kind}`, seen))
+  const access = checkAuthorization(seen)
   if (access.code === 'refused.reconfig-disabled' && namesUnlisted(request, committed.membership, seen.target)) {
     // Enabling reconfig comes before setting up the new server, so it is reported first.
     const plan = emptyPlan(`reconfig ${request.kind}`, { ensemble: seen.name }, 'nothing to undo')
-    return prepared(refusedChange(plan, firstOf([access])!, seen.findings), [access])
+    return unsavableReconfig(refusedChange(plan, firstRefusalIn([access])!, seen.findings), [access])
   }
-  const wanted = wantedOf(request, committed.membership, seen.target)
-  const planned = await planOn(seen, committed, wanted, options, context.signal)
+  const wanted = resolveRequest(request, committed.membership, seen.target)
+  const planned = await planAndCheck(seen, committed, wanted, options, context.signal)
   const refused = planned.refused ?? (await refuseIfUnfinished(seen))
   const work = await workOf(seen, committed, planned, options, context.signal)
   const { accept, stop = false } = options
@@ -83,7 +83,7 @@ export async function prepareReconfig(options: ReconfigOptions, context: LiveCon
 export async function workOf(
   seen: EnsembleObservation,
   committed: CommittedConfig,
-  { plan: { plan, requests }, leaving }: Planned,
+  { plan: { plan, requests }, leaving }: CheckedPlan,
   { accept, stop = false }: Pick<ReconfigOptions, 'accept' | 'stop'>,
   signal: AbortSignal,
 ): Promise<ReconfigWork & Pick<ReconfigPlan, 'plan'>> {
@@ -106,7 +106,7 @@ export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: 
   return { plan, refused: null, findings, apply: () => applyReconfig(work) }
 }
 
-export interface Planned {
+export interface CheckedPlan {
   readonly plan: ReconfigPlan
   readonly prechecks: readonly PreCheck[]
   readonly refused: Refusal | null
@@ -116,50 +116,59 @@ export interface Planned {
 }
 
 /** Plans the change and runs all checks. */
-export async function planOn(
+export async function planAndCheck(
   seen: EnsembleObservation,
   committed: CommittedConfig,
-  wanted: Wanted,
+  wanted: DesiredChange,
   { accept, strict }: Pick<ReconfigOptions, 'accept' | 'strict'>,
   signal: AbortSignal,
-): Promise<Planned> {
+): Promise<CheckedPlan> {
   const accepted = new Set(accept)
   const before = await currentStateOf(seen, committed, [])
   const lines = new Map([...newLines(wanted, before)].filter(([id]) => !committed.membership.servers.has(id)))
   const joiners = await observeJoiners(lines, seen, signal)
-  const present = await currentStateOf(seen, committed, joiners)
-  const plan = planReconfig(wanted, present, accepted)
+  const currentState = await currentStateOf(seen, committed, joiners)
+  const plan = planReconfig(wanted, currentState, accepted)
   const path = plan.requests.map(({ to }) => to)
-  const final = path.at(-1) ?? pathsOf(wanted, present)[0]?.at(-1) ?? committed.membership
+  const final = path.at(-1) ?? pathsOf(wanted, currentState)[0]?.at(-1) ?? committed.membership
   const leaving = new Set([...committed.membership.servers.keys()].filter((id) => !final.servers.has(id)))
   const change = { committed, path, leaving, joiners }
   const [joining, network, preflight] = await Promise.all([
-    Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, present))),
+    Promise.all(joiners.map((joiner) => joinerChecks(joiner, seen, committed, currentState))),
     pathChecks(seen, change, accepted.has('blocked-path'), signal),
     preflightChecks(seen, change, path.at(-1), accept, signal),
   ])
   const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line))
-  const servers = [...joining.flat(), ...moving].map((check) => strictly(check, strict))
-  const hosts = preflight.map((check) => (check.code === 'reconfig.accepted' ? check : strictly(check, strict)))
+  const servers = [...joining.flat(), ...moving].map((check) => applyStrict(check, strict))
+  const hosts = preflight.map((check) => (check.code === 'reconfig.accepted' ? check : applyStrict(check, strict)))
   const disk = hosts.find(({ check }) => check === 'PRE7')
   const options = { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }
   const pre = prechecks(seen, { ...change, disk }, options)
   const checks = [...pre, ...servers, ...network, ...hosts.filter((check) => check !== disk)]
   // A change in progress elsewhere also fails other checks, so the lock holder is reported first.
-  const refused = firstOf(checks, ['refused.locked']) ?? firstOf(checks, DECISIVE) ?? plan.refused ?? firstOf(checks)
+  const refused =
+    firstRefusalIn(checks, ['refused.locked']) ??
+    firstRefusalIn(checks, PERMANENT_REFUSALS) ??
+    plan.refused ??
+    firstRefusalIn(checks)
   const findings = [...checks.flatMap(warningOf), ...seen.findings]
   const removed = seen.overview.members.filter((member) => leaving.has(idOf(member)!))
   return { plan, prechecks: checks, refused, findings, leaving: removed }
 }
 
 /** Refusals that waiting does not resolve. They take priority, so that a wrong joiner is not reported as lagging. */
-const DECISIVE = ['refused.reconfig-disabled', 'refused.wrong-id', 'refused.other-ensemble', 'refused.joiner-differs']
+const PERMANENT_REFUSALS = [
+  'refused.reconfig-disabled',
+  'refused.wrong-id',
+  'refused.other-ensemble',
+  'refused.joiner-differs',
+]
 
-function strictly(check: PreCheck, strict: boolean): PreCheck {
+function applyStrict(check: PreCheck, strict: boolean): PreCheck {
   return strict && check.result === 'warned' ? { ...check, result: 'refused', code: 'refused.strict' } : check
 }
 
-function firstOf(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
+function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
   const found = checks.find(({ result, code }) => result === 'refused' && (codes?.includes(code!) ?? true))
   return found === undefined
     ? null
@@ -174,7 +183,7 @@ interface NamedEnsemble {
 
 /** Refuses a new change while an earlier one is unfinished. */
 export async function refuseIfUnfinished({ name, target, sessions }: NamedEnsemble): Promise<Refusal | null> {
-  const open = (await unfinishedOf({ ensemble: name, members: sessions.addresses })).at(-1)
+  const open = (await unfinishedJournals({ ensemble: name, members: sessions.addresses })).at(-1)
   return open === undefined ? null : unfinishedRefusal(open, target.flags)
 }
 

@@ -14,7 +14,7 @@ import { neededText } from '../../quorum/counterexample.ts'
 import { type GivenMembership, memberNames } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { hex64 } from '../../support/hex.ts'
-import { authorised } from './authorised.ts'
+import { checkAuthorization } from './authorised.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
 import { differencesOf, isSynced, proposalsOf } from './member-configs.ts'
 import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
@@ -49,7 +49,7 @@ export function prechecks(seen: EnsembleObservation, change: PlannedChange, opti
     pre2(seen),
     downgrade(pre3(seen, change)),
     pre4(seen, change.committed),
-    authorised(seen),
+    checkAuthorization(seen),
     strict(pre6(seen)),
     change.disk ?? notChecked('PRE7', QUESTIONS.disk, 'there is no plan'),
     notChecked(
@@ -66,15 +66,15 @@ const nameOf = (member: ObservedMember): string => `server ${idOf(member) ?? mem
 
 const list = (members: readonly ObservedMember[]): string => members.map(nameOf).join(', ')
 
-const staying = ({ overview }: EnsembleObservation, { leaving }: Pick<PlannedChange, 'leaving'>) =>
+const remainingMembers = ({ overview }: EnsembleObservation, { leaving }: Pick<PlannedChange, 'leaving'>) =>
   overview.members.filter((member) => !leaving.has(idOf(member)!))
 
 function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixed }: PreOptions): PreCheck {
   const about = 'all members answer, same release, same settings'
-  const members = staying(seen, change)
+  const members = remainingMembers(seen, change)
   const down = members.filter((member) => stateOf(member) === 'down')
-  const silent = down.length === 0 ? [] : [`${list(down)} ${down.length === 1 ? 'does' : 'do'} not answer`]
-  if (down.length > 0 && !degraded) return refused('PRE1', about, silent[0]!, 'refused.degraded')
+  const downMessages = down.length === 0 ? [] : [`${list(down)} ${down.length === 1 ? 'does' : 'do'} not answer`]
+  if (down.length > 0 && !degraded) return refused('PRE1', about, downMessages[0]!, 'refused.degraded')
   const all = [...members, ...change.joiners.map(({ member }) => member)].filter(({ answer }) => answer !== null)
   const versions = new Map(all.flatMap((member) => [[nameOf(member), member.answer!.version] as const]))
   const releases = [...new Set([...versions.values()].filter((version) => version !== null))]
@@ -90,7 +90,7 @@ function pre1(seen: EnsembleObservation, change: PlannedChange, { degraded, mixe
     const code = releases.length > 1 ? 'refused.releases-differ' : 'refused.settings-differ'
     return refused('PRE1', about, `${mismatches[0]} (to proceed anyway, pass --accept mixed)`, code)
   }
-  const accepted = [...silent, ...mismatches].join('; ')
+  const accepted = [...downMessages, ...mismatches].join('; ')
   if (accepted !== '') return warned('PRE1', about, accepted, down.length > 0 ? 'reconfig.degraded' : 'reconfig.mixed')
   const running = releases[0] === undefined ? 'release not reported' : `all run ${releases[0]}`
   const settings = keys.length === 0 ? 'settings not reported' : `same ${keys.join(', ')}`
@@ -123,23 +123,23 @@ function pre2({ overview }: EnsembleObservation): PreCheck {
 function pre3(seen: EnsembleObservation, change: PlannedChange): PreCheck {
   const about = 'all voters in sync'
   const voters = new Set(votersOf(change.committed.membership))
-  const members = staying(seen, change).filter((member) => voters.has(idOf(member)!))
+  const members = remainingMembers(seen, change).filter((member) => voters.has(idOf(member)!))
   const behind = members.filter((member) => stateOf(member) !== 'serving' && !isSynced(member))
   if (behind.length > 0) {
     const why = `${list(behind)} ${behind.length === 1 ? 'is' : 'are'} not in sync`
     return refused('PRE3', about, why, 'refused.degraded')
   }
   const metrics = seen.overview.leader?.answer?.metrics
-  const [followers, without] = ['synced_followers', 'synced_non_voting_followers'].map((name) => metrics?.get(name))
-  if (followers === undefined || without === undefined) {
+  const [followers, nonVoting] = ['synced_followers', 'synced_non_voting_followers'].map((name) => metrics?.get(name))
+  if (followers === undefined || nonVoting === undefined) {
     return passed('PRE3', about, `${members.length} of ${members.length} remaining voters are in sync`)
   }
-  const counted = followers - without + 1
+  const counted = followers - nonVoting + 1
   if (counted < members.length) {
     const why = `the leader reports ${counted} of ${members.length} remaining voters in sync`
     return refused('PRE3', about, why, 'refused.degraded')
   }
-  return passed('PRE3', about, `the leader reports ${counted} voters and ${without} non-voting followers in sync`)
+  return passed('PRE3', about, `the leader reports ${counted} voters and ${nonVoting} non-voting followers in sync`)
 }
 
 function pre4({ configs, target }: EnsembleObservation, committed: CommittedConfig): PreCheck {
@@ -209,8 +209,8 @@ function pre10({ overview }: EnsembleObservation, { committed, path }: PlannedCh
   })
   const names = memberNames([committed.membership, ...path])
   const details = outcomes.map(({ membership, survives, down: downIds }) => {
-    const without = downIds.length === 0 ? '' : ` without ${downIds.map(names).join(', ')}`
-    return `${neededText(membership)}${without}, ${survives < 0 ? 'no quorum' : `fault tolerance ${survives}`}`
+    const downText = downIds.length === 0 ? '' : ` without ${downIds.map(names).join(', ')}`
+    return `${neededText(membership)}${downText}, ${survives < 0 ? 'no quorum' : `fault tolerance ${survives}`}`
   })
   return passed('PRE10', about, `${version}; now ${details.join('; then ')}; a change needs both quorums`)
 }

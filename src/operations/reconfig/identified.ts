@@ -12,7 +12,7 @@ import type { Sessions } from './sessions.ts'
 const SERVING_STATES: readonly string[] = ['leading', 'following', 'observing', 'serving']
 
 /** Returns the member unchanged if it already reports both, or accepts no session. */
-export async function identified(member: ObservedMember, sessions: Pick<Sessions, 'at'>): Promise<ObservedMember> {
+export async function identifyMember(member: ObservedMember, sessions: Pick<Sessions, 'at'>): Promise<ObservedMember> {
   const { answer } = member
   if (answer === null || !SERVING_STATES.includes(answer.state)) return member
   // The voting view omits observers, groups and weights, so it cannot be compared with the configuration.

@@ -17,19 +17,19 @@ export async function joinerChecks(
   joiner: JoinerObservation,
   seen: EnsembleObservation,
   committed: CommittedConfig,
-  present: CurrentState,
+  currentState: CurrentState,
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
   const autocreate = await autocreateOff(check, joiner, seen.sessions.access)
-  return [identity(check, joiner, committed), inSync(check, joiner, present), loopback(check, joiner), autocreate]
+  return [identity(check, joiner, committed), inSync(check, joiner, currentState), loopback(check, joiner), autocreate]
 }
 
 /** Checks for a member whose addresses or ports change. */
 export function movedChecks(id: number, line: ServerLine): readonly PreCheck[] {
   const check = `member ${id}`
-  const unseen =
+  const reason =
     'the ports open only after the change, so a firewall that rejects connections to them cannot be detected'
-  return [loopback(check, { id, line }), notChecked(check, 'new ports reachable from the members', unseen)]
+  return [loopback(check, { id, line }), notChecked(check, 'new ports reachable from the members', reason)]
 }
 
 function identity(check: string, { id, line, member }: JoinerObservation, committed: CommittedConfig): PreCheck {
@@ -47,8 +47,8 @@ function identity(check: string, { id, line, member }: JoinerObservation, commit
   const own = answer.membership
   if (own !== null && own.text !== committed.text) {
     const lines = committed.text.split('\n')
-    const shares = own.text.split('\n').some((one) => lines.includes(one))
-    if (!shares) {
+    const sharesEntries = own.text.split('\n').some((one) => lines.includes(one))
+    if (!sharesEntries) {
       const why = `server ${id} has the configuration of another ensemble, version ${hex64(own.version ?? 0n)}`
       return refused(check, about, why, 'refused.other-ensemble')
     }

@@ -19,12 +19,12 @@ export async function joinerPortsFromHere(
 ): Promise<PreCheck> {
   const ports = line.addresses.flatMap(({ host, electionPort: number }) => (number === null ? [] : [{ host, number }]))
   const options = { timeoutMs: Math.min(timeoutMs, MAX_TIMEOUT_MS), routes: null, signal }
-  const tried = await Promise.all(ports.map(({ host, number }) => reach(host, number, options)))
+  const probes = await Promise.all(ports.map(({ host, number }) => reach(host, number, options)))
   const where = electionPorts(ports)
   const unknown = (detail: string): PreCheck => notChecked(check, JOINER_PORTS, detail)
-  if (tried.length === 0) return unknown('the entry has no election port')
-  if (tried.some(({ outcome }) => outcome === 'open')) return unknown(`${where} accepts connections from this host`)
-  const { outcome } = tried[0]!
+  if (probes.length === 0) return unknown('the entry has no election port')
+  if (probes.some(({ outcome }) => outcome === 'open')) return unknown(`${where} accepts connections from this host`)
+  const { outcome } = probes[0]!
   if (outcome !== 'refused') return unknown(`${where} is unreachable from this host (${OUTCOME_TEXT[outcome]})`)
   return isForwarded(member, line)
     ? unknown(`the election port is closed from here, but server ${id} is reached through another address`)

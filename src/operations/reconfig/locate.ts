@@ -7,23 +7,26 @@ import { observeMember } from '../../net/observe/member.ts'
 import { entryClientAddress } from '../../net/observe/membership.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { addressKey, GUESSED_ADMIN_PORT, idOf, type MemberAddress } from '../../net/observe/model.ts'
-import { identified } from './identified.ts'
+import { identifyMember } from './identified.ts'
 import type { CommittedConfig, EnsembleObservation, JoinerObservation } from './observe.ts'
 import { isMoved } from './wanted.ts'
 
-type Known = Pick<EnsembleObservation, 'target' | 'sessions' | 'overview'>
+type ObservationContext = Pick<EnsembleObservation, 'target' | 'sessions' | 'overview'>
 
 /** Queries servers that are not members. An address other than the expected one counts only if the id matches. */
 export async function observeJoiners(
   lines: ReadonlyMap<number, ServerLine>,
-  seen: Known,
+  seen: ObservationContext,
   signal: AbortSignal,
 ): Promise<readonly JoinerObservation[]> {
   const { target, sessions } = seen
   const listed = new Map(memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint]))
   const query = async (endpoint: MemberAddress): Promise<ObservedMember> => {
     const member = await observeMember(endpoint, { ...sessions.access, signal })
-    return identified(listed.has(endpoint.id) || endpoint.clientPort === null ? member : withOwnPort(member), sessions)
+    return identifyMember(
+      listed.has(endpoint.id) || endpoint.clientPort === null ? member : withOwnPort(member),
+      sessions,
+    )
   }
   return Promise.all(
     [...lines].map(async ([id, line]) => {
@@ -40,22 +43,22 @@ export async function observeJoiners(
  * The addresses to try: the entry's client address, the members' client port on the entry's host, and the addresses in
  * --connect that belong to no other member.
  */
-function candidates(id: number, line: ServerLine, { target, overview }: Known): readonly MemberAddress[] {
-  const written = addressFromEntry(id, line, target)
-  const at = (host: string, port: number): MemberAddress => ({
-    ...written,
+function candidates(id: number, line: ServerLine, { target, overview }: ObservationContext): readonly MemberAddress[] {
+  const entryAddress = addressFromEntry(id, line, target)
+  const addressAt = (host: string, port: number): MemberAddress => ({
+    ...entryAddress,
     host,
     admin: null,
     ...(target.tls === null ? { clientPort: port } : { clientPort: null, securePort: port }),
   })
-  const host = line.addresses[0]?.host ?? written.host
+  const host = line.addresses[0]?.host ?? entryAddress.host
   const others = overview.members.filter((member) => member.answer !== null && idOf(member) !== id)
   const claimed = new Set(others.map(({ address: endpoint }) => addressKey(endpoint)))
   const guesses = [
-    ...(line.client === null || target.tls !== null ? target.connect.map(({ port }) => at(host, port)) : []),
-    ...(target.servers.length === 0 ? target.connect.map((address) => at(address.host, address.port)) : []),
+    ...(line.client === null || target.tls !== null ? target.connect.map(({ port }) => addressAt(host, port)) : []),
+    ...(target.servers.length === 0 ? target.connect.map((address) => addressAt(address.host, address.port)) : []),
   ].filter((endpoint) => !claimed.has(addressKey(endpoint)))
-  const all = line.client === null && guesses.length > 0 ? guesses : [written, ...guesses]
+  const all = line.client === null && guesses.length > 0 ? guesses : [entryAddress, ...guesses]
   return all.filter((endpoint, i) => all.findIndex((other) => addressKey(other) === addressKey(endpoint)) === i)
 }
 

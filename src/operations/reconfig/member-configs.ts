@@ -32,8 +32,8 @@ export async function configOf(member: ObservedMember, access: Access, signal: A
 }
 
 export function newestOf(configs: readonly MemberConfig[]): Membership | null {
-  const kept = configs.flatMap(({ membership }) => (membership?.version == null ? [] : [membership]))
-  return kept.sort((a, b) => (a.version! < b.version! ? 1 : -1))[0] ?? null
+  const versioned = configs.flatMap(({ membership }) => (membership?.version == null ? [] : [membership]))
+  return versioned.sort((a, b) => (a.version! < b.version! ? 1 : -1))[0] ?? null
 }
 
 /** Returns the entries that only one of the two configurations has. */

@@ -195,7 +195,7 @@ async function identitiesOf(sessions: Sessions, members: readonly ObservedMember
 export const isSuper = ({ scheme }: Identity): boolean => scheme === 'super'
 
 /** The lag allowed for a joiner, which is queried slightly later than the leader. */
-const NEAR_TXNS = 1000n
+const MAX_JOINER_LAG_TXNS = 1000n
 
 /** Builds the planner's input. */
 export async function currentStateOf(
@@ -205,11 +205,14 @@ export async function currentStateOf(
 ): Promise<CurrentState> {
   const { version, membership, text } = committed
   const leader = overview.leader?.answer?.zxid ?? null
-  const members = overview.members.map((member): [number, MemberObservation] => [idOf(member)!, seenMember(member)])
+  const members = overview.members.map((member): [number, MemberObservation] => [
+    idOf(member)!,
+    toMemberObservation(member),
+  ])
   const joining = joiners.map(({ id, member }): [number, MemberObservation] => {
-    const seen = seenMember(member)
+    const seen = toMemberObservation(member)
     const zxid = member.answer?.zxid ?? null
-    const behind = leader !== null && zxid !== null && leader - zxid > NEAR_TXNS
+    const behind = leader !== null && zxid !== null && leader - zxid > MAX_JOINER_LAG_TXNS
     const hasSameConfig = member.answer?.membership?.text === text || member.answer?.membership == null
     return [id, { ...seen, synced: seen.synced && hasSameConfig && !behind }]
   })
@@ -226,7 +229,7 @@ export async function currentStateOf(
   }
 }
 
-function seenMember(member: ObservedMember): MemberObservation {
+function toMemberObservation(member: ObservedMember): MemberObservation {
   const state = stateOf(member)
   const follower = state === 'following' || state === 'serving'
   const connectedAs = state === 'leading' ? 'leader' : follower ? 'follower' : state === 'observing' ? 'observer' : null

@@ -81,7 +81,7 @@ function pathMember(id: number, member: ObservedMember, { before, after, target,
     electionPort: (old ?? line).addresses[0]?.electionPort ?? undefined,
     assumed: false,
     executor,
-    addressesOf: (of) => after.lines.get(of)!.addresses,
+    addressesOf: (serverId) => after.lines.get(serverId)!.addresses,
     nextConfig: () => readConfig(executor, signal),
   }
 }

@@ -18,11 +18,11 @@ import { LOSES_NOTHING, makePlan, type Plan, type PlanBase, type Refusal } from 
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
 import { ACCEPTABLE, type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
 import { commandOf, type UndoRequest, undoRequestOf } from './undo.ts'
-import { type Path, pathsOf, type Wanted } from './wanted.ts'
+import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
 
 export type { CurrentState as Present, MemberObservation as SeenMember } from './current-state.ts'
 export type { Acceptable } from './refusals.ts'
-export type { Wanted } from './wanted.ts'
+export type { DesiredChange as Wanted } from './wanted.ts'
 
 /** The arguments of one reconfig request. */
 export interface ReconfigStep {
@@ -59,33 +59,38 @@ export type ReconfigJournal = Journal<'reconfig', ReconfigBase, ReconfigData>
 
 /** Throws `usage` for an invalid server.N entry. */
 export function planReconfig(
-  wanted: Wanted,
-  present: CurrentState,
+  wanted: DesiredChange,
+  currentState: CurrentState,
   accept: ReadonlySet<Acceptable> = new Set(),
 ): ReconfigPlan {
-  const chosen = choosePath(wanted, present, accept)
-  if (chosen.refused !== undefined) return refusedPlan(wanted, present, chosen.refused)
-  const requests = requestsOf(chosen.path, present.membership)
+  const chosen = choosePath(wanted, currentState, accept)
+  if (chosen.refused !== undefined) return refusedPlan(wanted, currentState, chosen.refused)
+  const requests = requestsOf(chosen.path, currentState.membership)
   if (requests.length === 0) {
     const why = 'the ensemble already has this membership; the request would only create a new version'
-    return refusedPlan(wanted, present, { code: 'refused.nothing-to-do', why, counterexample: null })
+    return refusedPlan(wanted, currentState, { code: 'refused.nothing-to-do', why, counterexample: null })
   }
-  const undo = undoOf(undoRequestOf(wanted, present.membership, requests.length), present, chosen.path, accept)
-  return { plan: planOf(wanted, present, chosen.path, requests, undo), requests, refused: null }
+  const undo = undoOf(
+    undoRequestOf(wanted, currentState.membership, requests.length),
+    currentState,
+    chosen.path,
+    accept,
+  )
+  return { plan: planOf(wanted, currentState, chosen.path, requests, undo), requests, refused: null }
 }
 
 /** Builds the undo command, with the --accept values it will need if the same servers are still running. */
 function undoOf(
   undoRequest: UndoRequest,
-  present: CurrentState,
+  currentState: CurrentState,
   path: Path,
   accepted: ReadonlySet<Acceptable>,
 ): string {
   // The leader after a handover is unknown.
-  const stays = (member: MemberObservation): MemberObservation =>
+  const afterHandover = (member: MemberObservation): MemberObservation =>
     accepted.has('leader') && member.connectedAs === 'leader' ? { ...member, connectedAs: 'follower' } : member
-  const seen = new Map([...present.seen].map(([id, member]) => [id, stays(member)]))
-  const stateAfter: CurrentState = { ...present, membership: path.at(-1)!, seen }
+  const seen = new Map([...currentState.seen].map(([id, member]) => [id, afterHandover(member)]))
+  const stateAfter: CurrentState = { ...currentState, membership: path.at(-1)!, seen }
   const accept = new Set<Acceptable>()
   for (;;) {
     const { refused } = choosePath(undoRequest, stateAfter, accept)
@@ -94,35 +99,36 @@ function undoOf(
     accept.add(reason)
   }
   const flag = accept.size === 0 ? '' : ` --accept ${[...accept].join(' ')}`
-  return `${commandOf(undoRequest)}${flag}${present.flags ?? ''}`
+  return `${commandOf(undoRequest)}${flag}${currentState.flags ?? ''}`
 }
 
 type Choice = { readonly path: Path; readonly refused?: undefined } | { readonly refused: Refusal }
 
 /** Returns the first safe path, or else the refusal of the first path. */
-function choosePath(wanted: Wanted, present: CurrentState, accept: ReadonlySet<Acceptable>): Choice {
-  let refused = refusedRequest(wanted, present, accept)
+function choosePath(wanted: DesiredChange, currentState: CurrentState, accept: ReadonlySet<Acceptable>): Choice {
+  let refused = refusedRequest(wanted, currentState, accept)
   if (refused !== undefined) return { refused }
-  for (const path of pathsOf(wanted, present)) {
+  for (const path of pathsOf(wanted, currentState)) {
     const invalid =
-      refusedPath(path, present, accept) ?? (accept.has('unsafe') ? undefined : unsafe(path, present, accept))
+      refusedPath(path, currentState, accept) ??
+      (accept.has('unsafe') ? undefined : unsafeRefusal(path, currentState, accept))
     if (invalid === undefined) return { path }
     refused ??= invalid
   }
   return { refused: refused! }
 }
 
-function unsafe(path: Path, present: CurrentState, accept: ReadonlySet<Acceptable>): Refusal | undefined {
-  const { membership } = present
+function unsafeRefusal(path: Path, currentState: CurrentState, accept: ReadonlySet<Acceptable>): Refusal | undefined {
+  const { membership } = currentState
   // Two voters tolerate no failure, a risk that `--accept two-voters` explicitly allows.
-  const two = accept.has('two-voters') && path.some((step) => votersOf(step).length === 2)
+  const allowsTwoVoters = accept.has('two-voters') && path.some((step) => votersOf(step).length === 2)
   const verdict = checkPlan({
     from: membership,
     steps: path.map((to) => ({ kind: 'reconfig', to })),
-    ...membersDown(path, present),
+    ...membersDown(path, currentState),
     empty: [],
     emptyReturns: false,
-    failures: two ? 0 : undefined,
+    failures: allowsTwoVoters ? 0 : undefined,
   })
   const { counterexample } = verdict
   if (counterexample === null) return undefined
@@ -166,14 +172,14 @@ function requestsOf(path: Path, from: GivenMembership): readonly ReconfigStep[] 
 }
 
 function planOf(
-  wanted: Wanted,
-  present: CurrentState,
+  wanted: DesiredChange,
+  currentState: CurrentState,
   path: Path,
   requests: readonly ReconfigStep[],
   undo: string,
 ): Plan<ReconfigBase> {
-  const { ensemble, version, membership } = present
-  const { down, behind } = membersDown(path, present)
+  const { ensemble, version, membership } = currentState
+  const { down, behind } = membersDown(path, currentState)
   return makePlan({
     kind: `reconfig ${wanted.kind}`,
     base: { ensemble, version, memberships: [membership, ...path].map(entriesOf), down, behind },
@@ -192,6 +198,6 @@ function planOf(
   })
 }
 
-function refusedPlan(wanted: Wanted, present: CurrentState, refused: Refusal): ReconfigPlan {
-  return { plan: planOf(wanted, present, [], [], 'nothing to undo'), requests: [], refused }
+function refusedPlan(wanted: DesiredChange, currentState: CurrentState, refused: Refusal): ReconfigPlan {
+  return { plan: planOf(wanted, currentState, [], [], 'nothing to undo'), requests: [], refused }
 }

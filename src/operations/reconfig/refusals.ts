@@ -8,7 +8,7 @@ import type { GivenMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { type Refusal, refusal as refuse } from '../../support/change.ts'
 import { type CurrentState, isHierarchical, leaderOf, linesOf } from './current-state.ts'
-import { isMoved, movedEntries, newLines, type Path, type Wanted } from './wanted.ts'
+import { type DesiredChange, isMoved, movedEntries, newLines, type Path } from './wanted.ts'
 
 /** The refusals that --accept can override. */
 export const ACCEPTABLE = [
@@ -33,11 +33,11 @@ const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, o
 
 /** Checks the request itself, independently of the path. */
 export function refusedRequest(
-  wanted: Wanted,
-  present: CurrentState,
+  wanted: DesiredChange,
+  currentState: CurrentState,
   accept: ReadonlySet<Acceptable>,
 ): Refusal | undefined {
-  const { membership } = present
+  const { membership } = currentState
   if (isHierarchical(membership) && !keepsGroupsComplete(wanted, membership)) {
     const why = 'the ensemble uses hierarchical quorums, so every voter must be in a group'
     return refuse('groups', `${why}: pass the complete membership to zkops reconfig apply`)
@@ -51,13 +51,14 @@ export function refusedRequest(
       )
     }
   }
-  for (const [id, line] of newLines(wanted, present)) {
-    const hasPort = accept.has('no-client-part') || present.tlsOnly === true || present.returning?.has(id) === true
+  for (const [id, line] of newLines(wanted, currentState)) {
+    const hasPort =
+      accept.has('no-client-part') || currentState.tlsOnly === true || currentState.returning?.has(id) === true
     const entryRefusal =
-      refusedId(id, line, present, accept) ?? refusedEntry(id, line, hasPort) ?? refusedJoiner(id, present)
+      refusedId(id, line, currentState, accept) ?? refusedEntry(id, line, hasPort) ?? refusedJoiner(id, currentState)
     if (entryRefusal !== undefined) return entryRefusal
   }
-  for (const [id, line] of movedEntries(wanted, present)) {
+  for (const [id, line] of movedEntries(wanted, currentState)) {
     const entryRefusal = refusedEntry(
       id,
       line,
@@ -69,7 +70,7 @@ export function refusedRequest(
 }
 
 /** Whether every voter still belongs to a group after the request. */
-function keepsGroupsComplete(wanted: Wanted, membership: CurrentState['membership']): boolean {
+function keepsGroupsComplete(wanted: DesiredChange, membership: CurrentState['membership']): boolean {
   // Observers belong to no group.
   if (wanted.kind === 'add') return [...linesOf(wanted.servers).values()].every(({ role }) => role === 'observer')
   if (wanted.kind === 'remove') return wanted.ids.every((id) => membership.servers.get(id) === 'observer')
@@ -78,7 +79,7 @@ function keepsGroupsComplete(wanted: Wanted, membership: CurrentState['membershi
 }
 
 /** The ids in the request that must already be members. */
-function namedIds(wanted: Wanted): readonly number[] {
+function namedIds(wanted: DesiredChange): readonly number[] {
   if (wanted.kind === 'remove') return wanted.ids
   if (wanted.kind === 'address') return [...linesOf([wanted.server]).keys()]
   return wanted.kind === 'replace' || wanted.kind === 'role' ? [wanted.id] : []
@@ -159,8 +160,12 @@ const portsOf = ({ host, quorumPort, electionPort }: ServerLine['addresses'][num
   [quorumPort, electionPort].map((port) => `${normalizeHost(host)}:${port}`)
 
 /** Checks each membership on the path. */
-export function refusedPath(path: Path, present: CurrentState, accept: ReadonlySet<Acceptable>): Refusal | undefined {
-  const { membership, standaloneEnabled } = present
+export function refusedPath(
+  path: Path,
+  currentState: CurrentState,
+  accept: ReadonlySet<Acceptable>,
+): Refusal | undefined {
+  const { membership, standaloneEnabled } = currentState
   const before = votersOf(membership).length
   for (const [i, step] of path.entries()) {
     const shared = refusedAddress(path[i - 1] ?? membership, step)
@@ -182,14 +187,14 @@ export function refusedPath(path: Path, present: CurrentState, accept: ReadonlyS
       },
     )
   }
-  return accept.has('leader') ? undefined : refusedLeader(path, present)
+  return accept.has('leader') ? undefined : refusedLeader(path, currentState)
 }
 
-function refusedLeader(path: Path, present: CurrentState): Refusal | undefined {
-  const leader = leaderOf(present)
+function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefined {
+  const leader = leaderOf(currentState)
   const last = path.at(-1)
   if (leader === undefined || last === undefined) return undefined
-  const [old, line] = [present.membership.lines.get(leader), last.lines.get(leader)]
+  const [old, line] = [currentState.membership.lines.get(leader), last.lines.get(leader)]
   const what =
     line === undefined
       ? 'removed'

@@ -61,15 +61,15 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
     } catch (error) {
       const pending = isCode(error, 'server.reconfig-in-progress')
       const lost = isCode(error, ...UNCERTAIN)
-      if (!pending && !lost && !isCode(error, 'server.bad-version')) throw explained(error, flags)
+      if (!pending && !lost && !isCode(error, 'server.bad-version')) throw explainRejection(error, flags)
       signal.throwIfAborted()
       mayBeApplied ||= lost
     }
     const now = await readBack(sessions, signal, until)
     if (now !== null && sameMembership(now.membership, step.to)) return now
     if (now !== null && now.version !== version)
-      throw mayBeApplied ? concurrentChangeError(now, flags) : moved(now, version)
-    if (clock.now() > until) throw now === null ? await unreadable(context) : undecided(version, flags)
+      throw mayBeApplied ? concurrentChangeError(now, flags) : versionChangedError(now, version)
+    if (clock.now() > until) throw now === null ? await unreadableConfigError(context) : undecidedError(version, flags)
     await clock.sleep(RETRY_MS, signal)
   }
 }
@@ -89,7 +89,7 @@ async function readBack(sessions: Sessions, signal: AbortSignal, until: number):
   }
 }
 
-export function moved({ version, membership }: CommittedConfig, planned: bigint): ZkopsError {
+export function versionChangedError({ version, membership }: CommittedConfig, planned: bigint): ZkopsError {
   const now = `another client changed the membership: the committed version is now ${hex64(version)}, but the plan expects ${hex64(planned)}`
   return new ZkopsError('refused.moved', now, {
     hint: `Plan again. Current members: ${entriesOf(membership).join(' ')}`,
@@ -104,7 +104,7 @@ function concurrentChangeError({ version, membership }: CommittedConfig, flags: 
 }
 
 /** The error omits the version that was read before the request, which may be outdated. */
-async function unreadable({ observe, flags }: RequestContext): Promise<ZkopsError> {
+async function unreadableConfigError({ observe, flags }: RequestContext): Promise<ZkopsError> {
   const observed = await observe()
   const cutOff = isCutOff(observed)
   const what = cutOff ? CUT_OFF : 'the outcome is unknown: no member accepts a session'
@@ -118,7 +118,7 @@ async function unreadable({ observe, flags }: RequestContext): Promise<ZkopsErro
   })
 }
 
-function undecided(version: bigint, flags: string): ZkopsError {
+function undecidedError(version: bigint, flags: string): ZkopsError {
   const what = `the outcome is unknown: the committed version is still ${hex64(version)}, but the change may be committed later`
   return new ZkopsError('stopped.undecided', what, {
     hint: `Check that both the old and the new members have a quorum (zkops ensemble status${flags}), then run "zkops reconfig resume${flags}".`,
@@ -164,7 +164,7 @@ const REJECTIONS: Readonly<Record<string, readonly [code: CodeName<'refused'>, w
   ],
 }
 
-function explained(error: unknown, flags: string): unknown {
+function explainRejection(error: unknown, flags: string): unknown {
   if (!(error instanceof ZkopsError)) return error
   const answer = REJECTIONS[error.code]
   if (answer === undefined) return error

@@ -7,7 +7,7 @@ import type { GivenMembership } from '../../quorum/membership.ts'
 import type { Role } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { linesOf } from './current-state.ts'
-import type { Wanted } from './wanted.ts'
+import type { DesiredChange } from './wanted.ts'
 
 /** `servers`, `by` and `joiners` take `4`, `server.4` or a complete entry. */
 export type Request =
@@ -19,24 +19,24 @@ export type Request =
   | { readonly kind: 'apply'; readonly entries: readonly string[] }
   | { readonly kind: 'scale'; readonly voters: number; readonly joiners: readonly string[] }
 
-type Known = Pick<Target, 'servers'>
+type InventoryServers = Pick<Target, 'servers'>
 
 /** Throws `usage` for an argument that is neither an id nor an entry, or an id that is not in the inventory. */
-export function wantedOf(request: Request, membership: GivenMembership, target: Known): Wanted {
+export function resolveRequest(request: Request, membership: GivenMembership, target: InventoryServers): DesiredChange {
   switch (request.kind) {
     case 'add':
       return {
         kind: 'add',
-        servers: added(splitValues(request.servers), splitValues(request.specs), membership, target),
+        servers: entriesToAdd(splitValues(request.servers), splitValues(request.specs), membership, target),
       }
     case 'remove':
       return { kind: 'remove', ids: splitValues(request.ids).map(idOf) }
     case 'replace':
-      return { kind: 'replace', id: idOf(request.id), by: lineOf(plain(request.by), membership, target) }
+      return { kind: 'replace', id: idOf(request.id), by: lineOf(normalizeEntry(request.by), membership, target) }
     case 'role':
       return { kind: 'role', id: idOf(request.id), role: request.role }
     case 'address':
-      return { kind: 'address', server: moved(idOf(request.id), plain(request.spec), membership) }
+      return { kind: 'address', server: movedEntry(idOf(request.id), normalizeEntry(request.spec), membership) }
     case 'apply':
       return { kind: 'apply', entries: splitValues(request.entries).map((entry) => entryOf(entry, membership, target)) }
     case 'scale':
@@ -49,24 +49,24 @@ export function wantedOf(request: Request, membership: GivenMembership, target: 
 }
 
 /** Returns whether the request adds an id that has no entry in the request, the membership or the inventory. */
-export function namesUnlisted(request: Request, { lines }: GivenMembership, { servers }: Known): boolean {
+export function namesUnlisted(request: Request, { lines }: GivenMembership, { servers }: InventoryServers): boolean {
   if (request.kind !== 'add' || request.specs.length > 0) return false
   const ids = splitValues(request.servers).flatMap((argument) => (ID_OF_ENTRY.test(argument) ? [] : [idOf(argument)]))
   return ids.some((id) => !lines.has(id) && !servers.some((server) => server.id === id))
 }
 
 /** Allows spaces around `=`, as in a configuration file. */
-const plain = (argument: string): string => argument.trim().replace(/\s*=\s*/, '=')
+const normalizeEntry = (argument: string): string => argument.trim().replace(/\s*=\s*/, '=')
 
 /** An argument may hold several comma-separated values, as in a reconfig request. */
-const splitValues = (given: readonly string[]): readonly string[] =>
-  given.flatMap((one) => one.split(',').map(plain)).filter((one) => one !== '')
+const splitValues = (rawValues: readonly string[]): readonly string[] =>
+  rawValues.flatMap((one) => one.split(',').map(normalizeEntry)).filter((one) => one !== '')
 
-function added(
+function entriesToAdd(
   servers: readonly string[],
   specs: readonly string[],
   membership: GivenMembership,
-  target: Known,
+  target: InventoryServers,
 ): readonly string[] {
   const named = specs.filter((spec) => ID_OF_ENTRY.test(spec))
   const bare = specs.filter((spec) => !ID_OF_ENTRY.test(spec))
@@ -91,7 +91,7 @@ function added(
 }
 
 /** Expands `4` and `4:observer` to entries. A member keeps its client address. Groups and weights are unchanged. */
-function entryOf(entry: string, membership: GivenMembership, target: Known): string {
+function entryOf(entry: string, membership: GivenMembership, target: InventoryServers): string {
   const [, id, role] = /^((?:server\.)?\d+)(?::(participant|observer))?$/i.exec(entry) ?? []
   if (id === undefined) return ID_OF_ENTRY.test(entry) ? withClient(entry, membership) : entry
   const text = lineOf(id, membership, target)
@@ -124,7 +124,7 @@ function idOf(text: string): number {
 }
 
 /** A member's id resolves to its current entry, so that it is reported as an existing member. */
-function lineOf(text: string, { lines }: GivenMembership, { servers }: Known): string {
+function lineOf(text: string, { lines }: GivenMembership, { servers }: InventoryServers): string {
   if (ID_OF_ENTRY.test(text)) return text
   const id = idOf(text)
   const member = lines.get(id)
@@ -137,7 +137,7 @@ function lineOf(text: string, { lines }: GivenMembership, { servers }: Known): s
 }
 
 /** Keeps the current role and client address unless the spec sets them. */
-function moved(id: number, spec: string, { lines }: GivenMembership): string {
+function movedEntry(id: number, spec: string, { lines }: GivenMembership): string {
   const text = ID_OF_ENTRY.test(spec) ? spec : `server.${id}=${spec}`
   if (idOf(text.slice(0, text.indexOf('='))) !== id) {
     throw new ZkopsError('usage', `--spec ${spec} is not for server ${id}`)
@@ -150,8 +150,12 @@ function moved(id: number, spec: string, { lines }: GivenMembership): string {
 }
 
 /** The named joiners, or by default the inventory's participants that are not members. */
-function joinersOf(given: readonly string[], membership: GivenMembership, target: Known): readonly string[] {
-  if (given.length > 0) return given.map((one) => lineOf(one, membership, target))
+function joinersOf(
+  rawValues: readonly string[],
+  membership: GivenMembership,
+  target: InventoryServers,
+): readonly string[] {
+  if (rawValues.length > 0) return rawValues.map((one) => lineOf(one, membership, target))
   return target.servers
     .filter(({ id, role }) => role === 'participant' && !membership.servers.has(id))
     .map((server) => `server.${server.id}=${serverLineOf(server)}`)

@@ -18,8 +18,8 @@ import {
   noDynamicConfigRefusal,
   observeForChange,
   type PreparedReconfig,
-  planOn,
-  prepared,
+  planAndCheck,
+  unsavableReconfig,
 } from './change.ts'
 import { entriesOf, sameMembership } from './current-state.ts'
 import { observeJoiners } from './locate.ts'
@@ -40,15 +40,16 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const seen = await observeForChange(options.live, context)
   const { name: ensemble, findings, sessions } = seen
   const { committed } = seen.access
-  if (committed === null) return prepared(noDynamicConfigRefusal(KIND, seen))
+  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(KIND, seen))
   const { version } = committed
   const name = { ensemble, members: sessions.addresses }
   const journal = await unfinishedChange<ReconfigJournal>('reconfig', name, options.journal)
   if (journal === undefined)
-    return prepared(idleChange(emptyPlan(KIND, { ensemble, version }, 'nothing to undo'), findings))
+    return unsavableReconfig(idleChange(emptyPlan(KIND, { ensemble, version }, 'nothing to undo'), findings))
   const { undo } = journal.plan
   const origin = { ensemble, journal: journal.id, version }
-  const refusedResume = (refused: Refusal) => prepared(refusedChange(emptyPlan(KIND, origin, undo), refused, findings))
+  const refusedResume = (refused: Refusal) =>
+    unsavableReconfig(refusedChange(emptyPlan(KIND, origin, undo), refused, findings))
   const running = runningRefusal(journal)
   if (running !== null) return refusedResume(running)
   const memberships = journal.plan.base.memberships.map(parseMembership)
@@ -65,13 +66,13 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
   const base = { committed, seen, accept, leaving, stops, resumed, signal: context.signal }
   if (done === memberships.length - 1) {
     const plan = withStops(resumePlan(KIND, origin, [], undo), stops)
-    return prepared(changeOf({ ...base, plan, requests: [] }, null, findings))
+    return unsavableReconfig(changeOf({ ...base, plan, requests: [] }, null, findings))
   }
   const wanted = { kind: 'resume', memberships: memberships.slice(done + 1).map(entriesOf) } as const
-  const planned = await planOn(seen, committed, wanted, { ...options, accept }, context.signal)
+  const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const plan = withStops({ ...planned.plan.plan, kind: KIND, undo }, stops)
   const work = { ...base, plan, requests: planned.plan.requests }
-  return prepared(changeOf(work, planned.refused, planned.findings), planned.prechecks)
+  return unsavableReconfig(changeOf(work, planned.refused, planned.findings), planned.prechecks)
 }
 
 /** Servers that were already removed are not observed with the ensemble, so they are queried separately. */

@@ -7,11 +7,11 @@ import { bigintAsHex } from '../../support/hex.ts'
 import { sha256 } from '../../support/sha256.ts'
 import type { ReconfigBase } from './plan.ts'
 import type { Acceptable } from './refusals.ts'
-import type { Wanted } from './wanted.ts'
+import type { DesiredChange } from './wanted.ts'
 
 export interface SavedPlan {
   readonly zkopsPlan: typeof PLAN_FORMAT
-  readonly wanted: Wanted
+  readonly wanted: DesiredChange
   readonly accept: readonly Acceptable[]
   /** Also stop the removed servers. */
   readonly stop: boolean

@@ -11,17 +11,17 @@ import {
   noDynamicConfigRefusal,
   observeForChange,
   type PreparedReconfig,
-  planOn,
-  prepared,
+  planAndCheck,
   type ReconfigOptions,
   refuseIfUnfinished,
+  unsavableReconfig,
   workOf,
 } from './change.ts'
 import { hashOf, plainText, type SavedPlan } from './save-plan.ts'
 
 /** Throws `input.*` if the file is not a saved plan, or was modified after it was saved. */
 export async function readSavedPlan(file: string): Promise<SavedPlan> {
-  const saved = parsed(await readTextInput(file, LIMITS.savedPlan))
+  const saved = parsePlan(await readTextInput(file, LIMITS.savedPlan))
   if (typeof saved?.zkopsPlan === 'number' && saved.zkopsPlan !== PLAN_FORMAT) {
     const why = `${file} is a saved plan of version ${saved.zkopsPlan}, but this zkops reads only version ${PLAN_FORMAT}`
     throw new ZkopsError('input.plan', why, {
@@ -42,7 +42,7 @@ export async function readSavedPlan(file: string): Promise<SavedPlan> {
   return saved
 }
 
-function parsed(text: string): SavedPlan | undefined {
+function parsePlan(text: string): SavedPlan | undefined {
   try {
     return JSON.parse(text) as SavedPlan
   } catch {
@@ -59,15 +59,16 @@ export async function prepareSaved(
   const { wanted, accept, stop, plan: reviewed } = saved
   const seen = await observeForChange(options.live, context)
   const { committed } = seen.access
-  if (committed === null) return prepared(noDynamicConfigRefusal(reviewed.kind, seen))
-  const planned = await planOn(seen, committed, wanted, { ...options, accept }, context.signal)
+  if (committed === null) return unsavableReconfig(noDynamicConfigRefusal(reviewed.kind, seen))
+  const planned = await planAndCheck(seen, committed, wanted, { ...options, accept }, context.signal)
   const { plan } = planned.plan
   const changed = changesIn(reviewed.base, plan.base)
   const why = `the ensemble has changed since the plan was saved: ${changed.join('; ')}. Plan again`
-  const moved = { code: 'refused.base-changed', why, counterexample: null }
-  const refused = changed.length > 0 ? moved : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
+  const baseChangedRefusal = { code: 'refused.base-changed', why, counterexample: null }
+  const refused =
+    changed.length > 0 ? baseChangedRefusal : (savedRefusal(planned.refused) ?? (await refuseIfUnfinished(seen)))
   const work = await workOf(seen, committed, planned, { accept, stop }, context.signal)
-  return prepared(changeOf(work, refused, planned.findings), planned.prechecks)
+  return unsavableReconfig(changeOf(work, refused, planned.findings), planned.prechecks)
 }
 
 /** --accept cannot be used with a saved plan, because the accepted risks are part of what was reviewed. */

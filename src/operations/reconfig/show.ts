@@ -31,7 +31,7 @@ import {
   proposalsOf,
 } from './member-configs.ts'
 
-export interface ShownServer {
+export interface ServerRow {
   readonly id: Int
   readonly role: 'participant' | 'observer'
   readonly host: string
@@ -48,7 +48,7 @@ export interface ShownServer {
   readonly synced: boolean
 }
 
-export interface ShownMember {
+export interface MemberVersionRow {
   readonly id: Int
   /** Null if the version could not be read. */
   readonly version: bigint | null
@@ -63,8 +63,8 @@ export interface ReconfigShowResult {
   readonly version: bigint | null
   readonly leader: Int | null
   readonly quorumSystem: 'majority' | 'hierarchical'
-  readonly servers: readonly ShownServer[]
-  readonly byMember: readonly ShownMember[]
+  readonly servers: readonly ServerRow[]
+  readonly byMember: readonly MemberVersionRow[]
   /** @description Version of a proposal that is not known to be committed. */
   readonly pending: bigint | null
   readonly findings: readonly Finding[]
@@ -132,13 +132,13 @@ function differences(own: Membership, newest: Membership): readonly string[] | n
   return entries.length === 0 && own.version === newest.version ? null : entries
 }
 
-function serversOf(membership: Membership, members: readonly ObservedMember[]): readonly ShownServer[] {
+function serversOf(membership: Membership, members: readonly ObservedMember[]): readonly ServerRow[] {
   const groups = new Map(
     [...membership.groups].flatMap(([group, ids]) => ids.map((id) => [id, Number(group)] as const)),
   )
   const hierarchical = membership.groups.size > 0
   return [...membership.servers.values()]
-    .map((server): ShownServer => {
+    .map((server): ServerRow => {
       const id = Number(server.id)
       const member = members.find((one) => idOf(one) === id)
       const client = entryClientAddress(server)
@@ -185,8 +185,8 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
   }
   if (membership === null) {
     const unreached = isUnreached(member)
-    const silent = unreached ? 'the server is not reachable from here' : 'the server is down'
-    const why = member.answer === null ? silent : 'neither conf nor a session returned it'
+    const noResponseText = unreached ? 'the server is not reachable from here' : 'the server is down'
+    const why = member.answer === null ? noResponseText : 'neither conf nor a session returned it'
     const message = `cannot read the configuration of server ${key}: ${why}`
     const advice = unreached ? { remedy: `Check ${memberName(member)} from another host: it may be running.` } : {}
     return [reconfigFinding('reconfig.not-seen', 'warning', message, { member: key, evidence: { why }, ...advice })]

@@ -99,9 +99,9 @@ export async function stopRemoved(
       // The membership is final, and the lock's session may be connected to the server that is being stopped.
       unlocked: true,
       async gate() {
-        const proof = verified.find(({ check }) => check === safeToStop(id))
-        if (proof?.ok === true) return done.has(n) ? null : { n, detail: action.text, run: command, after }
-        const why = `server ${id} was left running, because stopping it may be unsafe (${proof?.detail ?? 'not verified'})`
+        const safetyCheck = verified.find(({ check }) => check === safeToStop(id))
+        if (safetyCheck?.ok === true) return done.has(n) ? null : { n, detail: action.text, run: command, after }
+        const why = `server ${id} was left running, because stopping it may be unsafe (${safetyCheck?.detail ?? 'not verified'})`
         throw new ZkopsError('stopped.not-proved', why)
       },
     }

@@ -1,12 +1,12 @@
 /* Derives the request that undoes a membership change, and its command line. */
 import type { GivenMembership } from '../../quorum/membership.ts'
 import { entriesOf, lineOf, linesOf } from './current-state.ts'
-import type { Wanted } from './wanted.ts'
+import type { DesiredChange } from './wanted.ts'
 
-export type UndoRequest = Exclude<Wanted, { readonly kind: 'scale' | 'resume' }>
+export type UndoRequest = Exclude<DesiredChange, { readonly kind: 'scale' | 'resume' }>
 
 /** The undo is valid after any of the `steps`. It assumes that removed servers are still running. */
-export function undoRequestOf(wanted: Wanted, membership: GivenMembership, steps: number): UndoRequest {
+export function undoRequestOf(wanted: DesiredChange, membership: GivenMembership, steps: number): UndoRequest {
   const fullMembership: UndoRequest = { kind: 'apply', entries: entriesOf(membership) }
   const idsIn = (lines: readonly string[]) => [...linesOf(lines).keys()]
   switch (wanted.kind) {
@@ -33,19 +33,19 @@ export function commandOf(wanted: UndoRequest): string {
 }
 
 function argumentsOf(wanted: UndoRequest): string {
-  const all = (entries: readonly string[]) => entries.map((entry) => `'${entry}'`).join(' ')
+  const quoteAll = (entries: readonly string[]) => entries.map((entry) => `'${entry}'`).join(' ')
   switch (wanted.kind) {
     case 'add':
-      return all(wanted.servers)
+      return quoteAll(wanted.servers)
     case 'remove':
       return wanted.ids.join(' ')
     case 'replace':
-      return `${wanted.id} --with ${all([wanted.by])}`
+      return `${wanted.id} --with ${quoteAll([wanted.by])}`
     case 'role':
       return `${wanted.id} ${wanted.role}`
     case 'address':
-      return `${[...linesOf([wanted.server]).keys()][0]} --spec ${all([wanted.server])}`
+      return `${[...linesOf([wanted.server]).keys()][0]} --spec ${quoteAll([wanted.server])}`
     case 'apply':
-      return `--servers ${all(wanted.entries)}`
+      return `--servers ${quoteAll(wanted.entries)}`
   }
 }

@@ -13,7 +13,7 @@ import type { Check } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
-import { createCanary, parentOn } from '../health/canary/parent.ts'
+import { canaryParent, createCanary } from '../health/canary/parent.ts'
 import { storedCheck } from './host-checks.ts'
 import { configOf, isSynced, type MemberConfig } from './member-configs.ts'
 import type { CommittedConfig } from './observe.ts'
@@ -141,7 +141,7 @@ async function quorumWrite({ overview }: Settled, { sessions }: VerifyContext): 
   try {
     return await sessions.at(leader, async (session) => {
       // Without the lock, the parent znode may not exist.
-      await createCanary(session, parentOn(overview.members, LOCK_PARENT), path, data)
+      await createCanary(session, canaryParent(overview.members, LOCK_PARENT), path, data)
       const read = await sessions.at(reader, async (other) => {
         await other.sync('/')
         return other.get(path)
@@ -174,9 +174,9 @@ function post3({ overview }: Settled, committed: CommittedConfig, { down }: Veri
   const behind = voters.filter((id) => !synced.includes(id) && !down.has(id))
   const metrics = overview.leader?.answer?.metrics
   const reportedSize = metrics?.get('quorum_size')
-  const counted = behind.length === 0 && reportedSize !== undefined && reportedSize !== voters.length
+  const isSizeMismatch = behind.length === 0 && reportedSize !== undefined && reportedSize !== voters.length
   const detail = `${synced.length} of ${voters.length} voters${reportedSize === undefined ? '' : `, the leader reports ${reportedSize} voters`}`
-  return [one, { check: 'POST3 voters in sync', ok: behind.length === 0 && !counted, detail }]
+  return [one, { check: 'POST3 voters in sync', ok: behind.length === 0 && !isSizeMismatch, detail }]
 }
 
 /** Only the AdminServer reports this. A member whose host is spelled in two ways reports that it is not a voter. */
@@ -190,8 +190,8 @@ function post4({ overview }: Settled, { membership }: CommittedConfig): Check {
     return { check, ok: false, detail: `unexpected voting status on ${names(wrong.map((member) => idOf(member)!))}` }
   }
   if (reporting.length === 0) return { check, ok: null, detail: 'only the AdminServer reports this, and none answered' }
-  const silent = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
-  const rest = silent.length === 0 ? '' : `; not checked: ${names(silent)}`
+  const unreportedIds = [...membership.servers.keys()].filter((id) => !reporting.some((member) => idOf(member) === id))
+  const rest = unreportedIds.length === 0 ? '' : `; not checked: ${names(unreportedIds)}`
   return { check, ok: true, detail: `confirmed by ${reporting.length} of ${membership.servers.size} members${rest}` }
 }
 

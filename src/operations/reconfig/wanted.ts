@@ -16,7 +16,7 @@ import { type Role, votersOf } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { type CurrentState, isHierarchical, leaderOf, linesOf, withEntries } from './current-state.ts'
 
-export type Wanted =
+export type DesiredChange =
   /** Entries of the form `server.N=…`. */
   | { readonly kind: 'add'; readonly servers: readonly string[] }
   | { readonly kind: 'remove'; readonly ids: readonly number[] }
@@ -33,29 +33,32 @@ export type Wanted =
 export type Path = readonly GivenMembership[]
 
 /** Throws `usage` for an invalid entry. */
-export function pathsOf(wanted: Wanted, present: CurrentState): readonly Path[] {
-  const { membership } = present
+export function pathsOf(wanted: DesiredChange, currentState: CurrentState): readonly Path[] {
+  const { membership } = currentState
   const { lines } = membership
   switch (wanted.kind) {
     case 'add':
     case 'replace':
     case 'remove':
     case 'address':
-      return [[withEntries(membership, changed(lines, wanted))]]
+      return [[withEntries(membership, applyIncremental(lines, wanted))]]
     case 'role':
-      return rolePaths(wanted, present)
+      return rolePaths(wanted, currentState)
     case 'apply':
-      return bulkPaths(present, parseMembership(wanted.entries))
+      return bulkPaths(currentState, parseMembership(wanted.entries))
     case 'scale':
-      return bulkPaths(present, scaled(wanted, present))
+      return bulkPaths(currentState, scaledMembership(wanted, currentState))
     case 'resume':
       return [wanted.memberships.map(parseMembership)]
   }
 }
 
-type Incremental = Extract<Wanted, { readonly kind: 'add' | 'replace' | 'remove' | 'address' }>
+type Incremental = Extract<DesiredChange, { readonly kind: 'add' | 'replace' | 'remove' | 'address' }>
 
-function changed(lines: ReadonlyMap<number, ServerLine>, wanted: Incremental): ReadonlyMap<number, ServerLine> {
+function applyIncremental(
+  lines: ReadonlyMap<number, ServerLine>,
+  wanted: Incremental,
+): ReadonlyMap<number, ServerLine> {
   const all = new Map(lines)
   const leaving = wanted.kind === 'remove' ? wanted.ids : wanted.kind === 'replace' ? [wanted.id] : []
   for (const id of leaving) all.delete(id)
@@ -70,25 +73,25 @@ function joiningOf(wanted: Incremental): readonly string[] {
 }
 
 /** The entries of the joiners. For `add` and `replace`, this includes any current member that the request names. */
-export function newLines(wanted: Wanted, present: CurrentState): ReadonlyMap<number, ServerLine> {
+export function newLines(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
   if (wanted.kind === 'add' || wanted.kind === 'replace') return linesOf(joiningOf(wanted))
-  return new Map([...linesIn(wanted, present)].filter(([id]) => !present.membership.servers.has(id)))
+  return new Map([...linesIn(wanted, currentState)].filter(([id]) => !currentState.membership.servers.has(id)))
 }
 
 /** The entries of members whose addresses or ports change. */
-export function movedEntries(wanted: Wanted, present: CurrentState): ReadonlyMap<number, ServerLine> {
-  const { lines } = present.membership
-  return new Map([...linesIn(wanted, present)].filter(([id, line]) => isMoved(lines.get(id), line)))
+export function movedEntries(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
+  const { lines } = currentState.membership
+  return new Map([...linesIn(wanted, currentState)].filter(([id, line]) => isMoved(lines.get(id), line)))
 }
 
-function linesIn(wanted: Wanted, present: CurrentState): ReadonlyMap<number, ServerLine> {
+function linesIn(wanted: DesiredChange, currentState: CurrentState): ReadonlyMap<number, ServerLine> {
   switch (wanted.kind) {
     case 'role':
       return new Map()
     case 'apply':
       return parseMembership(wanted.entries).lines
     case 'scale':
-      return scaled(wanted, present).lines
+      return scaledMembership(wanted, currentState).lines
     case 'resume':
       return parseMembership(wanted.memberships.at(-1)!).lines
     default:
@@ -96,7 +99,10 @@ function linesIn(wanted: Wanted, present: CurrentState): ReadonlyMap<number, Ser
   }
 }
 
-function rolePaths({ id, role }: Extract<Wanted, { kind: 'role' }>, { membership }: CurrentState): readonly Path[] {
+function rolePaths(
+  { id, role }: Extract<DesiredChange, { kind: 'role' }>,
+  { membership }: CurrentState,
+): readonly Path[] {
   const line = membership.lines.get(id)
   if (line === undefined) return []
   const direct = withEntries(membership, new Map(membership.lines).set(id, { ...line, role, roleGiven: true }))
@@ -106,10 +112,13 @@ function rolePaths({ id, role }: Extract<Wanted, { kind: 'role' }>, { membership
   return [[direct], [withEntries(membership, without), direct]]
 }
 
-function scaled({ voters, joiners }: Extract<Wanted, { kind: 'scale' }>, present: CurrentState): GivenMembership {
-  const { membership } = present
+function scaledMembership(
+  { voters, joiners }: Extract<DesiredChange, { kind: 'scale' }>,
+  currentState: CurrentState,
+): GivenMembership {
+  const { membership } = currentState
   const all = new Map(membership.lines)
-  const leader = leaderOf(present)
+  const leader = leaderOf(currentState)
   const now = votersOf(membership).toSorted((a, b) => Number(a === leader) - Number(b === leader) || b - a)
   for (const id of now.slice(0, Math.max(0, now.length - voters))) all.delete(id)
   const missing = voters - now.length
@@ -125,11 +134,11 @@ function scaled({ voters, joiners }: Extract<Wanted, { kind: 'scale' }>, present
   return withEntries(membership, all)
 }
 
-function bulkPaths(present: CurrentState, to: GivenMembership): readonly Path[] {
-  const { membership } = present
+function bulkPaths(currentState: CurrentState, to: GivenMembership): readonly Path[] {
+  const { membership } = currentState
   const moving = [...to.lines].filter(([id, line]) => isMoved(membership.lines.get(id), line)).map(([id]) => id)
   if (isHierarchical(membership) || isHierarchical(to)) return [[to]]
-  const leader = leaderOf(present)
+  const leader = leaderOf(currentState)
   const order = moving.toSorted((a, b) => Number(a === leader) - Number(b === leader) || a - b)
   const steps: GivenMembership[] = []
   let now = membership

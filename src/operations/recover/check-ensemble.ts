@@ -14,7 +14,7 @@ import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type Divergence, findDivergence } from '../ensemble/divergence.ts'
-import { parentOn, removeParent } from '../health/canary/parent.ts'
+import { canaryParent, removeParent } from '../health/canary/parent.ts'
 import { type CommittedConfig, observeReconfig } from '../reconfig/observe.ts'
 import { sessionsFor } from '../reconfig/sessions.ts'
 import { verifyReconfig } from '../reconfig/verify.ts'
@@ -37,14 +37,14 @@ export async function checkEnsemble(
   const memberAddresses = overview.members.map(({ address }) => address)
   const context = { target, sessions, addresses: memberAddresses, removed: [], down: new Set<number>(), signal }
   const verified = await verifyReconfig(committed, context)
-  await sessions.with((session) => removeParent(session, parentOn(overview.members, LOCK_PARENT)))
+  await sessions.with((session) => removeParent(session, canaryParent(overview.members, LOCK_PARENT)))
   const divergence = await findDivergence(live, signal)
   return {
     verified: [
       checkOnlyNewMembers(seen.access.committed, generated),
-      raised(divergence, generated),
+      checkEpochRaised(divergence, generated),
       ...verified,
-      same(divergence),
+      checkNoDivergence(divergence),
     ],
     findings: [...seen.findings, ...divergence.findings],
   }
@@ -73,7 +73,7 @@ function checkOnlyNewMembers(committed: CommittedConfig | null, generated: reado
 }
 
 /** After the test write, every member's last zxid is in the current epoch. */
-function raised({ members }: Divergence, generated: readonly MemberDirectory[]): Check {
+function checkEpochRaised({ members }: Divergence, generated: readonly MemberDirectory[]): Check {
   const check = 'raised epoch'
   const zxid = members.reduce((max, member) => ((member.zxid ?? 0n) > max ? member.zxid! : max), 0n)
   const accepted = generated[0]?.acceptedEpoch ?? null
@@ -82,7 +82,7 @@ function raised({ members }: Divergence, generated: readonly MemberDirectory[]):
   return { check, ok: epochOf(zxid) > accepted, detail: `${detail}, the epoch was raised to ${accepted}` }
 }
 
-function same({ verdict, zxid, aclsCompared }: Divergence): Check {
+function checkNoDivergence({ verdict, zxid, aclsCompared }: Divergence): Check {
   const check = 'no divergence'
   const caveat = aclsCompared ? '' : '; ACLs were not compared'
   if (verdict === 'same') return { check, ok: true, detail: `the same data up to ${hex64(zxid!)}${caveat}` }

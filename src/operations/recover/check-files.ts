@@ -39,7 +39,7 @@ export async function checkFiles(options: CheckFilesOptions): Promise<VerifyReco
   const { zookeeper, findings: assumed } = assumeRelease(options.zookeeper)
   const findings: Finding[] = [...assumed]
   for (const memberDirectory of memberDirectories) {
-    const predicted = await predict(memberDirectory, { ...options, zookeeper })
+    const predicted = await predictStartup(memberDirectory, { ...options, zookeeper })
     verified.push(predicted.check)
     findings.push(...predicted.findings)
   }
@@ -110,7 +110,7 @@ function filesOf(memberDirectory: string): readonly string[] {
   return readdirSync(memberDirectory).filter((name) => !name.endsWith('Epoch'))
 }
 
-async function predict(
+async function predictStartup(
   { id, directory: memberDirectory, files, confDir, membership }: MemberDirectory,
   { zookeeper, signal, progress }: CheckFilesOptions,
 ): Promise<{ readonly check: Check; readonly findings: readonly Finding[] }> {

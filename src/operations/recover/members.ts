@@ -2,7 +2,7 @@
 
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
-import { type Joiner, type JoinerFile, joinerFiles, joinerLike } from '../../config/joiner/joiner.ts'
+import { completeJoiner, type Joiner, type JoinerFile, joinerFiles } from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
 import type { Release } from '../../config/release.ts'
@@ -58,14 +58,14 @@ export function wantedMembers({ from, servers, inventory, ensemble }: MembersOpt
       ? { members: servers.map(memberLine), settings: [], zookeeper: null, findings: [] }
       : inventoryMembers(inventory, ensemble)
   const members = newMembers(wanted.members)
-  const texts = new Map(wanted.members.map(({ server }) => [BigInt(server.split('=', 1)[0]!), server]))
+  const entriesById = new Map(wanted.members.map(({ server }) => [BigInt(server.split('=', 1)[0]!), server]))
   return {
     base,
     plain: from === undefined,
     members,
     zookeeper: wanted.zookeeper,
     findings: wanted.findings,
-    joiners: members.map((member) => joinerFor(member, texts.get(member.id)!.replace(/^[^=]*=\s*/, ''), base)),
+    joiners: members.map((member) => joinerFor(member, entriesById.get(member.id)!.replace(/^[^=]*=\s*/, ''), base)),
     groups: wanted.settings.map((text) => {
       const [key = '', value = ''] = text.split('=')
       return { key, value, file: inventory!, line: 0 }
@@ -76,7 +76,7 @@ export function wantedMembers({ from, servers, inventory, ensemble }: MembersOpt
 /** The client address defaults to that of a survivor. If the survivor has no plaintext port, none is added. */
 function joinerFor(member: NewMember, given: string, base: Member): Joiner {
   const { id, line, value, onHost } = member
-  const derived = given.includes(';') ? undefined : joinerLike(id, given, base)
+  const derived = given.includes(';') ? undefined : completeJoiner(id, given, base)
   if (derived !== undefined && onHost === null) return derived
   // Members that share a host keep their distinct default ports.
   if (derived?.line.client === null) return { id, line: { ...line, client: null }, value: value.split(';', 1)[0]! }
@@ -102,8 +102,8 @@ export function generateMembers(
     const logDir = paths.logDir ?? (logs === undefined ? undefined : perMember(logs))
     const confDir = paths.confDir ?? perMember(given.confDir)
     // Setting the port enables the AdminServer in releases where it is off by default.
-    const namesPort = onHost !== null || (plain && isAdminOptIn(release))
-    const admin = adminPort ?? (namesPort ? Number(adminPortOf(base)) + (onHost ?? 0) : undefined)
+    const setsAdminPort = onHost !== null || (plain && isAdminOptIn(release))
+    const admin = adminPort ?? (setsAdminPort ? Number(adminPortOf(base)) + (onHost ?? 0) : undefined)
     const inputs = { base, release, present: groups, joiners, companions, layout } as const
     const at = { confDir, dataDir, logDir, adminPort: release.minor === 4 ? undefined : admin }
     const files = withRequired(joinerFiles(own, { ...inputs, paths: at }), required, base)

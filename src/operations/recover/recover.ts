@@ -12,9 +12,9 @@
  */
 
 import { join } from 'node:path'
-import { modeLike } from '../../config/files/read-by-others.ts'
+import { modeForCopies } from '../../config/files/read-by-others.ts'
 import { hostFindings } from '../../config/joiner/host-settings.ts'
-import { epochTexts } from '../../datadir/write/member-texts.ts'
+import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
@@ -38,7 +38,7 @@ import { checkFiles } from './check-files.ts'
 import { type GeneratedMember, generateMembers, type MembersOptions, wantedMembers } from './members.ts'
 import { nextSteps } from './next-steps.ts'
 import { type OldMembers, oldMembers, plainSettings } from './old-members.ts'
-import { readSurvivors, type Survivors, survivorRuns } from './survivors.ts'
+import { readSurvivors, runningSurvivorRefusal, type Survivors } from './survivors.ts'
 
 export interface RecoverOptions extends MembersOptions {
   /** The survivors' data directories. */
@@ -66,11 +66,11 @@ export interface PlannedRecovery {
 export async function planRecover(options: RecoverOptions): Promise<PlannedRecovery> {
   const dataPaths = await resolveAllServerDirectories(options.directories, options)
   const wanted = wantedMembers(options)
-  const running = await survivorRuns(dataPaths)
-  if (running !== null) return refusedBefore(options, running)
+  const running = await runningSurvivorRefusal(dataPaths)
+  if (running !== null) return earlyRefusal(options, running)
   const survivors = await readSurvivors(options)
   const { truth } = survivors
-  if (truth === null || survivors.refused !== null) return refusedBefore(options, survivors.refused!, survivors)
+  if (truth === null || survivors.refused !== null) return earlyRefusal(options, survivors.refused!, survivors)
 
   const zookeeper = options.zookeeper ?? wanted.zookeeper ?? undefined
   const { snapshots, logs } = truth.location
@@ -100,23 +100,23 @@ export async function planRecover(options: RecoverOptions): Promise<PlannedRecov
   const refused = tree.refused ?? epoch.refused ?? rejected
   if (refused !== null) return { change: refusedChange(plan, refused, findings), next: [] }
   const write = async () => {
-    const now = await survivorRuns(dataPaths)
+    const now = await runningSurvivorRefusal(dataPaths)
     if (now !== null) throw new ZkopsError('refused.running-server', now.why)
-    const mode = modeLike(wanted.base) ?? 0o666
-    const epochs = epochTexts(tree.content.zxid, epoch.accepted)
+    const mode = modeForCopies(wanted.base) ?? 0o666
+    const epochs = epochTextFiles(tree.content.zxid, epoch.accepted)
     const directories = generated.map(({ own, files }) => ({
       subdirectory: String(own.id),
       files: [...files.map((file) => (file.name === 'myid' ? file : { ...file, mode })), ...epochs],
     }))
-    const written = await writeRestored(tree, directories, options)
+    const writeChecks = await writeRestored(tree, directories, options)
     const { verified } = await checkFiles({ ...options, directory: options.output, zookeeper: release.name })
-    return [tree.check, ...written, ...verified]
+    return [tree.check, ...writeChecks, ...verified]
   }
   const planWithNotes = withNotes(plan, requirementNotes(tree.required))
   return { change: outputChange(planWithNotes, findings, write), next: nextSteps(generated, old, wanted.base, options) }
 }
 
-function refusedBefore({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
+function earlyRefusal({ directories }: RecoverOptions, refused: Refusal, survivors?: Survivors): PlannedRecovery {
   const undo = 'No changes were made.'
   const plan = emptyPlan('recover apply', { directories }, undo)
   return { change: refusedChange(plan, refused, survivors?.findings ?? []), next: [] }

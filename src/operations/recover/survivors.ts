@@ -4,7 +4,7 @@
  */
 
 import { resolve } from 'node:path'
-import { serverOn } from '../../change/files/guard.ts'
+import { runningServerRefusal } from '../../change/files/guard.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
 import { maxOf } from '../../support/bigint.ts'
@@ -13,7 +13,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type CompareDataResult, compareMembers } from '../data/compare.ts'
-import { type EpochOptions, highestOf, type MemberEpochs, readMembers } from '../data/epoch/inspect.ts'
+import { type EpochOptions, highestKnownEpoch, type MemberEpochs, readMembers } from '../data/epoch/inspect.ts'
 import { RECOVER_FINDINGS } from './findings.ts'
 
 export interface SurvivorOptions extends EpochOptions {
@@ -45,7 +45,7 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
   const compared = await compareMembers(members, { ...options, trees: false, survivors: true })
   // Damage in a sole survivor is assessed when its tree is restored.
   const found = compared.truth ?? (members.length === 1 ? members[0]!.location.directory : null)
-  const authoritative = options.truth === undefined ? byName(members, found) : named(members, options.truth)
+  const authoritative = options.truth === undefined ? byName(members, found) : requireMember(members, options.truth)
   const why = options.truth === undefined ? compared.why : `selected with --truth (automatic choice: ${compared.why})`
   const droppedRanges = authoritative === null ? [] : droppedRangesOf(compared, authoritative.location.directory)
   return {
@@ -54,7 +54,8 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
     why,
     droppedRanges,
     knownEpoch: members.map(highestEpochOf).reduce(maxOf),
-    refused: authoritative === null ? undecided(compared) : options.acceptLoss ? null : withoutLogs(authoritative),
+    refused:
+      authoritative === null ? noTruthRefusal(compared) : options.acceptLoss ? null : missingLogsRefusal(authoritative),
     findings: [
       ...compared.findings.filter(({ code }) => !ELECTION_FINDINGS.has(code)),
       ...droppedRanges.map(droppedRangeFinding),
@@ -66,9 +67,9 @@ export async function readSurvivors(options: SurvivorOptions): Promise<Survivors
 const ELECTION_FINDINGS: ReadonlySet<string> = new Set(['compare.tail', 'compare.wrong-winner'])
 
 /** Refuses if a survivor is running, because it may still be part of a quorum. */
-export async function survivorRuns(dataPaths: readonly DataLocation[]): Promise<Refusal | null> {
+export async function runningSurvivorRefusal(dataPaths: readonly DataLocation[]): Promise<Refusal | null> {
   for (const { directory, snapshots, logs } of dataPaths) {
-    const refused = await serverOn(directory, [snapshots, logs])
+    const refused = await runningServerRefusal(directory, [snapshots, logs])
     if (refused !== undefined) return { ...refused, why: `${refused.why}; stop all survivors first` }
   }
   return null
@@ -78,7 +79,7 @@ function byName(members: readonly MemberEpochs[], directory: string | null): Mem
   return members.find(({ location }) => location.directory === directory) ?? null
 }
 
-function named(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
+function requireMember(members: readonly MemberEpochs[], authoritative: string): MemberEpochs {
   const found = members.find(({ location }) => resolve(location.directory) === resolve(authoritative))
   if (found !== undefined) return found
   throw new ZkopsError('usage', `--truth ${authoritative} is not one of the specified directories`)
@@ -86,7 +87,7 @@ function named(members: readonly MemberEpochs[], authoritative: string): MemberE
 
 function highestEpochOf(member: MemberEpochs): bigint {
   const { accepted, currentTmp } = member.files
-  return [accepted, currentTmp].reduce((max, epoch) => maxOf(max, numberIn(epoch) ?? 0n), highestOf(member))
+  return [accepted, currentTmp].reduce((max, epoch) => maxOf(max, numberIn(epoch) ?? 0n), highestKnownEpoch(member))
 }
 
 /** The transactions missing from the `authoritative` history. Those before its first log are in its snapshot. */
@@ -112,7 +113,7 @@ function droppedRangeFinding({ where, fromZxid, toZxid, records, extendsFurther 
   return { code, severity: 'warning', message, file: where, zxid: fromZxid, evidence, remedy }
 }
 
-function undecided({ why, directories }: CompareDataResult): Refusal {
+function noTruthRefusal({ why, directories }: CompareDataResult): Refusal {
   const seen = directories.map(({ directory, lastZxid, sound }) => {
     return `${directory} up to ${hex64(lastZxid)}${sound ? '' : ' (damaged)'}`
   })
@@ -124,7 +125,7 @@ function undecided({ why, directories }: CompareDataResult): Refusal {
 }
 
 /** Refuses a survivor without logs: omitting a separate log directory would lose all writes since the snapshot. */
-function withoutLogs({ location, reach }: MemberEpochs): Refusal | null {
+function missingLogsRefusal({ location, reach }: MemberEpochs): Refusal | null {
   if (reach.logs.length > 0) return null
   const since = `everything since ${reach.snapshot?.file ?? 'the first transaction'} may be missing`
   const why = `${location.logs} has no transaction logs that continue from the snapshot, so ${since}. Pass their directory with --log-dir, or --accept-loss to proceed without them`

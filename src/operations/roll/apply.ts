@@ -12,10 +12,10 @@
  * completed steps. A member that does not start with a new file is rolled back (failure.ts).
  */
 
-import { journalName, unfinishedOf } from '../../change/ensemble/find.ts'
+import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, resumeJournal } from '../../change/ensemble/journal.ts'
 import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
-import { refuseAfter } from '../../change/ensemble/maintenance.ts'
+import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
 import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
 import { maintenanceOf } from '../../ensemble/state/maintenance.ts'
@@ -24,9 +24,9 @@ import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { checksAfterStop, handleFailure } from './failure.ts'
-import { blockedBy, blockedInOutage, nextOf } from './gates.ts'
+import { blockedBy, blockedInOutage, nextToRestart } from './gates.ts'
 import { lockCheck, lockSession } from './lock.ts'
-import { loginBaseline, loginCheck, lostLogin } from './login.ts'
+import { loginBaseline, loginCheck, loginRegression } from './login.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { type Attempt, restartMember, type Step } from './step.ts'
@@ -50,7 +50,7 @@ export function applyRoll(work: RollWork): Promise<RollApplied> {
     withLock: (run) => withOptionalLock({ connect: () => lockSession(work), kind: plan.kind, signal }, run),
     async begin() {
       await kind.begin?.()
-      for (const old of await unfinishedOf(name)) {
+      for (const old of await unfinishedJournals(name)) {
         if (old.kind !== 'roll' || isInProgress(old) === true) continue
         await (await resumeJournal(old)).end('aborted', 'replaced by a new roll')
       }
@@ -72,16 +72,16 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
   // The gate chooses the member, because the leader may have changed since the plan was made.
   const gate = async (): Promise<StepAction> => {
     const due = left.filter(({ phase }) => phase === left[0]!.phase)
-    await refuseAfter(maintenance, work.found.target)
-    const { member, view, pid } = await untilReachable(work, due)
-    const own = due.find(({ id }) => id === member.id)!
-    const phase = kind.phases[own.phase]!
+    await requireWindowOpen(maintenance, work.found.target)
+    const { member, view, pid } = await waitUntilReachable(work, due)
+    const plannedStep = due.find(({ id }) => id === member.id)!
+    const phase = kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
-    const login = work.logins?.get(own.n) ?? (await loginBaseline(member, view, work))
-    attempt = { n: own.n, member, view, pid, last: left.length === 1 }
+    const login = work.logins?.get(plannedStep.n) ?? (await loginBaseline(member, view, work))
+    attempt = { n: plannedStep.n, member, view, pid, last: left.length === 1 }
     let step: Step
     return {
-      n: own.n,
+      n: plannedStep.n,
       detail: `${phase.verb} ${member.name}`,
       evidence: { server: member.id, state: member.state, leader: view.leaders[0] ?? null, trace, login },
       async run() {
@@ -90,13 +90,13 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
         const problem = await phase.after?.(restarted)
         if (problem !== undefined)
           throw new ZkopsError('stopped.not-as-planned', `${member.name} is up, but ${problem}`)
-        const lost = restarted.ready ? await lostLogin(restarted, login, work) : undefined
+        const lost = restarted.ready ? await loginRegression(restarted, login, work) : undefined
         if (lost !== undefined) throw lost
         logins.set(member.id, login === 'itself' && restarted.ready)
         return { commandsMs: step.rolled.commandsMs, readyMs: step.rolled.readyMs }
       },
       async after() {
-        left.splice(left.indexOf(own), 1)
+        left.splice(left.indexOf(plannedStep), 1)
         rolled.push(step.rolled)
         progress.step(`${member.name} is back after ${secondsText(step.rolled.commandsMs + step.rolled.readyMs)}`)
         if (kind.downtime !== true && !work.outage) refuseNewLeader(member, view, step.view)
@@ -133,23 +133,27 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
 type NextRestart = Pick<Attempt, 'member' | 'view'>
 
 /** A probe takes time, so the gates are checked again if it was slow. Throws `refused.*`. */
-async function untilReachable(work: RollWork, due: readonly RollStep[]): Promise<NextRestart & Pick<Attempt, 'pid'>> {
-  for (let turn = await untilOpen(work, due); ; ) {
+async function waitUntilReachable(
+  work: RollWork,
+  due: readonly RollStep[],
+): Promise<NextRestart & Pick<Attempt, 'pid'>> {
+  for (let candidate = await waitForGates(work, due); ; ) {
     const started = clock.now()
-    const { view, member } = turn
+    const { view, member } = candidate
     const step = due.find(({ id }) => id === member.id)!
     const surveys = await surveyMembers(view, [member.id], work)
     await Promise.all([requirePreflight(view, step, surveys, work), requirePaths(view, member, work, surveys)])
     const pid = surveys.get(member.id)?.process?.pid
-    if (clock.now() - started < POLL_MS) return { ...turn, pid }
-    const probed = turn
-    turn = await untilOpen(work, due)
-    if (turn.member.id === probed.member.id && turn.view.leaders[0] === probed.view.leaders[0]) return { ...turn, pid }
+    if (clock.now() - started < POLL_MS) return { ...candidate, pid }
+    const probed = candidate
+    candidate = await waitForGates(work, due)
+    if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0])
+      return { ...candidate, pid }
   }
 }
 
 /** Waits until the gates open, and returns the next member to restart. Throws `refused.blocked`. */
-async function untilOpen(work: RollWork, due: readonly RollStep[]): Promise<NextRestart> {
+async function waitForGates(work: RollWork, due: readonly RollStep[]): Promise<NextRestart> {
   const { observer, plan, kind, signal } = work
   const ids = new Set(due.map(({ id }) => id))
   const { gate } = kind.phases[due[0]!.phase]!
@@ -158,7 +162,7 @@ async function untilOpen(work: RollWork, due: readonly RollStep[]): Promise<Next
   const started = clock.now()
   for (;;) {
     const view = await observer.poll(true)
-    const member = nextOf(view, ids)
+    const member = nextToRestart(view, ids)
     const why =
       member === undefined ? 'no remaining member was found' : (blocked(view, member.id) ?? (await gate?.(view)))
     if (member !== undefined && why === undefined) return { member, view }

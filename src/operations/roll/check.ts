@@ -29,7 +29,7 @@ export const refusedRoll = (refused: Refusal | null): RollJudgement => ({
 })
 
 /** The refusals that failed handshakes can cause, because the affected members are running but not serving. */
-const STRANDED = ['refused.degraded', 'refused.no-leader']
+const HANDSHAKE_REFUSALS = ['refused.degraded', 'refused.no-leader']
 
 /** `steps` lists the remaining steps in order. */
 export async function checkRoll(
@@ -43,10 +43,11 @@ export async function checkRoll(
   const unsafe: Answer[] = pending.unsafe ? [{ ...pending.unsafe, question: 'membership', server: null }] : []
   const infeasible = view.rollout === undefined ? null : rolloutRefusal(view, view.rollout, ids)
   const downtime = infeasible?.code === 'refused.no-spare' && accept.includes(DOWNTIME)
-  const mayBeStranded = unhealthy !== null && STRANDED.includes(unhealthy.code) && allVotersAnswer(view)
+  const mayBeHandshakeFailure =
+    unhealthy !== null && HANDSHAKE_REFUSALS.includes(unhealthy.code) && allVotersAnswer(view)
   const refused =
     (ids.length === 0 ? null : firstRefusal(unsafe, accept)) ??
-    (mayBeStranded ? null : (unhealthy ?? kind.refused)) ??
+    (mayBeHandshakeFailure ? null : (unhealthy ?? kind.refused)) ??
     (downtime ? null : infeasible)
   const idle = ids.length === 0 && kind.kind !== 'reconfig enable'
   if (refused !== null || idle) return refusedRoll(refused ?? unhealthy)

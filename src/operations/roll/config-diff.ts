@@ -3,7 +3,7 @@ import { compareMembers } from '../../config/compare.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import type { Release } from '../../config/release.ts'
-import { shownLines } from '../../config/shown-lines.ts'
+import { redactConfigLines } from '../../config/shown-lines.ts'
 import type { Count } from '../../support/json-types.ts'
 import { type DiffLine, lineDiff } from '../../support/line-diff.ts'
 import { isSecretName } from '../../support/secrets.ts'
@@ -36,7 +36,7 @@ export function diffOf({ id, file, before, after, pending }: MemberDraft, releas
   // The dynamic file is ignored: it is not replaced, and its path may refer to a different file on this machine.
   const [from, to] = [current, after].map((bytes) => ({ ...loadMember(file, bytes).member, dynamic: null }))
   const settings = compareMembers(from!, to!, release).map(({ key, a, b }): SettingChange => {
-    const [before = null, after = null] = [a, b].map(({ file, value }) => file && shownLines([value!])[0])
+    const [before = null, after = null] = [a, b].map(({ file, value }) => file && redactConfigLines([value!])[0])
     return { key, before, after, default: [a, b].find(({ file }) => file === null)?.value ?? null }
   })
   return { id, file, lines: lineDiff(linesOf(old, now, '(old)'), linesOf(now, old, '(new)')), settings }
@@ -47,7 +47,7 @@ function linesOf(own: PropertiesFile, other: PropertiesFile, side: string): read
   const text = Buffer.from(own.bytes).toString('latin1').replace(/\n$/, '').split('\n')
   const others = new Map(other.entries.map(({ key, value }) => [key.trim(), value]))
   const entries = new Map(own.entries.map((entry) => [entry.line, entry]))
-  return shownLines(text).map((line, i) => {
+  return redactConfigLines(text).map((line, i) => {
     const entry = entries.get(i + 1)
     const key = entry?.key.trim() ?? ''
     return isSecretName(key) && others.has(key) && others.get(key) !== entry!.value ? `${line} ${side}` : line

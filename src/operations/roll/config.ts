@@ -11,7 +11,7 @@
 import { resolve } from 'node:path'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
-import { readable } from '../../config/files/read-member.ts'
+import { requireReadable } from '../../config/files/read-member.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
@@ -20,13 +20,13 @@ import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { type ConfigDiff, diffOf } from './config-diff.ts'
-import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, runsWith } from './draft.ts'
+import { changedKeys, checksOf, draftPhase, type MemberDraft, memberOf, refusal, settingMismatches } from './draft.ts'
 import { DYNAMIC_FILE, isMembershipKey, keysOf, membershipText, withCurrentMembership } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { readSavedDrafts, savedFilesDirectory, saveFiles } from './kept-files.ts'
 import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
-import { notInEffectYet } from './not-in-effect.ts'
+import { findPendingDrafts } from './not-in-effect.ts'
 import { releaseFor } from './preflight.ts'
 import { checkReplaceable } from './replaceable.ts'
 import type { RollMember } from './view.ts'
@@ -47,35 +47,35 @@ interface ConfigKindOptions {
 }
 
 /** Returns the new content of a member's file, or undefined to keep it. Throws `usage`, `input.*`. */
-type Wanted = (member: RollMember, before: Uint8Array) => Uint8Array | undefined
+type ConfigBuilder = (member: RollMember, before: Uint8Array) => Uint8Array | undefined
 
 /** Validates the options before any server is queried. Throws `usage`, `input.*`. */
-export function wantedFiles({ path, set }: ConfigOptions): Wanted {
+export function configBuilder({ path, set }: ConfigOptions): ConfigBuilder {
   if ((path === undefined) === (set.length === 0)) {
     throw new ZkopsError('usage', 'specify either a zoo.cfg, a directory of zoo.cfg files, or --set key=value')
   }
   if (path === undefined) {
-    const changes = new Map(set.map(setting))
+    const changes = new Map(set.map(parseSetting))
     return (_, before) => rewriteProperties(parseProperties(before), changes)
   }
-  const loaded = configsAt(path).map((one) => ({ ...one, member: readable(loadMember(one.file)).member }))
+  const loaded = configsAt(path).map((one) => ({ ...one, member: requireReadable(loadMember(one.file)).member }))
   if (loaded.length === 1 && loaded[0]!.file === path) {
-    return (_, before) => sameMembers(loaded[0]!.member.properties, before)
+    return (_, before) => keepDynamicFile(loaded[0]!.member.properties, before)
   }
   const byId = new Map(loaded.map(({ member }) => [idOf(member), member.properties]))
   return ({ id }, before) => {
     const file = byId.get(id)
-    return file && sameMembers(file, before)
+    return file && keepDynamicFile(file, before)
   }
 }
 
 /** Keeps the current dynamicConfigFile, because servers rename that file at every membership change. */
-function sameMembers(file: PropertiesFile, before: Uint8Array): Uint8Array {
+function keepDynamicFile(file: PropertiesFile, before: Uint8Array): Uint8Array {
   const present = keysOf(before).get(DYNAMIC_FILE)
   return present === undefined ? file.bytes : rewriteProperties(file, new Map([[DYNAMIC_FILE, present]]))
 }
 
-function setting(text: string): readonly [string, string | null] {
+function parseSetting(text: string): readonly [string, string | null] {
   const equals = text.indexOf('=')
   if (equals < 1) throw new ZkopsError('usage', `invalid setting "${text}": expected key=value`)
   const value = text.slice(equals + 1)
@@ -84,43 +84,43 @@ function setting(text: string): readonly [string, string | null] {
 
 /** Prefers the number in the directory name, because myid may be that of this machine. Throws `usage`. */
 function idOf(member: Member): number {
-  const own = /(\d+)\/(?:conf\/)?zoo\.cfg$/.exec(member.file)?.[1] ?? memberId(member)
-  if (own !== null) return Number(own)
+  const serverId = /(\d+)\/(?:conf\/)?zoo\.cfg$/.exec(member.file)?.[1] ?? memberId(member)
+  if (serverId !== null) return Number(serverId)
   throw new ZkopsError('usage', `cannot determine which member ${member.file} belongs to`, {
     hint: 'Name the files DIR/1/zoo.cfg, DIR/2/zoo.cfg and so on, or put a myid file next to each.',
   })
 }
 
-/** `shown` receives the diffs for display. */
+/** `onDiffs` receives the diffs for display. */
 export function configKind(
-  wanted: Wanted,
-  shown: (diffs: readonly ConfigDiff[]) => void,
+  wanted: ConfigBuilder,
+  onDiffs: (diffs: readonly ConfigDiff[]) => void,
   options: ConfigKindOptions = {},
 ): RollKindOf<'roll config'> {
   return async (env) => {
-    const waiting = await notInEffectYet(env)
-    const drafts = await Promise.all(env.members.map((member) => draftOf(member, wanted, waiting, env, options)))
+    const pendingDrafts = await findPendingDrafts(env)
+    const drafts = await Promise.all(env.members.map((member) => draftOf(member, wanted, pendingDrafts, env, options)))
     const changed = drafts.filter((draft) => draft !== undefined)
-    shown(changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env))))
-    const kept = savedFilesDirectory(changed)
+    onDiffs(changed.map((draft) => diffOf(draft, releaseFor(memberOf(draft, env), env))))
+    const savedDirectory = savedFilesDirectory(changed)
     const forbidden =
       (options.membership === true ? null : membershipChangeRefusal(changed)) ??
-      publishesWildcard(changed) ??
-      switchesTls(changed, env) ??
+      wildcardRefusal(changed) ??
+      tlsSwitchRefusal(changed, env) ??
       dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable = (forbidden ?? linted.refused) === null ? await checkReplaceable(changed, env) : undefined
     const accepted = new Set([...linted.fixed, ...env.accept.filter((code) => code === 'config.rejected')])
     return {
       kind: 'roll config',
-      phases: [draftPhase(changed, kept, env)],
+      phases: [draftPhase(changed, savedDirectory, env)],
       base: { files: changed.map(({ id, file }) => ({ id, file })) },
-      data: { folder: kept },
+      data: { folder: savedDirectory },
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
-      undo: `zkops roll config ${quoted(`${kept}/old`)}${env.flags}${acceptFlags([...accepted])}`,
+      undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
       findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
       repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
-      begin: () => saveFiles(kept, changed),
+      begin: () => saveFiles(savedDirectory, changed),
       checks: async (members) => checksOf(members, changed),
     }
   }
@@ -158,7 +158,7 @@ function membershipChangeRefusal(drafts: readonly MemberDraft[]): Refusal | null
 const WILDCARD = /=(0\.0\.0\.0|\[[0:]+\]):/
 
 /** With reconfig enabled, all members adopt the leader's entries, including the wildcard that it uses for itself. */
-function publishesWildcard(drafts: readonly MemberDraft[]): Refusal | null {
+function wildcardRefusal(drafts: readonly MemberDraft[]): Refusal | null {
   const draft = drafts.find(
     ({ before, after }) =>
       !enablesReconfig(before) && enablesReconfig(after) && WILDCARD.test(membershipText(after) ?? ''),
@@ -169,9 +169,12 @@ function publishesWildcard(drafts: readonly MemberDraft[]): Refusal | null {
 }
 
 /** A TLS-only member and a plaintext-only member cannot connect to each other. */
-function switchesTls(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusal | null {
-  const both = (bytes: Uint8Array) => keysOf(bytes).get('portUnification')?.toLowerCase() === 'true'
-  const draft = drafts.find((one) => changedKeys(one).includes('sslQuorum') && !(both(one.before) && both(one.after)))
+function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): Refusal | null {
+  const hasPortUnification = (bytes: Uint8Array) => keysOf(bytes).get('portUnification')?.toLowerCase() === 'true'
+  const draft = drafts.find(
+    (one) =>
+      changedKeys(one).includes('sslQuorum') && !(hasPortUnification(one.before) && hasPortUnification(one.after)),
+  )
   if (draft === undefined) return null
   const off = keysOf(draft.after).get('sslQuorum')?.toLowerCase() !== 'true'
   const advice = off
@@ -195,11 +198,11 @@ function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollE
   return refusal('forgetful', why, draft)
 }
 
-/** `waiting` holds the files that are installed but not yet in effect. */
+/** `pendingDrafts` holds the files that are installed but not yet in effect. */
 async function draftOf(
   member: RollMember,
-  wanted: Wanted,
-  waiting: readonly MemberDraft[],
+  wanted: ConfigBuilder,
+  pendingDrafts: readonly MemberDraft[],
   env: RollEnv,
   { force }: ConfigKindOptions,
 ): Promise<MemberDraft | undefined> {
@@ -208,9 +211,10 @@ async function draftOf(
   const given = wanted(member, onDisk)
   if (given === undefined) return undefined
   const after = (await repeatsDynamicFile(member, given, onDisk, env)) ? withCurrentMembership(given, onDisk) : given
-  const left = waiting.find(({ id, after: installed }) => id === member.id && onDisk.equals(installed))
-  if (left !== undefined) return { ...left, after, pending: onDisk }
-  if (onDisk.equals(after) && runsWith(member, file, after).length === 0 && force?.(member) !== true) return undefined
+  const pendingDraft = pendingDrafts.find(({ id, after: installed }) => id === member.id && onDisk.equals(installed))
+  if (pendingDraft !== undefined) return { ...pendingDraft, after, pending: onDisk }
+  if (onDisk.equals(after) && settingMismatches(member, file, after).length === 0 && force?.(member) !== true)
+    return undefined
   return { id: member.id, file, before: onDisk, after }
 }
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { loadMember } from '../../config/files/load.ts'
-import { shownValue } from '../../config/member.ts'
+import { displaySettingValue } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
 import { compareRunning } from '../../config/running.ts'
 import type { Check, Refusal } from '../../support/change.ts'
@@ -23,13 +23,18 @@ export interface MemberDraft {
 
 export const memberOf = ({ id }: MemberDraft, { members }: RollEnv): RollMember => members.find((one) => one.id === id)!
 
-/** Skips members without a draft. `kept` is the directory of saved files, and `what` prefixes the plan's detail. */
-export function draftPhase(drafts: readonly MemberDraft[], kept: string, env: RollEnv, what = ''): RollPhase {
+/** Skips members without a draft. `savedDirectory` is the directory of saved files, and `detailPrefix` prefixes the plan's detail. */
+export function draftPhase(
+  drafts: readonly MemberDraft[],
+  savedDirectory: string,
+  env: RollEnv,
+  detailPrefix = '',
+): RollPhase {
   const draft = (member: RollMember) => drafts.find(({ id }) => id === member.id)
   const installed = new Set<number>()
   return {
     verb: 'configure',
-    detail: (member) => `${what}new ${draft(member)?.file}`,
+    detail: (member) => `${detailPrefix}new ${draft(member)?.file}`,
     isDone: (member) => draft(member) === undefined,
     newConfig: (member) => draft(member)?.after,
     async before(member) {
@@ -41,11 +46,11 @@ export function draftPhase(drafts: readonly MemberDraft[], kept: string, env: Ro
       const { id, file, before } = draft(member)!
       return {
         path: file,
-        backup: join(kept, 'old', String(id), 'zoo.cfg'),
+        backup: join(savedDirectory, 'old', String(id), 'zoo.cfg'),
         restore: () => install(member, before, env),
       }
     },
-    after: (member) => notInEffect(member, draft(member)!, env),
+    after: (member) => ineffectiveChange(member, draft(member)!, env),
   }
 }
 
@@ -59,7 +64,7 @@ export function changedKeys({ before, after }: MemberDraft): readonly string[] {
 }
 
 /** Checks that the roll's changes are in effect. Servers rename the dynamic file themselves, so that is ignored. */
-async function notInEffect(member: RollMember, draft: MemberDraft, env: RollEnv): Promise<string | undefined> {
+async function ineffectiveChange(member: RollMember, draft: MemberDraft, env: RollEnv): Promise<string | undefined> {
   const onDisk = keysOf(await readConfig(member, env))
   const wanted = keysOf(draft.after)
   const changed = changedKeys(draft)
@@ -69,12 +74,12 @@ async function notInEffect(member: RollMember, draft: MemberDraft, env: RollEnv)
   if (lost !== undefined) {
     return `${lost} in ${draft.file} no longer has the planned value: a start script or configuration management may have rewritten the file`
   }
-  const [live] = runsWith(member, draft.file, draft.after).filter(({ key }) => changed.includes(key))
+  const [live] = settingMismatches(member, draft.file, draft.after).filter(({ key }) => changed.includes(key))
   return live === undefined ? undefined : `it runs with ${live.key}=${live.running} instead of ${live.file}`
 }
 
 /** The settings whose reported value differs from the value in the file. */
-export function runsWith({ id, name, answer, version }: RollMember, file: string, bytes: Uint8Array) {
+export function settingMismatches({ id, name, answer, version }: RollMember, file: string, bytes: Uint8Array) {
   const { member } = loadMember(file, bytes)
   const settings = answer?.settings ?? new Map<string, string>()
   const release = nearestRelease(version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!
@@ -91,7 +96,7 @@ export function checksOf(members: readonly RollMember[], drafts: readonly Member
       reporting.length === 0
         ? 'set in the files; servers do not report the value in effect'
         : reporting
-            .map(({ name, answer }) => `${name} runs with ${shownValue(key, answer!.settings.get(key)!)}`)
+            .map(({ name, answer }) => `${name} runs with ${displaySettingValue(key, answer!.settings.get(key)!)}`)
             .join(', ')
     return { check: key, ok: reporting.length === 0 ? null : true, detail }
   })

@@ -2,7 +2,7 @@
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { clock } from '../../support/clock.ts'
 import type { DiagnosisFinding } from '../diagnose/result.ts'
-import { surveyOf, unavailable } from './runtime.ts'
+import { nullIfUnavailable, surveyOf } from './runtime.ts'
 import type { RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
@@ -32,11 +32,12 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
   const sinceMs = Date.now()
   const server = env.found.target.servers.find(({ id }) => id === member.id)
   return startWatch(oldPid, {
-    survey: async () => (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(unavailable)) ?? undefined,
+    survey: async () =>
+      (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullIfUnavailable)) ?? undefined,
     async cause() {
       if (server === undefined) return undefined
       const { loggedCause } = await import('../diagnose/collect/since-restart.ts')
-      return (await loggedCause(server, sinceMs, env.signal).catch(unavailable)) ?? undefined
+      return (await loggedCause(server, sinceMs, env.signal).catch(nullIfUnavailable)) ?? undefined
     },
   })
 }

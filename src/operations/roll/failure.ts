@@ -36,9 +36,11 @@ export async function handleFailure(
   // With downtime, a single server or container may be unreachable simply because it failed to start.
   if (isCutOff(view.overview) && view.members.length > 1) {
     const why = isCode(error, 'stopped.command', 'server.timeout') ? `${error.message}; ${CUT_OFF}` : CUT_OFF
-    const begun = attempt === undefined ? '' : ` The restart of ${attempt.member.name} was begun.`
-    const kept = file === undefined ? '' : ` Its ${file.path} was replaced; the old one is ${file.backup}.`
-    return { stopped: { ...stopped(`${CUT_OFF_HINT}${begun}${kept} ${resume}`), code: 'stopped.unreachable', why } }
+    const restartNote = attempt === undefined ? '' : ` The restart of ${attempt.member.name} was begun.`
+    const backupNote = file === undefined ? '' : ` Its ${file.path} was replaced; the old one is ${file.backup}.`
+    return {
+      stopped: { ...stopped(`${CUT_OFF_HINT}${restartNote}${backupNote} ${resume}`), code: 'stopped.unreachable', why },
+    }
   }
   if (attempt === undefined || file === undefined) return { stopped: stopped(`${cause}${resume}`) }
   const { n, member } = attempt

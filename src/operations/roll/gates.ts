@@ -9,25 +9,25 @@ import type { Refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
-import { isLeaving, runningList, stepProblem, votesIn, wrongList } from './rollout.ts'
+import { isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
 import {
   configText,
   hasQuorumWithout,
   listsDiffer,
-  notCounted,
   type RollMember,
   type RollView,
   sameConfig,
+  syncCountMismatch,
   votersIn,
 } from './view.ts'
 
 /** The order is: members that are not ready, observers, followers, the leader. Undefined if none is left. */
-export function nextOf({ members, rollout }: RollView, left: ReadonlySet<number>): RollMember | undefined {
-  return inOrder(members, rollout).find(({ id }) => left.has(id))
+export function nextToRestart({ members, rollout }: RollView, left: ReadonlySet<number>): RollMember | undefined {
+  return inRestartOrder(members, rollout).find(({ id }) => left.has(id))
 }
 
 /** In a rollout, the serving members are restarted in the order that the quorum model computed. */
-export function inOrder(members: readonly RollMember[], rollout?: RollView['rollout']): readonly RollMember[] {
+export function inRestartOrder(members: readonly RollMember[], rollout?: RollView['rollout']): readonly RollMember[] {
   const rank = (member: RollMember): number => {
     if (rollout === undefined || !member.ready) return rankOf(member)
     // The successor of a departing leader also goes last, or the election could make the old leader win again.
@@ -69,7 +69,7 @@ export function noLeaderHint({ members, overview }: RollView): string {
 }
 
 /** Whether all members must have the same server list: not in a rollout, or if the user has accepted differences. */
-const needsOneList = ({ rollout, allowDifferentLists }: RollView): boolean =>
+const requiresSameList = ({ rollout, allowDifferentLists }: RollView): boolean =>
   rollout === undefined && allowDifferentLists !== true
 
 /** Returns why the roll may not begin, if anything prevents it. `ids` are the members to restart. */
@@ -81,7 +81,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
     counterexample: Object.fromEntries(seen.map((member) => [member.name, stateText(member)])),
   })
   if (downtime && members.length === 1 && members[0]!.state === 'standalone') return null
-  if (downtime && onlyMissing(view, ids[0]) && ids.length === 1) return null
+  if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
   if (!overview.isEnsemble || members.some(({ state }) => state === 'standalone')) {
     return refuse('standalone', 'a standalone server cannot be restarted without downtime')
   }
@@ -103,27 +103,27 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   }
   const unknown = learnersUnknown(view)
   if (unknown !== undefined) return refuse('members-unknown', unknown)
-  const differing = needsOneList(view) ? listsDiffer(view) : undefined
+  const differing = requiresSameList(view) ? listsDiffer(view) : undefined
   if (differing !== undefined) {
     const remedy = 'Deploy one list on all members. To proceed anyway, pass --accept membership'
     return refuse('members-differ', `${differing}. ${remedy}`)
   }
   const missing = votersIn(view).filter(({ ready }) => !ready)
   const outside = missing.filter(({ id }) => !ids.includes(id))
-  const unseen = missing.filter(({ unreached }) => unreached)
+  const unreachable = missing.filter(({ unreached }) => unreached)
   // An unreachable member may be serving, so the message does not advise starting it.
   const degraded = (why: string, seen?: readonly RollMember[]): Refusal =>
     refuse(
       'degraded',
-      unseen.length === 0 ? why : `the state of ${names(unseen)} is unknown: check it from another host`,
+      unreachable.length === 0 ? why : `the state of ${names(unreachable)} is unknown: check it from another host`,
       seen,
     )
   if (outside.length > 0) {
     return degraded(`${names(outside)} is not serving and must be started first`, outside)
   }
   if (missing.length > 1) return degraded(`more than one voter is not serving: ${names(missing)}`, missing)
-  const counted = uncounted(view)
-  if (counted !== undefined) return refuse('not-synced', counted)
+  const syncProblem = syncCountProblem(view)
+  if (syncProblem !== undefined) return refuse('not-synced', syncProblem)
   // The quorums of a rollout change from step to step, and rolloutRefusal simulates them.
   if (view.rollout !== undefined) return null
   const essential = members.find((member) => ids.includes(member.id) && !hasQuorumWithout(view, member.id))
@@ -136,13 +136,16 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   return degraded(`${name} is not serving, and ${why}: start ${name} first`)
 }
 
-/** Like `notCounted`. In a rollout, the leader counts only the members that have the same role in its own list. */
-export function uncounted(view: RollView): string | undefined {
+/** Like `syncCountMismatch`. In a rollout, the leader counts only the members that have the same role in its own list. */
+export function syncCountProblem(view: RollView): string | undefined {
   const { rollout, members } = view
   const leader = members.find(({ state }) => state === 'leading')
-  if (rollout === undefined || leader === undefined) return notCounted(view)
+  if (rollout === undefined || leader === undefined) return syncCountMismatch(view)
   const { servers } = runningList(leader, rollout)
-  return notCounted({ ...view, members: members.filter(({ id, role }) => servers.get(BigInt(id))?.role === role) })
+  return syncCountMismatch({
+    ...view,
+    members: members.filter(({ id, role }) => servers.get(BigInt(id))?.role === role),
+  })
 }
 
 export const allVotersAnswer = (view: RollView): boolean => votersIn(view).every(({ answer }) => answer !== null)
@@ -154,7 +157,7 @@ export function blockedInOutage(view: RollView, id: number): string | undefined 
 }
 
 /** Whether `id` is the only voter that does not answer. Starting it needs no leader. */
-function onlyMissing(view: RollView, id: number | undefined): boolean {
+function isOnlyMissingVoter(view: RollView, id: number | undefined): boolean {
   const silent = votersIn(view).filter(({ answer }) => answer === null)
   return silent.length === 1 && silent[0]!.id === id
 }
@@ -189,19 +192,19 @@ export function blockedBy(view: RollView, id: number, config: string | null, dow
   const own = members.find((member) => member.id === id)
   if (isCutOff(view.overview) && !(downtime && members.length === 1)) return CUT_OFF
   if (own === undefined) return `server ${id} is no longer a member`
-  if (downtime && onlyMissing(view, id)) return undefined
+  if (downtime && isOnlyMissingVoter(view, id)) return undefined
   if (leaders.length !== 1)
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
   // A dynamic membership changes only by a reconfiguration, which must always stop the roll.
-  if ((needsOneList(view) || (rollout === undefined && membership?.version)) && !sameConfig(now, config)) {
+  if ((requiresSameList(view) || (rollout === undefined && membership?.version)) && !sameConfig(now, config)) {
     return `the membership has changed: the configuration version is now ${versionText(membership!.version)}`
   }
-  const differing = needsOneList(view) ? listsDiffer(view) : undefined
+  const differing = requiresSameList(view) ? listsDiffer(view) : undefined
   if (differing !== undefined) return differing
   const others = votersIn(view).filter((member) => !member.ready && member.id !== id)
   if (others.length > 0) return `${names(others)} is not serving`
-  const counted = uncounted(view)
-  if (counted !== undefined) return counted
+  const syncProblem = syncCountProblem(view)
+  if (syncProblem !== undefined) return syncProblem
   if (rollout !== undefined) return stepProblem(view, rollout, id)
   return downtime || hasQuorumWithout(view, id) ? undefined : `without ${own.name}, the serving voters are not a quorum`
 }
@@ -218,7 +221,7 @@ function differs(own: RollMember, leader: RollMember, before: RollView): boolean
 const OUTSTANDING = 50
 
 /** Returns why member `id` is not yet considered to have rejoined. `before` is the view from before its restart. */
-export function notRejoined(view: RollView, id: number, before: RollView): string | undefined {
+export function rejoinBlocker(view: RollView, id: number, before: RollView): string | undefined {
   const own = view.members.find((member) => member.id === id)
   if (own?.unreached) return `server ${id} is ${UNREACHED}`
   if (own === undefined || own.answer === null) return `server ${id} does not answer`
@@ -227,14 +230,14 @@ export function notRejoined(view: RollView, id: number, before: RollView): strin
   if (leaders.length !== 1)
     return leaders.length === 0 ? noLeaderText(view) : `multiple leaders: ${leaders.join(' and ')}`
   const leader = view.members.find((member) => member.id === leaders[0])!
-  const unplanned = view.rollout && wrongList(own, view.rollout)
+  const unplanned = view.rollout && listMismatch(own, view.rollout)
   if (unplanned !== undefined) return unplanned
-  if (needsOneList(view) && differs(own, leader, before))
+  if (requiresSameList(view) && differs(own, leader, before))
     return `the configuration of ${own.name} differs from the leader's`
   const lost = lostSince(before, view, id)
   if (lost.length > 0) return `${names(lost)} stopped serving`
-  const counted = uncounted(view)
-  if (counted !== undefined) return counted
+  const syncProblem = syncCountProblem(view)
+  if (syncProblem !== undefined) return syncProblem
   const baseline = before.members.find((member) => member.id === id)?.outstanding ?? 0
   const waiting = own.outstanding ?? 0
   return waiting > Math.max(OUTSTANDING, 2 * baseline) ? `${own.name} has ${waiting} outstanding requests` : undefined

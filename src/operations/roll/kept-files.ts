@@ -42,7 +42,7 @@ export async function saveFiles(directory: string, drafts: readonly MemberDraft[
 
 /** Reads the saved files of the members that have any. Throws `input.*`. */
 export async function readSavedDrafts(directory: string, env: RollEnv): Promise<readonly MemberDraft[]> {
-  const ids = (await readdir(join(directory, 'new')).catch(failed(directory))).map(Number)
+  const ids = (await readdir(join(directory, 'new')).catch(rethrowAsFileError(directory))).map(Number)
   const read = async (kind: string, id: number) =>
     readBounded(join(directory, kind, String(id), 'zoo.cfg'), LIMITS.configuration)
   return Promise.all(
@@ -55,6 +55,6 @@ export async function readSavedDrafts(directory: string, env: RollEnv): Promise<
   )
 }
 
-const failed = (file: string) => (error: unknown) => {
+const rethrowAsFileError = (file: string) => (error: unknown) => {
   throw fileError(error, file)
 }

@@ -1,6 +1,6 @@
 /* Parses and lints the files of a roll for each member's release. Only findings that the change adds are reported. */
 
-import type { Loaded } from '../../config/files/load.ts'
+import type { LoadedMember } from '../../config/files/load.ts'
 import { type Release, releaseOf } from '../../config/release.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -56,14 +56,14 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
       return rollFinding('roll.unknown-release', 'warning', message, { member: String(id) })
     })
   return {
-    refused: rejected ?? unaccepted(added, env),
+    refused: rejected ?? lintRefusal(added, env),
     findings: [...assumed, ...added],
     fixed: errorCodes(difference(old, now, changed)),
   }
 }
 
 async function lintTogether(
-  loaded: readonly Loaded[],
+  loaded: readonly LoadedMember[],
   release: Release,
   signal: AbortSignal,
 ): Promise<{ readonly verdicts: readonly Verdict[]; readonly findings: readonly Finding[] }> {
@@ -116,7 +116,7 @@ const errorCodes = (findings: readonly Finding[]): readonly string[] => [
 
 export const acceptFlags = (codes: readonly string[]): string => codes.map((code) => ` --accept ${code}`).join('')
 
-function unaccepted(added: readonly Finding[], { accept }: RollEnv): Refusal | null {
+function lintRefusal(added: readonly Finding[], { accept }: RollEnv): Refusal | null {
   const codes = errorCodes(added).filter((code) => !accept.includes(code))
   if (codes.length === 0) return null
   const why = `the new settings add lint errors. Correct them, or pass${acceptFlags(codes)}`

@@ -2,13 +2,13 @@
 import { dirname, isAbsolute, join } from 'node:path'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
-import { type Loaded, loadMember } from '../../config/files/load.ts'
+import { type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import type { JvmEnv } from '../../config/jvm-env.ts'
 import { settingsOf } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
 import type { MemberHost } from '../../ensemble/member-host.ts'
-import { SOME_ADDRESS } from '../../ensemble/preflight/next-start.ts'
+import { PLACEHOLDER_ADDRESS } from '../../ensemble/preflight/next-start.ts'
 import type { MemberDraft } from './draft.ts'
 import { DYNAMIC_FILE, keysOf } from './file-membership.ts'
 import { configOf, hostOf } from './member-config.ts'
@@ -21,7 +21,7 @@ export async function loadDraft(
   draft: MemberDraft,
   member: RollMember,
   env: RollEnv,
-): Promise<{ readonly before: Loaded; readonly after: Loaded }> {
+): Promise<{ readonly before: LoadedMember; readonly after: LoadedMember }> {
   const { file, id } = draft
   const host = hostOf(member, env)
   const { isLocal } = configOf(member, env)
@@ -36,8 +36,8 @@ export async function loadDraft(
   const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
   const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
 
-  const load = (bytes: Uint8Array): Loaded => {
-    const loaded = loadMember(file, withoutInstalledClass(bytes, draft.before), undefined, jvm)
+  const load = (bytes: Uint8Array): LoadedMember => {
+    const loaded = loadMember(file, withDefaultMetricsProvider(bytes, draft.before), undefined, jvm)
     const { properties, settings } = loaded.member
     const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
     return {
@@ -52,7 +52,7 @@ export async function loadDraft(
         ...loaded.view,
         properties: (path) => (path === file ? properties : path === dynamicFile ? dynamic : 'missing'),
         myid: () => ({ line: String(id) }),
-        lookup: (name) => (usedNames.has(name) ? { address: SOME_ADDRESS } : loaded.view.lookup(name)),
+        lookup: (name) => (usedNames.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name)),
         writable: () => true,
       },
     }
@@ -61,7 +61,7 @@ export async function loadDraft(
 }
 
 /** A third-party metrics provider that the member already uses is on its class path. */
-function withoutInstalledClass(bytes: Uint8Array, before: Uint8Array): Uint8Array {
+function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint8Array {
   const name = keysOf(bytes).get(METRICS_CLASS)
   if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS))
     return bytes

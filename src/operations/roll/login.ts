@@ -11,7 +11,7 @@ import type { Check } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
-import { mustStayUnwritten } from '../ensemble/preflight.ts'
+import { mustAvoidWrites } from '../ensemble/preflight.ts'
 import type { RollMember, RollView } from './view.ts'
 import type { RollEnv } from './work.ts'
 
@@ -31,14 +31,14 @@ export async function rollAccess({ found: { target } }: Pick<RollEnv, 'found'>):
 }
 
 export async function loginBaseline(member: RollMember, view: RollView, env: RollEnv): Promise<LoginBaseline> {
-  const witness = member.ready ? member : view.members.find(({ id }) => id === view.leaders[0])
-  if (witness === undefined || env.accept.includes(LOGIN) || mustStayUnwritten(view.members)) return null
-  if ((await tryLogin(witness, env)) !== undefined) return null
-  return witness === member ? 'itself' : 'leader'
+  const probeTarget = member.ready ? member : view.members.find(({ id }) => id === view.leaders[0])
+  if (probeTarget === undefined || env.accept.includes(LOGIN) || mustAvoidWrites(view.members)) return null
+  if ((await tryLogin(probeTarget, env)) !== undefined) return null
+  return probeTarget === member ? 'itself' : 'leader'
 }
 
 /** Returns why the restarted member no longer accepts the login, or undefined if it does or nothing was expected. */
-export async function lostLogin(
+export async function loginRegression(
   member: RollMember,
   baseline: LoginBaseline,
   env: RollEnv,

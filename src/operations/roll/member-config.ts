@@ -62,7 +62,7 @@ export async function runOnMember(member: RollMember, command: string, env: Roll
 }
 
 /** The script that replaces the file. It keeps the old file unless the new content is received in full. */
-const replaceBy = (file: string, { length }: Uint8Array) =>
+const replaceScript = (file: string, { length }: Uint8Array) =>
   [
     'set -e',
     `file=$(readlink -f -- ${quoted(file)})`,
@@ -78,14 +78,14 @@ const replaceBy = (file: string, { length }: Uint8Array) =>
 /** Throws `stopped.*`, `refused.*`. */
 export async function writeConfig(member: RollMember, bytes: Uint8Array, env: RollEnv): Promise<void> {
   const { file, isLocal } = configOf(member, env)
-  const failed = `cannot replace ${file} of ${member.name}`
+  const errorPrefix = `cannot replace ${file} of ${member.name}`
   if (!keysOf(bytes).has('dataDir')) {
-    throw new ZkopsError('refused.config', `${failed}: the new file has no dataDir`, { file })
+    throw new ZkopsError('refused.config', `${errorPrefix}: the new file has no dataDir`, { file })
   }
   if (!isLocal) {
-    const { exitCode, problem } = await hostOf(member, env).run(replaceBy(file, bytes), bytes)
+    const { exitCode, problem } = await hostOf(member, env).run(replaceScript(file, bytes), bytes)
     if (exitCode === 0) return
-    throw new ZkopsError('stopped.command', `${failed}: ${problem}`, { file })
+    throw new ZkopsError('stopped.command', `${errorPrefix}: ${problem}`, { file })
   }
   // Replace the target of a symbolic link, not the link itself.
   const realFile = await realpath(file)

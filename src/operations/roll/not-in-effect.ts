@@ -20,25 +20,25 @@ interface IncompleteStep {
 }
 
 /** Returns the drafts of the pending files. `before` is the file that the member is running with. */
-export async function notInEffectYet(env: RollEnv): Promise<readonly MemberDraft[]> {
+export async function findPendingDrafts(env: RollEnv): Promise<readonly MemberDraft[]> {
   const journals = filterByKind<RollJournal>('roll', await journalsOf(journalName(env.found.target)))
-  const begun = new Map<number, IncompleteStep>()
+  const incompleteSteps = new Map<number, IncompleteStep>()
   for (const { data, entries } of journals) {
-    const { steps, kind: own } = data
+    const { steps, kind: kindData } = data
     for (const entry of entries) {
       if (entry.event !== 'begin' && entry.event !== 'done') continue
       const { id } = steps[entry.step - 1]!
-      if (entry.event === 'done') begun.delete(id)
-      else if (own != null && 'folder' in own) {
-        begun.set(id, { directory: own.folder, trace: entry.evidence!.trace as Trace })
+      if (entry.event === 'done') incompleteSteps.delete(id)
+      else if (kindData != null && 'folder' in kindData) {
+        incompleteSteps.set(id, { directory: kindData.folder, trace: entry.evidence!.trace as Trace })
       }
     }
   }
-  const left = env.members.map(async (member) => {
-    const last = begun.get(member.id)
+  const draftsByMember = env.members.map(async (member) => {
+    const last = incompleteSteps.get(member.id)
     if (last === undefined || hasRestarted(last.trace, await traceOf(member), member, false) === true) return []
     // Without the saved files, the pending settings are unknown.
     return readSavedDrafts(last.directory, { ...env, members: [member] }).catch(() => [])
   })
-  return (await Promise.all(left)).flat()
+  return (await Promise.all(draftsByMember)).flat()
 }

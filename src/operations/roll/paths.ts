@@ -117,16 +117,17 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
   // A member that the roll restarts will use the addresses in its file.
   const onDisk = deployedList(member, view, surveys, roll)
   const deployed = onDisk && (view.rollout || roll.members.some((one) => one.id === id)) ? onDisk : undefined
-  const reported = (of: number): readonly PeerAddress[] | undefined => {
+  const reported = (serverId: number): readonly PeerAddress[] | undefined => {
     const lists = [member, ...view.members, ...roll.observer.first.members].map(({ answer }) => answer?.membership)
-    const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(of)) ?? [])
+    const entries = [deployed, ...lists, view.membership].flatMap((list) => list?.servers.get(BigInt(serverId)) ?? [])
     // A wildcard is valid only in the member's own entry.
-    return entries.find(({ addresses }) => of === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'))
-      ?.addresses
+    return entries.find(
+      ({ addresses }) => serverId === id || addresses.every(({ host }) => hostKind(host) !== 'wildcard'),
+    )?.addresses
   }
   const listed = networkMembers({ ...view.overview, membership: null }, target)
-  const addressesOf = (of: number): readonly PeerAddress[] =>
-    reported(of) ?? listed.find((one) => one.id === of)?.peers ?? []
+  const addressesOf = (serverId: number): readonly PeerAddress[] =>
+    reported(serverId) ?? listed.find((one) => one.id === serverId)?.peers ?? []
   return {
     id,
     votes: role === 'participant',

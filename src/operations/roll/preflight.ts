@@ -159,8 +159,8 @@ export async function requirePreflight(view: RollView, step: RollStep, surveys: 
 /** Notes for the plan on which checks ran and which did not. */
 export function preflightNotes(answers: readonly Answer[]): readonly string[] {
   const questions = [...groupBy(answers, ({ question }) => question)]
-  const clauses = (some: readonly (readonly [Question, unknown])[]): string =>
-    some.map(([question]) => QUESTIONS[question]).join('; ')
+  const clauses = (subset: readonly (readonly [Question, unknown])[]): string =>
+    subset.map(([question]) => QUESTIONS[question]).join('; ')
   const passed = questions.filter(([, all]) => examinedIfPassed(all) !== undefined)
   // A result for the whole ensemble names no server, so the note lists what was examined.
   const checked = passed.map(([question, all]) =>
@@ -177,13 +177,13 @@ export function preflightFindings(answers: readonly Answer[], view: RollView): r
   const warnings = warningsOf(answers).map(({ server, message }) =>
     rollFinding('roll.preflight', 'warning', message, server === null ? {} : { member: String(server) }),
   )
-  const unseen = view.members.filter(({ id }) =>
+  const unchecked = view.members.filter(({ id }) =>
     answers.some(
       ({ question, answer, server }) => question === 'data-directory' && answer === 'unknown' && server === id,
     ),
   )
-  if (unseen.length === 0) return warnings
-  const message = `not checked whether the data directory is empty: ${unseen.map(({ name }) => name).join(', ')}`
-  const severity = unseen.every(({ ready }) => ready) ? 'info' : 'warning'
+  if (unchecked.length === 0) return warnings
+  const message = `not checked whether the data directory is empty: ${unchecked.map(({ name }) => name).join(', ')}`
+  const severity = unchecked.every(({ ready }) => ready) ? 'info' : 'warning'
   return [...warnings, rollFinding('roll.data-not-checked', severity, message)]
 }

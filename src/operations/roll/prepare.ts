@@ -3,7 +3,7 @@
  * commands, reports refusals and plans the order. The order is recomputed at every step.
  */
 
-import { journalName, unfinishedOf } from '../../change/ensemble/find.ts'
+import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, type Journal } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
@@ -29,7 +29,7 @@ import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
 import { checkRoll, refusedRoll, rootCause } from './check.ts'
 import { rollFinding } from './findings.ts'
-import { inOrder, refusalOf } from './gates.ts'
+import { inRestartOrder, refusalOf } from './gates.ts'
 import { pendingSettings } from './pending-settings.ts'
 import { pendingRollout, type Surveys, surveyMembers } from './preflight.ts'
 import { isLeaving, rolloutObserver } from './rollout.ts'
@@ -72,20 +72,20 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
   if (pending.rollout === undefined || kind.kind !== 'roll restart') return changeOf(roll, executors, surveys, pending)
   const widened = withRollout(roll, pending.rollout, options.servers)
   const all = widened.members.map(({ id }) => id)
-  const [checked, more] = await Promise.all([
+  const [checked, allSurveys] = await Promise.all([
     checkExecutors(widened.members, widened),
     surveyMembers(view, all, widened),
   ])
-  return changeOf(widened, checked, more, pending)
+  return changeOf(widened, checked, allSurveys, pending)
 }
 
 /** A departing member is restarted only to transfer leadership, and only if its own file still lists it. */
 export function withRollout(roll: Unplanned, rollout: Rollout, ids: readonly number[] | undefined): Unplanned {
   const observer = rolloutObserver(roll.observer, rollout)
-  const starts = (id: number): boolean =>
+  const canRestart = (id: number): boolean =>
     !isLeaving(observer.first, id) || rollout.files.get(id)?.servers.has(BigInt(id)) === true
   const members = observer.first.members.filter(
-    ({ id }) => rollout.order.includes(id) && starts(id) && (ids?.includes(id) ?? true),
+    ({ id }) => rollout.order.includes(id) && canRestart(id) && (ids?.includes(id) ?? true),
   )
   return { ...roll, observer, members }
 }
@@ -120,7 +120,7 @@ async function changeOf(
   const view = observer.first
   const name = targetName(found.target)
   const steps = kind.phases.flatMap(({ isDone }, phase) =>
-    inOrder(
+    inRestartOrder(
       members.filter((member) => isDone?.(member) !== true),
       view.rollout,
     ).map(({ id }): RollStep => ({ phase, id })),
@@ -152,11 +152,11 @@ async function changeOf(
         ? 'deploy the previous zoo.cfg files, and roll again'
         : 'nothing to undo: a restart changes no settings'),
   })
-  const unfinished = await unfinishedOf(journalName(found.target))
+  const unfinished = await unfinishedJournals(journalName(found.target))
   const findings = [
     ...found.findings,
     ...(kind.findings ?? []),
-    ...unfinished.flatMap((one) => supersedes(one, found.target)),
+    ...unfinished.flatMap((one) => supersededFindings(one, found.target)),
   ]
   // A member that another change is restarting must not be reported as down, so that change is named first.
   const blocking = blockingChange(unfinished, found.target)
@@ -187,9 +187,9 @@ export function planStep(
   { phase, id }: RollStep,
   { kind, actions, members, observer }: Unplanned,
 ): Omit<PlanStep, 'n'> {
-  const { verb, detail, actions: own } = kind.phases[phase]!
+  const { verb, detail, actions: phaseActions } = kind.phases[phase]!
   const member = members.find((one) => one.id === id)!
-  const commands = (own?.(member) ?? actions.restart(actionMember(member))).map(({ text }) => text)
+  const commands = (phaseActions?.(member) ?? actions.restart(actionMember(member))).map(({ text }) => text)
   // The leader in a later phase is not known yet.
   const roleNotes = phase > 0 ? [] : [member.ready ? roleText(member, observer.first) : `${member.state}, so first`]
   const what = [...roleNotes, ...(detail === undefined ? [] : [detail(member)]), `runs: ${commands.join(' ; ')}`].join(
@@ -225,7 +225,7 @@ function blockingChange(unfinished: readonly Journal[], { flags }: Target): Refu
   return other === undefined ? null : { ...unfinishedRefusal(other, flags), counterexample: { journal: other.file } }
 }
 
-function supersedes(journal: Journal, { flags }: Target): readonly Finding[] {
+function supersededFindings(journal: Journal, { flags }: Target): readonly Finding[] {
   const { id, kind, startedAt, file } = journal
   if (kind !== 'roll' || isInProgress(journal) === true) return []
   const message = `this roll replaces an unfinished one that began ${startedAt} (${id})`

@@ -40,8 +40,8 @@ function checkJava(runtimes: Runtimes, to: Release, { accept }: RequirementsEnv)
   const needs = `ZooKeeper ${to.name} requires Java ${required} or later`
   const evidence = { required, members: runtimes.map(({ member, java }) => ({ id: member.id, java })) }
   const unconfirmed = runtimes.filter(({ java }) => java === null || java < required)
-  const versions = (some: Runtimes): string =>
-    some
+  const versions = (subset: Runtimes): string =>
+    subset
       .map(({ member, java }) => `${member.name} runs ${java === null ? 'an unknown Java version' : `Java ${java}`}`)
       .join(', ')
   if (unconfirmed.length === 0) {
@@ -75,8 +75,8 @@ function adminServer(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv
 function digestLogins(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv): readonly Finding[] {
   const inFipsMode = runtimes.filter(({ properties }) => isTrue(properties.get('zookeeper.fips-mode') ?? 'true'))
   const withJaas = inFipsMode.filter(({ properties }) => properties.has('java.security.auth.login.config'))
-  const unseen = inFipsMode.filter(({ propertiesSeen }) => !propertiesSeen)
-  const affected = withJaas.length > 0 ? withJaas : unseen
+  const uninspected = inFipsMode.filter(({ propertiesSeen }) => !propertiesSeen)
+  const affected = withJaas.length > 0 ? withJaas : uninspected
   if (affected.length === 0) return []
   const state = withJaas.length > 0 ? 'a JAAS file is in use' : 'the use of SASL was not checked'
   const name = isSince(releasesIn(to)[0]!, REFUSES_DIGEST) ? to.name : `${REFUSES_DIGEST} or later`

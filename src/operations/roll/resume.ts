@@ -18,9 +18,9 @@ import { clock } from '../../support/clock.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
 import { checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
-import { inOrder, noLeaderHint, noLeaderText, refusalOf } from './gates.ts'
+import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from './gates.ts'
 import { kindOf, type OtherKinds } from './kinds.ts'
-import { type LoginBaseline, lostLogin } from './login.ts'
+import { type LoginBaseline, loginRegression } from './login.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
 import { checkExecutors, envOf, planStep, withRollout } from './prepare.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
@@ -39,9 +39,9 @@ export interface ResumeRollOptions extends JournalOptions {
 /** Throws the errors of `prepareRoll`, and `usage` for a journal that is not from a roll. */
 export async function prepareResume(options: ResumeRollOptions, context: RollContext): Promise<Change> {
   const found = await findTargetToChange(options.live)
-  const own = journalName(found.target)
-  const { ensemble } = own
-  const journal = await unfinishedChange<RollJournal>('roll', own, options.journal)
+  const name = journalName(found.target)
+  const { ensemble } = name
+  const journal = await unfinishedChange<RollJournal>('roll', name, options.journal)
   if (journal === undefined)
     return idleChange(emptyPlan('roll resume', { ensemble }, 'nothing to undo'), found.findings)
   const { steps, settleMs, waitMs, to, kind: kindData, exec: originalExec, ...chosen } = journal.data
@@ -49,7 +49,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const accept = [...new Set([...(chosen.accept ?? []), ...(options.accept ?? [])])]
   const rollback = options.rollback ?? chosen.rollback ?? true
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const observer = await afterElection(found, Math.min(waitMs, ELECTION_MS), context.signal, accept)
+  const observer = await waitForElection(found, Math.min(waitMs, ELECTION_MS), context.signal, accept)
   const listed = observer.first.members.filter(({ id }) => ids.includes(id))
   const env = await envOf({
     found,
@@ -71,7 +71,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const { members } = roll
   const view = roll.observer.first
   const done = await doneSteps(journal, steps, members, roll)
-  const left = remainingSteps(steps, done, inOrder(members, view.rollout))
+  const left = remainingSteps(steps, done, inRestartOrder(members, view.rollout))
   const reached = deployed !== undefined && sameConfig(configText(view.membership), deployed)
   const configuration = reached ? configText(view.membership) : journal.plan.base.configuration
   const base = {
@@ -88,7 +88,7 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
   const plan = resumePlan('roll resume', base, remaining, undo)
   // A rollout may have restarted a member that has left since.
   const missing = deployed === undefined ? ids.filter((id) => !members.some((member) => member.id === id)) : []
-  const blocked = runningRefusal(journal) ?? movedRefusal(view, configuration, missing)
+  const blocked = runningRefusal(journal) ?? membershipChangedRefusal(view, configuration, missing)
   const checked = blocked === null ? await checkRemaining(left, { surveys, pending }, roll) : refusedRoll(blocked)
   if (checked.refused !== null) return refusedChange(plan, checked.refused, found.findings)
   const work: RollWork = {
@@ -108,7 +108,7 @@ const ELECTION_MS = 15_000
 const POLL_MS = 250
 
 /** A roll killed during the leader's restart leaves an election, in which members do not even report their ids. */
-async function afterElection(
+async function waitForElection(
   found: FoundTarget,
   timeoutMs: number,
   signal: AbortSignal,
@@ -120,8 +120,10 @@ async function afterElection(
     const { leaders, members, overview } = observer.first
     const notReady = members.filter(({ ready, role }) => !ready && role === 'participant')
     // One voter may have been left stopped. A voter that responds is still rejoining.
-    const isOver = leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
-    if (isOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until) return observer
+    const isElectionOver =
+      leaders.length === 1 && notReady.length <= 1 && notReady.every(({ answer }) => answer === null)
+    if (isElectionOver || overview.members.every(({ answer }) => answer === null) || clock.now() > until)
+      return observer
     await clock.sleep(POLL_MS, signal)
   }
 }
@@ -150,7 +152,8 @@ async function doneSteps(
     )
     if (isRestarted !== true || (await roll.kind.phases[steps[entry.step - 1]!.phase]!.after?.(member)) !== undefined)
       continue
-    if ((await lostLogin(member, loginsOf(journal).get(entry.step) ?? null, roll)) === undefined) done.add(entry.step)
+    if ((await loginRegression(member, loginsOf(journal).get(entry.step) ?? null, roll)) === undefined)
+      done.add(entry.step)
   }
   return done
 }
@@ -175,11 +178,11 @@ function remainingSteps(
   return open.sort((a, b) => a.phase - b.phase || positions.get(a.id)! - positions.get(b.id)!)
 }
 
-function movedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
+function membershipChangedRefusal(view: RollView, planned: string | null, missing: readonly number[]): Refusal | null {
   const now = configText(view.membership)
-  const moved = !sameConfig(now, planned) && !(view.allowDifferentLists && !view.membership?.version)
-  if (!moved && missing.length === 0 && !isCutOff(view.overview)) return null
-  if (!moved && view.leaders.length === 0) {
+  const hasChanged = !sameConfig(now, planned) && !(view.allowDifferentLists && !view.membership?.version)
+  if (!hasChanged && missing.length === 0 && !isCutOff(view.overview)) return null
+  if (!hasChanged && view.leaders.length === 0) {
     const why = `${noLeaderText(view)}. ${noLeaderHint(view)} Then resume`
     return { code: 'refused.no-leader', why, counterexample: null }
   }

@@ -1,7 +1,7 @@
 /* A rolling restart that activates a deployed static server list. Members use different lists until it completes. */
 import { isQuorum } from '../../config/ensemble.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
-import { completed, listChange, quorumList } from '../../ensemble/preflight/server-lists.ts'
+import { completeVotingView, listChange, quorumList } from '../../ensemble/preflight/server-lists.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { listText } from '../../quorum/rolling-change.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
@@ -41,7 +41,7 @@ export const nextList = ({ from, to }: Rollout, id: number): Membership => (to.s
 
 /** The list that a member currently uses to count votes. If it reports none, the old list is assumed. */
 export const runningList = ({ answer }: RollMember, { from, to }: Rollout): Membership =>
-  answer?.membership == null ? from : completed(answer.membership, to)
+  answer?.membership == null ? from : completeVotingView(answer.membership, to)
 
 interface Voter {
   readonly id: number
@@ -69,12 +69,14 @@ function problemOf(voters: readonly Voter[], leader: number | undefined, rollout
   const lists = [rollout.from, rollout.to].filter(
     (list) => list === next || others.some((voter) => textOf(voter.list) === textOf(list)),
   )
-  const short = lists.find((list) => !isQuorum(list, ids))
-  if (short === undefined) return undefined
-  const absent = [...short.servers.keys()].map(Number).filter((one) => votesIn(short, one) && one !== id)
+  const withoutQuorum = lists.find((list) => !isQuorum(list, ids))
+  if (withoutQuorum === undefined) return undefined
+  const absent = [...withoutQuorum.servers.keys()]
+    .map(Number)
+    .filter((one) => votesIn(withoutQuorum, one) && one !== id)
   const down = absent.filter((one) => !ids.has(BigInt(one)))
   const advice = down.length === 0 ? '' : `. Start server ${down.join(' and ')}, and keep it running during the roll`
-  return `without server ${id}, the serving voters are not a quorum of the list ${textOf(short)}${advice}`
+  return `without server ${id}, the serving voters are not a quorum of the list ${textOf(withoutQuorum)}${advice}`
 }
 
 /** Simulates the restarts of `ids`, in this order. */
@@ -100,7 +102,7 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
 }
 
 /** Describes the mismatch if a restarted member reports a server list other than the expected one. */
-export function wrongList({ id, name, answer }: RollMember, rollout: Rollout): string | undefined {
+export function listMismatch({ id, name, answer }: RollMember, rollout: Rollout): string | undefined {
   const change = answer?.membership == null ? undefined : listChange(nextList(rollout, id), answer.membership)
   return change === undefined ? undefined : `${name} does not use its deployed list, which has ${change}`
 }
@@ -118,7 +120,7 @@ export function rolloutNotes(view: RollView, { from, to }: Rollout): readonly st
 export function rolloutCheck(view: RollView, rollout: Rollout, ids: readonly number[]): Check {
   const check = 'the deployed server list is in use'
   const restarted = view.members.filter(({ id }) => ids.includes(id))
-  const [wrong] = restarted.flatMap((member) => wrongList(member, rollout) ?? [])
+  const [wrong] = restarted.flatMap((member) => listMismatch(member, rollout) ?? [])
   if (wrong !== undefined) return { check, ok: false, detail: wrong }
   if (restarted.every(({ answer }) => answer?.membership != null))
     return { check, ok: true, detail: textOf(rollout.to) }

@@ -63,11 +63,11 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
   const runtimeOf = async (member: RollMember): Promise<MemberRuntime> => {
     const { address, answer } = member
     const [host, reported, environment] = await Promise.all([
-      surveyOf(member, env).catch(unavailable),
+      surveyOf(member, env).catch(nullIfUnavailable),
       // An AdminServer is queried only if it has already answered as this member.
       address.admin === null || answer?.via !== 'admin'
         ? null
-        : queryAdmin(address.admin, 'system_properties', access).catch(unavailable),
+        : queryAdmin(address.admin, 'system_properties', access).catch(nullIfUnavailable),
       queryMember({ command: 'environment', fourLetterWord: 'envi' }, { address, answer, failures: [] }, access),
     ])
     const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
@@ -89,7 +89,7 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
   return Promise.all(members.map(runtimeOf))
 }
 
-export function unavailable(error: unknown): null {
+export function nullIfUnavailable(error: unknown): null {
   if (!(error instanceof ZkopsError) || isCode(error, 'interrupted')) throw error
   return null
 }

@@ -15,7 +15,7 @@ import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { isRunning } from '../../support/process-identity.ts'
 import { causeText, type StartWatch, watchStart } from './failed-start.ts'
-import { lostSince, notRejoined, UNREACHED } from './gates.ts'
+import { lostSince, rejoinBlocker, UNREACHED } from './gates.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
 import type { RolledMember, RollWork } from './work.ts'
@@ -23,7 +23,7 @@ import type { RolledMember, RollWork } from './work.ts'
 const POLL_MS = 200
 const PORT_MS = 100
 /** A newly started process is visible within this time. */
-const APPEAR_MS = 3000
+const PROCESS_VISIBLE_MS = 3000
 
 /** In an accepted outage, a running member gets this long to rejoin before the next one is restarted. */
 const REJOIN_MS = 10_000
@@ -94,12 +94,12 @@ async function runAction(action: MemberAction, down: boolean, signal: AbortSigna
 /** Restarts a member whose start failed, and waits until it serves. Throws the same errors as `restartMember`. */
 export async function restartAgain(member: RollMember, before: RollView, work: RollWork): Promise<void> {
   const { actions, signal } = work
-  const own = actionMember(member)
+  const target = actionMember(member)
   const trace = await traceOf(member)
   const watch = watchStart(member, undefined, work)
-  for (const action of actions.restart(own)) {
+  for (const action of actions.restart(target)) {
     await runAction(action, true, signal).catch((error) => {
-      const start = action.verb === 'restart' && isCode(error, 'stopped.command') ? actions.start(own) : null
+      const start = action.verb === 'restart' && isCode(error, 'stopped.command') ? actions.start(target) : null
       if (start === null) throw error
       return start.run(signal)
     })
@@ -155,20 +155,20 @@ async function waitForRejoin(
     const now = view.members.find((member) => member.id === id)
     const waited = clock.now() - started
     if (now?.state === 'standalone' && !now.ready) throw standaloneError(now, work)
-    const mayStayOut = !last && waited > Math.min(REJOIN_MS, waitMs / 2)
-    const isSufficient = work.outage && now?.answer != null && (now.ready || mayStayOut)
-    const rejoinProblem = isSufficient ? undefined : notRejoined(view, id, before)
+    const isRejoinWaitOver = !last && waited > Math.min(REJOIN_MS, waitMs / 2)
+    const isSufficient = work.outage && now?.answer != null && (now.ready || isRejoinWaitOver)
+    const rejoinProblem = isSufficient ? undefined : rejoinBlocker(view, id, before)
     const why = rejoinProblem ?? (await unverified(now!))
     if (why === undefined) {
       progress.finish()
       return view
     }
-    const isSilent = waited > APPEAR_MS && now?.answer === null && !now.unreached
+    const isSilent = waited > PROCESS_VISIBLE_MS && now?.answer === null && !now.unreached
     const ended = isSilent && (await (actions.sandbox ? actions.hasEnded(actionMember(now)) : start.hasExited()))
-    if (rejoinProblem === undefined && waited > waitMs) throw notRestarted(name, why)
+    if (rejoinProblem === undefined && waited > waitMs) throw notRestartedError(name, why)
     const lost = lostSince(before, view, id)
     if (waited > waitMs && now?.ready === true && lost.length > 0) {
-      throw othersLost(name, lost, (await unverified(now)) === undefined, work)
+      throw otherMembersLostError(name, lost, (await unverified(now)) === undefined, work)
     }
     if (ended || waited > waitMs) {
       const what = ended ? 'exited during startup' : `is not back after ${Math.round(waitMs / 1000)} s: ${why}`
@@ -196,7 +196,12 @@ const isDown = ({ answer, unreached }: RollMember): boolean => answer === null &
 const networkCheck = ({ found }: RollWork): string => `the network (zkops health network${found.target.flags})`
 
 /** The hint suggests starting a member only if it is known to be down. */
-function othersLost(name: string, lost: readonly RollMember[], restarted: boolean, work: RollWork): ZkopsError {
+function otherMembersLostError(
+  name: string,
+  lost: readonly RollMember[],
+  restarted: boolean,
+  work: RollWork,
+): ZkopsError {
   const [down, others] = [lost.filter(isDown), lost.filter((member) => !isDown(member))]
   const what = lost.every(({ unreached }) => unreached)
     ? `${lost.length === 1 ? 'is' : 'are'} ${UNREACHED}`
@@ -219,7 +224,7 @@ function standaloneError(member: RollMember, { actions }: RollWork): ZkopsError 
   })
 }
 
-function notRestarted(name: string, why: string): ZkopsError {
+function notRestartedError(name: string, why: string): ZkopsError {
   return new ZkopsError('stopped.not-restarted', `${name} was not restarted: ${why}`, {
     hint: CHECK_COMMAND,
   })

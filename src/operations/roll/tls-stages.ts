@@ -30,7 +30,7 @@ export const STAGE_NAMES: Readonly<Record<Stage, string>> = {
   3: 'TLS only',
 }
 
-export const goal = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
+export const targetStage = ({ off }: { readonly off: boolean }): Stage => (off ? 0 : 3)
 
 export function acceptsTls(file: Uint8Array): boolean {
   const keys = keysOf(file)
@@ -50,7 +50,7 @@ export function currentStage({ protocol }: MemberPort, file: Uint8Array, off: bo
   if (protocol === 'tls') return 3
   if (protocol === 'both') return off ? 2 : 1
   const stage = fileStage(file)
-  return stage === goal({ off }) ? stage : off ? 3 : 0
+  return stage === targetStage({ off }) ? stage : off ? 3 : 0
 }
 
 export function stagesFrom(present: readonly Stage[], off: boolean): readonly Stage[] {

@@ -32,12 +32,12 @@ import { type MemberPort, memberPorts } from './tls-ports.ts'
 import {
   acceptsTls,
   currentStage,
-  goal,
   isBefore,
   SETTINGS,
   STAGE_NAMES,
   type Stage,
   stagesFrom,
+  targetStage,
 } from './tls-stages.ts'
 import { judgeStores } from './tls-stores.ts'
 import type { RollMember, RollView } from './view.ts'
@@ -66,8 +66,8 @@ interface Phase {
   readonly drafts: readonly MemberDraft[]
 }
 
-/** `shown` receives the diffs for display. */
-export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]) => void): RollKindOf {
+/** `onDiffs` receives the diffs for display. */
+export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff[]) => void): RollKindOf {
   return async (env) => {
     const { members, observer } = env
     const files = new Map(
@@ -80,7 +80,7 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
     const stages = stagesFrom([...from.values()], options.off)
     const phases = phasesOf(stages, from, files, options, env)
     const diff = (draft: MemberDraft): ConfigDiff => diffOf(draft, releaseFor(memberOf(draft, env), env))
-    shown(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
+    onDiffs(phases.flatMap(({ drafts }, i) => drafts.map((draft) => ({ phase: i + 1, ...diff(draft) }))))
     const replaceable = await checkReplaceable(lastDrafts(phases), env)
     const stores = options.off || phases.length === 0 ? null : await judgeStores(lastDrafts(phases), env)
     const linted: Judgement[] = []
@@ -93,10 +93,15 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
       ...kindOf(phases, options.off, env),
       base: {
         from: Object.fromEntries([...from].map(([id, stage]) => [id, STAGE_NAMES[stage]])),
-        to: STAGE_NAMES[goal(options)],
+        to: STAGE_NAMES[targetStage(options)],
       },
       refused:
-        notReady(members, env) ?? tooOld(members) ?? replaceable.refused ?? stores?.refused ?? failed?.refused ?? null,
+        notReadyRefusal(members, env) ??
+        releaseTooOldRefusal(members) ??
+        replaceable.refused ??
+        stores?.refused ??
+        failed?.refused ??
+        null,
       findings: [...replaceable.findings, ...(stores?.findings ?? []), ...shownFindings],
       begin: async () => {
         for (const { directory, drafts } of phases) await saveFiles(directory, drafts)
@@ -108,12 +113,12 @@ export function tlsKind(options: TlsOptions, shown: (diffs: readonly PhaseDiff[]
 /** Rebuilds the roll from its journal and the saved files. */
 export function resumedTls({ off, phases }: KindData['roll tls']): RollKindOf {
   return async (env) => {
-    const kept = phases.map(async ({ to, folder: directory }) => ({
+    const savedPhases = phases.map(async ({ to, folder: directory }) => ({
       to,
       directory,
       drafts: await readSavedDrafts(directory, env),
     }))
-    return kindOf(await Promise.all(kept), off, env)
+    return kindOf(await Promise.all(savedPhases), off, env)
   }
 }
 
@@ -180,10 +185,10 @@ function phasesOf(
 
 function storeKeys({ id, address }: RollMember, { keyStore, trustStore, storePasswordFile }: TlsOptions) {
   const password = storePasswordFile === undefined ? undefined : passwordIn(storePasswordFile)
-  const own = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
+  const expandPath = (file: string) => file.replaceAll('{id}', String(id)).replaceAll('{host}', address.host)
   const given = { keyStore, trustStore }
   return Object.entries(given).flatMap(([store, file]): [string, string][] => [
-    ...(file === undefined ? [] : [[`ssl.quorum.${store}.location`, own(file)] as [string, string]]),
+    ...(file === undefined ? [] : [[`ssl.quorum.${store}.location`, expandPath(file)] as [string, string]]),
     ...(password === undefined ? [] : [[`ssl.quorum.${store}.password`, password] as [string, string]]),
   ])
 }
@@ -205,26 +210,26 @@ async function stageBlocker(view: RollView, to: Stage, off: boolean, env: RollEn
 function checksOf(ports: readonly MemberPort[], off: boolean): readonly Check[] {
   const wanted = off ? 'plain' : 'tls'
   const others = ports.filter(({ protocol }) => protocol !== wanted && protocol !== 'unseen')
-  const unseen = ports.filter(({ protocol }) => protocol === 'unseen')
+  const unreachablePorts = ports.filter(({ protocol }) => protocol === 'unseen')
   const names = (all: readonly MemberPort[]) => all.map(({ member }) => member.name).join(', ')
   const detail =
     others.length > 0
       ? `failed on ${names(others)}`
-      : unseen.length > 0
-        ? `the election port is unreachable from this host: ${names(unseen)}`
+      : unreachablePorts.length > 0
+        ? `the election port is unreachable from this host: ${names(unreachablePorts)}`
         : `checked on the election ports of ${names(ports)}`
   const check = off ? 'members speak plain with each other' : 'members speak TLS with each other, and refuse plain'
-  return [{ check, ok: others.length > 0 ? false : unseen.length > 0 ? null : true, detail }]
+  return [{ check, ok: others.length > 0 ? false : unreachablePorts.length > 0 ? null : true, detail }]
 }
 
-function notReady(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {
+function notReadyRefusal(members: readonly RollMember[], { flags }: RollEnv): Refusal | null {
   const notReadyMember = members.find(({ ready }) => !ready)
   if (notReadyMember === undefined) return null
   const why = `${notReadyMember.name} is ${notReadyMember.state}, and could not rejoin the others after the change. Start it first: zkops roll restart --servers ${notReadyMember.id}${flags}`
   return { code: 'refused.degraded', why, counterexample: { server: notReadyMember.id, state: notReadyMember.state } }
 }
 
-function tooOld(members: readonly RollMember[]): Refusal | null {
+function releaseTooOldRefusal(members: readonly RollMember[]): Refusal | null {
   const old = members.find(({ version }) => {
     const release = releaseOf(version ?? '')
     return release !== undefined && !isSince(release, '3.5.5')

@@ -46,9 +46,9 @@ export function hasRestarted(before: Trace, now: Trace, member: RollMember, wasD
   if (COUNTERS.some((name) => (now.counters[name] ?? Number.POSITIVE_INFINITY) < (before.counters[name] ?? 0)))
     return true
   const inRoleMs = member.answer?.metrics.get('uptime')
-  const between = Date.parse(now.at) - Date.parse(before.at)
-  return inRoleMs !== undefined && inRoleMs > between + CLOCKS_MS ? false : undefined
+  const elapsedMs = Date.parse(now.at) - Date.parse(before.at)
+  return inRoleMs !== undefined && inRoleMs > elapsedMs + CLOCK_DRIFT_MS ? false : undefined
 }
 
 /** The allowed drift between the member's clock and the local one. */
-const CLOCKS_MS = 1000
+const CLOCK_DRIFT_MS = 1000

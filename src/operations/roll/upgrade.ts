@@ -47,7 +47,7 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
     const { sandbox } = actions
     let found: Promise<Installation> | undefined
     const install = async () => {
-      found ??= installed(release, progress, env.signal)
+      found ??= installRelease(release, progress, env.signal)
       await found
     }
     return {
@@ -56,7 +56,7 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
       data: { to },
       release,
       refused:
-        downgradeRefusal(members, version) ?? stopping(traps) ?? unknown.refused ?? required.refused ?? data.refused,
+        downgradeRefusal(members, version) ?? trapRefusal(traps) ?? unknown.refused ?? required.refused ?? data.refused,
       findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings],
       undo: 'a downgrade is not supported: the older release may be unable to read the new files. If a member fails, stop the upgrade and restore that member',
       ...(sandbox === null ? {} : { begin: install }),
@@ -133,7 +133,7 @@ function trapsOf(members: readonly RollMember[], to: Release): readonly Finding[
   return [...unique.values()].map(({ code, severity, message }) => rollFinding(code, severity, message))
 }
 
-function stopping(traps: readonly Finding[]): Refusal | null {
+function trapRefusal(traps: readonly Finding[]): Refusal | null {
   const trap = traps.find(({ severity }) => severity === 'error')
   if (trap === undefined) return null
   return { code: trap.code.replace('roll.', 'refused.'), why: trap.message, counterexample: null }
@@ -152,7 +152,7 @@ async function checkDirectories(
   progress: Progress,
 ): Promise<DataChecks> {
   const remote = members.filter((member) => localDataPaths(member, env) === undefined)
-  const findings = remote.length === 0 ? [] : [remoteData(remote, to, env)]
+  const findings = remote.length === 0 ? [] : [remoteDataFinding(remote, to, env)]
   for (const member of members) {
     const dataPaths = localDataPaths(member, env)
     if (dataPaths === undefined) continue
@@ -179,8 +179,8 @@ async function checkDirectories(
 }
 
 /** For remote members, the preflight checks only the directory listings, not the file contents. */
-function remoteData(members: readonly RollMember[], to: Release, { actions }: RollEnv): Finding {
-  const namesOf = (some: readonly RollMember[]): string => nameList(some.map(({ id }) => String(id)))
+function remoteDataFinding(members: readonly RollMember[], to: Release, { actions }: RollEnv): Finding {
+  const namesOf = (subset: readonly RollMember[]): string => nameList(subset.map(({ id }) => String(id)))
   const commands = groupBy(members, (member) => {
     const { dataDir, dataLogDir, config } = actions.executor(actionMember(member), 'restart').values
     return doctorCommand({ dir: dataDir, logDir: dataLogDir, config }, to)
@@ -221,7 +221,7 @@ function localDataPaths(member: RollMember, { found, actions }: RollEnv) {
   return dir === null ? undefined : { dir, logDir, config: server?.config ?? undefined }
 }
 
-async function installed(to: Release, progress: Progress, signal: AbortSignal): Promise<Installation> {
+async function installRelease(to: Release, progress: Progress, signal: AbortSignal): Promise<Installation> {
   const { locate } = await import('../../sandbox/locate.ts')
   return locate({ version: to.name, progress, signal })
 }

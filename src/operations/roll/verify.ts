@@ -2,7 +2,7 @@
 import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import type { Check } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
-import { UNREACHED, uncounted } from './gates.ts'
+import { syncCountProblem, UNREACHED } from './gates.ts'
 import { isLeaving, rolloutCheck } from './rollout.ts'
 import { listsDiffer, sameConfig } from './view.ts'
 import type { RolledMember, RollWork } from './work.ts'
@@ -12,9 +12,9 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
   const view = await observer.poll(true)
   const ids = [...new Set(steps.map(({ id }) => id))].filter((id) => !isLeaving(view, id))
   if (isCutOff(view.overview)) return [{ check: 'every member serves', ok: null, detail: CUT_OFF }]
-  const own = view.members.filter(({ id }) => ids.includes(id))
+  const restarted = view.members.filter(({ id }) => ids.includes(id))
   const notReady = view.members.filter(({ ready }) => !ready)
-  const counted = uncounted(view)
+  const syncProblem = syncCountProblem(view)
   const configs = [...new Set(view.members.flatMap(({ config }) => config ?? []))]
   const versions = [...new Set(view.members.flatMap(({ configVersion }) => configVersion ?? []))]
   const differing = listsDiffer(view)
@@ -30,8 +30,8 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
     ),
     check(
       'one leader, and it counts all voters in sync',
-      view.leaders.length === 1 && counted === undefined,
-      counted ?? `server ${view.leaders.join(' and ') || '?'} is the leader`,
+      view.leaders.length === 1 && syncProblem === undefined,
+      syncProblem ?? `server ${view.leaders.join(' and ') || '?'} is the leader`,
     ),
     view.rollout
       ? rolloutCheck(view, view.rollout, ids)
@@ -45,11 +45,11 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
         ),
     check(
       'each has a new process',
-      own.length === ids.length,
+      restarted.length === ids.length,
       rolled.length === steps.length
         ? `servers ${rolled.map(({ id }) => id).join(', ')}, in this order`
         : `servers ${rolled.map(({ id }) => id).join(', ') || 'none'} in this run, the others in an earlier run`,
     ),
-    ...((await kind.checks?.(own)) ?? []),
+    ...((await kind.checks?.(restarted)) ?? []),
   ]
 }

@@ -201,7 +201,7 @@ export function hasQuorumWithout(view: RollView, id: number): boolean {
 }
 
 /** Compares the leader's count of synced followers with the observed one. Undefined if it agrees or is unknown. */
-export function notCounted(view: RollView): string | undefined {
+export function syncCountMismatch(view: RollView): string | undefined {
   const leader = view.members.find(({ state }) => state === 'leading')
   const metric = (name: string) => leader?.answer?.metrics.get(name)
   const following = votersIn(view).filter(({ state, ready }) => ready && state === 'following').length

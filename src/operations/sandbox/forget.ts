@@ -17,9 +17,9 @@ export async function forgetEnsemble(name: EnsembleName): Promise<void> {
 /** Lists the files with the health check state of the ensemble and its servers, including any alert silence. */
 async function stateFilesOf(ensemble: string): Promise<readonly string[]> {
   const file = stateFileOf(ensemble)
-  const own = basename(file, '.json')
+  const prefix = basename(file, '.json')
   const names = await readdir(dirname(file)).catch(() => [])
   return names
-    .filter((name) => name.startsWith(own) && /^(\.server-\d+)?\.json(\.|$)/.test(name.slice(own.length)))
+    .filter((name) => name.startsWith(prefix) && /^(\.server-\d+)?\.json(\.|$)/.test(name.slice(prefix.length)))
     .map((name) => join(dirname(file), name))
 }

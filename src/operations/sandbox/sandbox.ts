@@ -139,7 +139,7 @@ export async function sandboxDown(name: string | undefined, keepData: boolean): 
   return { name: spec.name, dir: spec.dir, kept: keepData }
 }
 
-const PIECE = 1 << 16
+const CHUNK_BYTES = 1 << 16
 const FOLLOW_MS = 200
 
 /** Streams a server's log from the start. With `follow`, also streams appended data until the signal fires. */
@@ -153,8 +153,8 @@ export async function* sandboxLogs(
   const handle = await open(logFile, 'r')
   try {
     for (;;) {
-      const piece = new Uint8Array(PIECE)
-      const { bytesRead } = await handle.read(piece, 0, PIECE, null)
+      const piece = new Uint8Array(CHUNK_BYTES)
+      const { bytesRead } = await handle.read(piece, 0, CHUNK_BYTES, null)
       if (bytesRead > 0) yield piece.subarray(0, bytesRead)
       else if (!follow || signal.aborted) return
       else await sleep(FOLLOW_MS, undefined, { signal }).catch(() => {})

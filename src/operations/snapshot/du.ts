@@ -42,25 +42,25 @@ export async function duSnapshot(options: DuSnapshotOptions): Promise<UsageOfTre
 /** Returns undefined if the full tree is needed, because the order is unusual or the znode was not found. */
 async function streamedUsage(inputPath: string, options: DuSnapshotOptions): Promise<UsageOfTree | undefined> {
   const { path, ncdu } = options
-  if (ncdu === undefined) return streamed(inputPath, options)
+  if (ncdu === undefined) return scanUsage(inputPath, options)
   let found: UsageOfTree | undefined
   await ncduFile(ncdu, async (write) => {
-    found = await streamed(inputPath, options, ncduStream(path, write))
+    found = await scanUsage(inputPath, options, ncduStream(path, write))
     return found !== undefined
   })
   return found
 }
 
-async function streamed(
+async function scanUsage(
   inputPath: string,
   options: DuSnapshotOptions,
   items?: NcduStream,
 ): Promise<UsageOfTree | undefined> {
   const [snapshot] = await findSnapshots(inputPath)
-  const counted = usageStream(options)
+  const counter = usageStream(options)
   for await (const part of readSnapshot(snapshot!, options)) {
     if (part.kind === 'nodes') {
-      if (!counted.add(part)) return undefined
+      if (!counter.add(part)) return undefined
       items?.add(part)
     }
     if (part.kind !== 'end') continue
@@ -68,7 +68,7 @@ async function streamed(
     const context = { file: inputPath, nameZxid: snapshot!.nameZxid, lastPath: undefined, broken }
     const damage = snapshotEndFindings(part.end, context).find(({ severity }) => severity === 'error')
     if (damage !== undefined) throw damagedSnapshot(inputPath, damage.message, damage.offset)
-    const usage = counted.result()
+    const usage = counter.result()
     items?.end()
     const zxid = snapshot!.nameZxid ?? part.end.trailer?.lastZxid ?? null
     return usage === undefined

@@ -14,7 +14,7 @@ import type { NodeBatch, SnapshotPart } from '../../formats/snapshot/scan.ts'
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { openInput, type TreeLocation } from '../../input/open.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
-import { checkReading } from '../../support/id64.ts'
+import { checkAmbiguousId } from '../../support/id64.ts'
 import { pathGlob } from '../../support/path-glob.ts'
 
 /** The selectable kinds other than znode types. */
@@ -91,7 +91,7 @@ async function* checkingOwner(
     }
     yield part
   }
-  checkReading({ value, hexReading }, 'session id', (id) => found.has(id))
+  checkAmbiguousId({ value, hexReading }, 'session id', (id) => found.has(id))
 }
 
 function* endParts(done: SnapshotDone, file: string, wanted: ReadonlySet<DumpKind>): Generator<SnapshotDumpPart> {

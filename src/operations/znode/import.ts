@@ -53,7 +53,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
   const skipped = tally<string>()
   let omitted: string | undefined
 
-  async function* moved(): AsyncGenerator<ZnodeRecord> {
+  async function* rebasedRecords(): AsyncGenerator<ZnodeRecord> {
     for await (const one of file.records) {
       const target = rebase(one.path, header.path, path)
       if (isWithin(connection.real(target), SYSTEM_PATH)) refused ??= systemRefusal(connection, target)
@@ -63,7 +63,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
     }
   }
 
-  for await (const [wanted, live] of lookUp(connection, moved(), ({ data }) => data?.length ?? 0)) {
+  for await (const [wanted, live] of lookUp(connection, rebasedRecords(), ({ data }) => data?.length ?? 0)) {
     planning.tick()
     if (wanted.data === undefined || (omitted !== undefined && isWithin(live.path, omitted))) {
       record(redacted, live.path)
@@ -95,7 +95,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
     refused ??= conflictRefusal(conflictText(observed.conflicts))
   const omission = () =>
     `${tallyText(redacted)} will not be imported: a redacted value is never written, nor are znodes below a missing one`
-  const rechrooted = options.to === undefined && header.chroot !== connection.chroot
+  const chrootDiffers = options.to === undefined && header.chroot !== connection.chroot
   return prepare(planning, {
     refused,
     base: { export: header, onConflict },
@@ -107,7 +107,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
     ],
     notes: [
       `The file holds ${header.path} of ${header.source}, exported at ${header.exportedAt}.`,
-      ...(rechrooted
+      ...(chrootDiffers
         ? [`It was exported with the chroot ${header.chroot ?? '/'}, and is imported to ${connection.real(path)}.`]
         : []),
       ...(header.zxid === null

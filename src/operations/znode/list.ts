@@ -3,7 +3,7 @@ import { limitOldSpaceGrowth } from '../../support/heap-growth.ts'
 import { findInBatches } from '../../znodes/find.ts'
 import { type Listing, packedListing } from '../../znodes/listing.ts'
 import { wideFinding } from '../../znodes/live/znode.ts'
-import { type AclOption, required, type TreeSource, type Znode } from '../../znodes/source.ts'
+import { type AclOption, requireFound, type TreeSource, type Znode } from '../../znodes/source.ts'
 import { findWithAcls } from './find.ts'
 
 export interface ListOptions {
@@ -14,7 +14,7 @@ export interface ListOptions {
 
 async function warnIfWide(source: TreeSource, { path, onFindings }: ListOptions): Promise<void> {
   onFindings(source.findings)
-  const parent = required(source, path, await source.stat(path))
+  const parent = requireFound(source, path, await source.stat(path))
   const wide = wideFinding(path, parent.children)
   if (wide === undefined) return
   onFindings([wide])
@@ -24,7 +24,7 @@ async function warnIfWide(source: TreeSource, { path, onFindings }: ListOptions)
 /** The sorted names of the children of a live znode. Throws the errors of `required`. */
 export async function listNames(source: TreeSource, options: ListOptions): Promise<readonly string[]> {
   await warnIfWide(source, options)
-  return required(source, options.path, await source.children(options.path))
+  return requireFound(source, options.path, await source.children(options.path))
 }
 
 /** The children of a live znode, sorted by name. Each takes one request. Throws the errors of `required`. */
@@ -44,7 +44,7 @@ export async function* descendants(
   below: string,
   { acl }: AclOption,
 ): AsyncGenerator<readonly Znode[]> {
-  required(source, below, await source.stat(below))
+  requireFound(source, below, await source.stat(below))
   if (acl) {
     for await (const znode of findWithAcls(source, { below })) if (znode.path !== below) yield [znode]
   } else {

@@ -3,9 +3,9 @@ import { type FoundZnode, isFound, type LiveZnode, record } from '../../change/z
 import { batchesOf, readStats, withValues } from '../../change/znodes/read.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { refusal } from '../../support/change.ts'
-import { checkReading } from '../../support/id64.ts'
+import { checkAmbiguousId } from '../../support/id64.ts'
 import { plural } from '../../support/plural.ts'
-import { cheapTest, expression, type FindCriteria } from '../../znodes/find.ts'
+import { cheapTest, compileMatcher, type FindCriteria } from '../../znodes/find.ts'
 import { liveAcls, noZnode } from '../../znodes/live/znode.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
 import { ownerFindings } from './change/owners.ts'
@@ -72,12 +72,12 @@ async function select(
     },
     criteria,
   )
-  const matches = criteria.data === undefined ? undefined : expression(criteria.data)
+  const matches = criteria.data === undefined ? undefined : compileMatcher(criteria.data)
   const owners = new Set<bigint>()
   const stream = matches === undefined ? znodes : withValues(connection, znodes)
   for await (const batch of batchesOf(stream, ({ data }) => data?.length ?? 0)) {
-    const texts = matches && batch.map(({ data }) => (data == null ? '' : textOf(data)))
-    const matched = matches?.(texts!, (index) => batch[index]!.path)
+    const values = matches && batch.map(({ data }) => (data == null ? '' : textOf(data)))
+    const matched = matches?.(values!, (index) => batch[index]!.path)
     for (const [index, live] of batch.entries()) {
       planning.tick()
       if (live.unreadable) record(planner.observed.unreadable, live.path)
@@ -91,5 +91,5 @@ async function select(
   }
   if (criteria.owner === undefined) return
   const reading = { value: criteria.owner, hexReading: criteria.ownerHexReading }
-  checkReading(reading, 'session id', (id) => owners.has(BigInt.asIntN(64, id)))
+  checkAmbiguousId(reading, 'session id', (id) => owners.has(BigInt.asIntN(64, id)))
 }

@@ -17,7 +17,7 @@ import { hex64 } from '../../support/hex.ts'
 import { isoTime } from '../../support/time.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import type { OfflineTree } from '../../znodes/offline.ts'
-import { required } from '../../znodes/source.ts'
+import { requireFound } from '../../znodes/source.ts'
 import { pathProblem } from '../../znodes/stream/export-format.ts'
 import { looksLikeExport } from '../../znodes/stream/export-read.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
@@ -43,7 +43,7 @@ export async function rethrowSourceError(error: unknown, from: string | undefine
 export async function planRestore(connection: Connection, options: RestoreOptions): Promise<PreparedZnodes> {
   const { path, tree, prune } = options
   const real = connection.real(path)
-  required(tree, real, await tree.stat(real))
+  requireFound(tree, real, await tree.stat(real))
   const zxid = tree.zxid === null ? null : hex64(tree.zxid)
   const parents = (parent: string) => storedParent(tree, connection.real(parent))
   const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
@@ -55,7 +55,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const sessions = tally<string>()
   let restrictedPath: string | undefined
 
-  async function createdSince(live: LiveZnode): Promise<void> {
+  async function handleExtraZnode(live: LiveZnode): Promise<void> {
     if (live.state === 'missing') return planner.keep(live)
     const ephemeral = isFound(live) && isEphemeral(live)
     if (!prune) record(newer, live.path)
@@ -92,10 +92,10 @@ export async function planRestore(connection: Connection, options: RestoreOption
     planning.tick()
     // A restrictive ACL is set last, so if an earlier run has set it, the znodes below it are already restored.
     if (restrictedPath !== undefined && isWithin((wanted ?? live).path, restrictedPath)) continue
-    if (wanted === undefined) await createdSince(live)
+    if (wanted === undefined) await handleExtraZnode(live)
     else if (wanted.type !== 'ephemeral') await restoreZnode(wanted, live)
     else if (live === undefined || live.state === 'missing') record(observed.skippedEphemerals, wanted.path)
-    else await (isFound(live) && isEphemeral(live) ? planner.keep(live) : createdSince(live))
+    else await (isFound(live) && isEphemeral(live) ? planner.keep(live) : handleExtraZnode(live))
   }
   await planner.finish()
   const kept = () => `--prune keeps ${tallyText(sessions, 'ephemeral znode')} of running sessions`
@@ -133,8 +133,8 @@ function contentOf(tree: OfflineTree, stored: ZnodeRecord): Content {
 
 /** A missing ancestor is recreated as it was, without its other children. */
 async function storedParent(tree: OfflineTree, path: string): Promise<Content> {
-  const { type, ttlMs, aclRef, stat, children } = required(tree, path, await tree.stat(path))
-  const data = required(tree, path, await tree.data(path))
+  const { type, ttlMs, aclRef, stat, children } = requireFound(tree, path, await tree.stat(path))
+  const data = requireFound(tree, path, await tree.data(path))
   const counter = { value: counterOf({ cversion: stat.cversion, numChildren: children }) }
   return contentOf(tree, { path, type, ttlMs: ttlMs ?? undefined, data, acl: aclAt(tree, aclRef), counter })
 }

@@ -10,13 +10,13 @@ export function javaText(bytes: Uint8Array): string {
   let start = 0
   let at = 0
   while (at < bytes.length) {
-    const length = wellFormed(bytes, at)
+    const length = wellFormedLength(bytes, at)
     if (length > 0) {
       at += length
       continue
     }
     parts.push(utf8(bytes.subarray(start, at)), '\ufffd')
-    at += malformed(bytes, at)
+    at += malformedLength(bytes, at)
     start = at
   }
   parts.push(utf8(bytes.subarray(start)))
@@ -28,7 +28,7 @@ function utf8(bytes: Uint8Array): string {
 }
 
 /** Length of the well-formed character at `at`, or 0. */
-function wellFormed(bytes: Uint8Array, at: number): number {
+function wellFormedLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!
   if (first < 0x80) return 1
   const length = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4
@@ -36,7 +36,7 @@ function wellFormed(bytes: Uint8Array, at: number): number {
 }
 
 /** The number of bytes that Java replaces with one U+FFFD. */
-function malformed(bytes: Uint8Array, at: number): number {
+function malformedLength(bytes: Uint8Array, at: number): number {
   const [first, second, third, fourth] = bytes.subarray(at, at + 4) as unknown as [number, ...(number | undefined)[]]
   const continues = (byte: number | undefined) => byte !== undefined && (byte & 0xc0) === 0x80
   if (first >= 0xe0 && first < 0xf0) {

@@ -42,21 +42,21 @@ export function nextSecretRecord(batch: RecordBatch, row: number): number {
   for (; row < count; row++) {
     const record = table[2 * row]!
     const end = record + FIELD.session + table[2 * row + 1]!
-    const names = view.getInt32(record + FIELD.type) === OP.multi ? someOpNamesSecret : namesSecret
-    if (names(batch, record + FIELD.body, end)) break
+    const matches = view.getInt32(record + FIELD.type) === OP.multi ? anyOpHasSecretPath : hasSecretPath
+    if (matches(batch, record + FIELD.body, end)) break
   }
   return row
 }
 
 /** Every body with a value starts with its path. A false match in another body is harmless. */
-function namesSecret({ bytes, view }: RecordBatch, at: number, end: number): boolean {
+function hasSecretPath({ bytes, view }: RecordBatch, at: number, end: number): boolean {
   return at + 4 <= end && isSecretPath(bytes, at + 4, at + 4 + Math.min(end - at - 4, view.getInt32(at)))
 }
 
 /** multi => count:int (type:int body:buffer)* */
-function someOpNamesSecret(batch: RecordBatch, body: number, end: number): boolean {
+function anyOpHasSecretPath(batch: RecordBatch, body: number, end: number): boolean {
   for (let at = body + 4; at + 8 <= end; at += 8 + Math.max(0, batch.view.getInt32(at + 4))) {
-    if (namesSecret(batch, at + 8, end)) return true
+    if (hasSecretPath(batch, at + 8, end)) return true
   }
   return false
 }

@@ -82,12 +82,12 @@ export function fittedTable<T>(
   style: Style,
   rest?: Rest<T>,
 ): readonly string[] {
-  const { cells, natural } = measured(rows, columns)
+  const { cells, natural } = measureColumns(rows, columns)
   const fixedColumns = chosenColumns(columns, natural, width - MIN_REST_WIDTH - GAP)
   const dropped = columns.filter((_, i) => !fixedColumns.includes(i))
   const fits = rest !== undefined && dropped.every(({ keep }) => keep > rest.keep)
   const fixed = fits ? fixedColumns : chosenColumns(columns, natural, width)
-  const widths = shrunk(fixed, natural, width)
+  const widths = shrinkToFit(fixed, natural, width)
   const used = widths.reduce((sum, one) => sum + one + GAP, 0)
   const restWidth = fits ? Math.max(0, width - used) : 0
   const cell = (text: string, at: number): string => {
@@ -118,13 +118,13 @@ export function fittedTableText<T>(
   { style, width = Number.POSITIVE_INFINITY }: TableDisplay,
 ): string {
   const lines = fittedTable(rows, columns, width, style).map((line) => `${line}\n`)
-  const shown = chosenColumns(columns, measured(rows, columns).natural, width)
+  const shown = chosenColumns(columns, measureColumns(rows, columns).natural, width)
   const dropped = columns.filter((_, i) => !shown.includes(i)).map(({ head }) => head)
   if (dropped.length > 0) lines.push(style.color.dim(`widen the terminal to see: ${dropped.join(', ')}\n`))
   return lines.join('')
 }
 
-function measured<T>(rows: readonly T[], columns: readonly Column<T>[]) {
+function measureColumns<T>(rows: readonly T[], columns: readonly Column<T>[]) {
   const cells = columns.map((column) => rows.map((row) => asciiText(column.text(row))))
   return {
     cells,
@@ -145,7 +145,7 @@ function chosenColumns<T>(columns: readonly Column<T>[], natural: readonly numbe
 }
 
 /** Narrows the widest column until the table fits. */
-function shrunk(chosen: readonly number[], natural: readonly number[], width: number): readonly number[] {
+function shrinkToFit(chosen: readonly number[], natural: readonly number[], width: number): readonly number[] {
   const widths = chosen.map((i) => natural[i]!)
   const excessWidth = () => widths.reduce((sum, one) => sum + one + GAP, -GAP) - width
   while (excessWidth() > 0) {

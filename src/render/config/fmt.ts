@@ -17,15 +17,15 @@ function* changes(before: readonly string[], after: readonly string[], style: St
   const added = (line: string) => `${style.color.green(`+${printable(line)}`)}\n`
   const positions = new Map<string, { readonly at: number[]; used: number }>()
   for (const [i, line] of after.entries()) {
-    const own = positions.get(line)
-    if (own === undefined) positions.set(line, { at: [i], used: 0 })
-    else own.at.push(i)
+    const occurrences = positions.get(line)
+    if (occurrences === undefined) positions.set(line, { at: [i], used: 0 })
+    else occurrences.at.push(i)
   }
   const next = (line: string, from: number): number | undefined => {
-    const own = positions.get(line)
-    if (own === undefined) return undefined
-    while (own.at[own.used]! < from) own.used++
-    return own.at[own.used]
+    const occurrences = positions.get(line)
+    if (occurrences === undefined) return undefined
+    while (occurrences.at[occurrences.used]! < from) occurrences.used++
+    return occurrences.at[occurrences.used]
   }
   let at = 0
   const pending: string[] = []

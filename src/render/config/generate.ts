@@ -16,19 +16,19 @@ const UNDO_WIDTH = 100
 export function explainedText(members: readonly ExplainedMember[], evidence: string | null, style: Style): string {
   const shown = new Set<string>()
   const read = evidence === null ? '' : `Read from ${printable(evidence)}\n`
-  const texts = members
+  const sections = members
     .flatMap(({ id, values }) => {
-      const own = values.filter((value) => !shown.has(JSON.stringify(value)))
-      for (const value of own) shown.add(JSON.stringify(value))
-      if (own.length === 0) return []
-      const lines = own.map(({ key, value, place, why }) => {
+      const newValues = values.filter((value) => !shown.has(JSON.stringify(value)))
+      for (const value of newValues) shown.add(JSON.stringify(value))
+      if (newValues.length === 0) return []
+      const lines = newValues.map(({ key, value, place, why }) => {
         const set = place === 'java.env' ? `${key}${value}` : `${key}=${value}`
         return `  ${style.color.bold(printable(set))}\n      ${printable(why)} ${style.color.dim(`(${place})`)}\n`
       })
-      return `Member ${id}${shown.size > own.length ? ' (differences only)' : ''}\n${lines.join('')}`
+      return `Member ${id}${shown.size > newValues.length ? ' (differences only)' : ''}\n${lines.join('')}`
     })
     .join('')
-  return read + texts
+  return read + sections
 }
 
 /** Prints each change once, even if several members share it. Comments, which give the reasons, need --verbose. */

@@ -10,16 +10,16 @@ const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to
 /** Prints one row per directory, the differences, and then the verdict. */
 export function dataCompareText(result: CompareDataResult, style: Style): string {
   const { directories, data, verdict, common, firstDifference, trees, wouldWin, truth, why, findings } = result
-  const or = (value: number | bigint | null) =>
+  const orDash = (value: number | bigint | null) =>
     value === null ? '-' : typeof value === 'bigint' ? hex64(value) : `${value}`
   const rows = directories.map((row) => [
     row.directory === truth ? '*' : ' ',
     row.directory,
-    row.role === 'observer' ? `${or(row.myid)} observer` : or(row.myid),
-    or(row.currentEpoch),
-    or(row.lastZxid),
-    or(row.loggedRecords),
-    or(row.agreedTo),
+    row.role === 'observer' ? `${orDash(row.myid)} observer` : orDash(row.myid),
+    orDash(row.currentEpoch),
+    orDash(row.lastZxid),
+    orDash(row.loggedRecords),
+    orDash(row.agreedTo),
     row.tail === null ? '-' : `from ${hex64(row.tail.fromZxid)}`,
     row.sound ? 'yes' : 'no',
   ])
@@ -28,7 +28,7 @@ export function dataCompareText(result: CompareDataResult, style: Style): string
       ? 'no zxid is common to all logs'
       : `all contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
   const at = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
-  const digests = trees?.map(({ digest }) => or(digest)) ?? []
+  const digests = trees?.map(({ digest }) => orDash(digest)) ?? []
   const same = new Set(digests).size === 1
   return [
     tableText(HEAD, rows, style),

@@ -20,19 +20,19 @@ export interface DiffForm {
 
 /** Both values must be known. Null means null data. */
 export function dataDiff(before: Uint8Array | null, after: Uint8Array | null, form: DiffForm): DiffLine[] {
-  if (before !== null && after !== null && readable(before) === null && readable(after) === null) {
+  if (before !== null && after !== null && textOrNull(before) === null && textOrNull(after) === null) {
     return bounded(binaryDiff(before, after, form), form)
   }
   const [left, right] = [prettyLines(before), prettyLines(after)]
   // If two JSON values differ only in whitespace, compare their original text.
   const pretty = left !== null && right !== null && left.join('\n') !== right.join('\n')
   const lines = pretty ? lineDiff(left, right) : lineDiff(linesOf(before, form), linesOf(after, form))
-  return bounded(fromDifference(lines, form), form)
+  return bounded(trimCommonPrefix(lines, form), form)
 }
 
 /** The lines that differ between two decoded values. */
 export function decodedDiff(before: readonly string[], after: readonly string[], form: DiffForm): DiffLine[] {
-  return bounded(fromDifference(lineDiff(before, after), form), form)
+  return bounded(trimCommonPrefix(lineDiff(before, after), form), form)
 }
 
 /** Formats one side of a diff, using the decoded lines in `decoded` if any. Empty if `data` is absent or unknown. */
@@ -53,7 +53,7 @@ export function dataSide(
 function linesOf(data: Uint8Array | null, { width }: DiffForm): string[] {
   if (data === null) return ['null']
   if (data.length === 0) return ['""']
-  const text = readable(data)
+  const text = textOrNull(data)
   if (text !== null) return text.split('\n')
   return [hexLine(data, 0, width)]
 }
@@ -80,18 +80,18 @@ function hexWidth(width: number): number {
   return Math.max(3, width - 12)
 }
 
-function readable(data: Uint8Array): string | null {
+function textOrNull(data: Uint8Array): string | null {
   return data.length <= MAX_BYTES && isUtf8(data) ? textOf(data) : null
 }
 
 function prettyLines(data: Uint8Array | null): string[] | null {
-  const text = data === null ? null : readable(data)
+  const text = data === null ? null : textOrNull(data)
   const json = text !== null && /^\s*[{[]/.test(text) ? parseJson(text, MAX_INDENTED) : null
   return json === null ? null : JSON.stringify(json.value, null, 2).split('\n')
 }
 
 /** For a pair of long lines, skips most of the common prefix so that the difference is visible. */
-function fromDifference(lines: readonly DiffLine[], { width }: DiffForm): DiffLine[] {
+function trimCommonPrefix(lines: readonly DiffLine[], { width }: DiffForm): DiffLine[] {
   const [left, right] = lines
   if (lines.length !== 2 || left!.sign === right!.sign) return [...lines]
   let same = 0

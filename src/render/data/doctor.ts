@@ -39,7 +39,7 @@ function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: S
   const isPlain = (link: ChainLink): boolean =>
     link.kind === 'log' && link.state === 'used' && link.firstZxid !== null && gapsBefore(link, loss).length === 0
   const rows = runsOf(chain, isPlain).flatMap((run) => {
-    if (!style.verbose && run.length > LISTED_LOGS) return [rowOf(joined(run), marks)]
+    if (!style.verbose && run.length > LISTED_LOGS) return [rowOf(mergeLogs(run), marks)]
     return run.flatMap((link) => [
       ...(link.kind === 'log' ? gapsBefore(link, loss).map((text) => [`  ${marks.hole}`, '', text]) : []),
       rowOf(link, marks),
@@ -53,7 +53,7 @@ function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: S
 }
 
 /** Merges consecutive logs that replay without errors into one link of the chain. */
-function joined(logs: readonly ChainLink[]): ChainLink {
+function mergeLogs(logs: readonly ChainLink[]): ChainLink {
   const records = logs.reduce((sum, log) => sum + log.records, 0)
   return { ...logs[0]!, file: `${logs.length} logs`, lastZxid: logs.at(-1)!.lastZxid, records }
 }
@@ -97,13 +97,13 @@ function lossText({ loss }: DoctorResult): string {
       const range = firstZxid === null ? 'unknown transactions' : `${hex64(firstZxid)} to ${hex64(lastZxid!)}`
       const count = records === null ? '' : ` (${countText(records)})`
       const at = offset === null ? '' : `, offset ${offset}`
-      const has =
+      const peerNote =
         peer === undefined
           ? ''
           : peer === null
             ? '; no peer has all of them'
             : `; ${printable(peer)} has records with these zxids`
-      return `  ${range}${count}: ${why} (${printable(file)}${at})${has}\n`
+      return `  ${range}${count}: ${why} (${printable(file)}${at})${peerNote}\n`
     })
     .join('')
 }

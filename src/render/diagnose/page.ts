@@ -141,12 +141,12 @@ function serverTable({ servers }: DiagnoseResult): Content {
 }
 
 function timelineTable(rows: readonly TimelineRow[], part: 'first' | 'last'): Content {
-  const kept = (text: string): Markup => html`<span style="white-space:nowrap">${text}</span>`
+  const noWrap = (text: string): Markup => html`<span style="white-space:nowrap">${text}</span>`
   return table({
     caption: `Repeats are collapsed${rows.length > MAX_ROWS ? `; the ${part} ${MAX_ROWS} of ${countText(rows.length)} rows` : ''}`,
     head: ['time', 'server', 'event', 'message', 'line'],
     rows: (part === 'first' ? rows.slice(0, MAX_ROWS) : rows.slice(-MAX_ROWS)).map(({ time, event, text }) => [
-      time && kept(time.slice(0, 23).replace('T', ' ')),
+      time && noWrap(time.slice(0, 23).replace('T', ' ')),
       event?.server ?? null,
       event === undefined ? html`<span class="bad state">${text}</span>` : text,
       event?.message ?? null,

@@ -61,7 +61,7 @@ function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style
   const { state, stat, error, acl = '' } = copy
   if (stat === undefined) return error === undefined ? state : `cannot be served (${error})`
   const owner = stat.ephemeralOwner === 0n ? '' : `, owner ${hex64(stat.ephemeralOwner)}`
-  const texts = {
+  const partDescriptions = {
     existence: `czxid ${hex64(stat.czxid)}, ctime ${stat.ctime.toISOString()}${owner}`,
     data: `${valueText(copy, style)}, version ${stat.version}, mzxid ${hex64(stat.mzxid)}, mtime ${stat.mtime.toISOString()}`,
     acl: `acl ${printable(acl)}, aversion ${stat.aversion}`,
@@ -69,7 +69,7 @@ function copyText(copy: MemberCopy, parts: DifferingZnode['parts'], style: Style
   }
   return [
     ...(parts.includes('existence') && !parts.includes('data') ? [valueText(copy, style)] : []),
-    ...parts.map((part) => texts[part]),
+    ...parts.map((part) => partDescriptions[part]),
   ].join(', ')
 }
 
@@ -95,14 +95,14 @@ function memberColumns(style: Style): readonly Column<Member>[] {
       text: ({ state }) => state,
       paint: (text, { state }) => colorByState(state, text, style),
     },
-    { head: 'zxid', keep: 2, text: ({ zxid }) => hexOr(zxid) },
-    { head: 'znodes', keep: 3, text: ({ znodes }) => numberOr(znodes) },
-    { head: 'ephemerals', keep: 6, text: ({ ephemerals }) => numberOr(ephemerals) },
-    { head: 'digests', keep: 4, text: ({ digests }) => numberOr(digests) },
-    { head: 'from', keep: 5, text: ({ fromZxid }) => hexOr(fromZxid) },
-    { head: 'to', keep: 5, text: ({ toZxid }) => hexOr(toZxid) },
+    { head: 'zxid', keep: 2, text: ({ zxid }) => hexOrDash(zxid) },
+    { head: 'znodes', keep: 3, text: ({ znodes }) => numberOrDash(znodes) },
+    { head: 'ephemerals', keep: 6, text: ({ ephemerals }) => numberOrDash(ephemerals) },
+    { head: 'digests', keep: 4, text: ({ digests }) => numberOrDash(digests) },
+    { head: 'from', keep: 5, text: ({ fromZxid }) => hexOrDash(fromZxid) },
+    { head: 'to', keep: 5, text: ({ toZxid }) => hexOrDash(toZxid) },
   ]
 }
 
-const hexOr = (value: bigint | null): string => (value === null ? '-' : hex64(value))
-const numberOr = (value: number | null): string => (value === null ? '-' : countText(value))
+const hexOrDash = (value: bigint | null): string => (value === null ? '-' : hex64(value))
+const numberOrDash = (value: number | null): string => (value === null ? '-' : countText(value))

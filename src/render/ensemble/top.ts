@@ -10,7 +10,7 @@
  *   q quit  s sort …
  */
 import { topKey } from '../../operations/ensemble/top/history.ts'
-import { shownClients, shownMembers, type TopView } from '../../operations/ensemble/top/view.ts'
+import { type TopView, visibleClients, visibleMembers } from '../../operations/ensemble/top/view.ts'
 import type { TopMember, TopSample, TopUpdate } from '../../operations/ensemble/top/watch.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -105,7 +105,7 @@ function worstFinding(findings: readonly Finding[], columns: number, style: Styl
 
 function bodyLines(update: TopUpdate, view: TopView, columns: number, style: Style): readonly string[] {
   const { sample, history } = update
-  const members = shownMembers(sample.members, view)
+  const members = visibleMembers(sample.members, view)
   const table = fittedTable(members, memberColumns(update, view, style), columns, style, {
     keep: 7,
     text: (space, member) => sparkline((history.members.get(topKey(member)) ?? []).slice(-space), style),
@@ -167,7 +167,7 @@ function clientLines(sample: TopSample, view: TopView, columns: number, style: S
     return ids.length === 0 ? [] : [`server ${ids.join(', ')}: ${text}`]
   }
   return [
-    ...fittedTable(shownClients(clients, view), CLIENT_COLUMNS, columns, style),
+    ...fittedTable(visibleClients(clients, view), CLIENT_COLUMNS, columns, style),
     ...[
       ...(clientsLeftOut === 0 ? [] : [`and ${countText(clientsLeftOut)} more addresses`]),
       ...why('not-told', 'does not report its connections (needs cons or the AdminServer)'),

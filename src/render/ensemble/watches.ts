@@ -23,7 +23,7 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
     listed,
     paths === null || paths.length === 0
       ? ''
-      : `\n${tableBlock([['watchers', 'path'], ...paths.map(({ path, sessions: by }) => [countText(by), printable(path)])], [0])}`,
+      : `\n${tableBlock([['watchers', 'path'], ...paths.map(({ path, sessions: watchers }) => [countText(watchers), printable(path)])], [0])}`,
     omittedText(result.omittedPaths, style),
     sessions === null || sessions.length === 0
       ? ''
@@ -47,8 +47,8 @@ function sessionRow({ id, watches, client, member }: NonNullable<EnsembleWatches
 }
 
 function sentence(members: readonly WatchesMember[]): string {
-  const sum = (of: (member: WatchesMember) => number | null) =>
-    members.reduce((total, member) => total + (of(member) ?? 0), 0)
+  const sum = (selectCount: (member: WatchesMember) => number | null) =>
+    members.reduce((total, member) => total + (selectCount(member) ?? 0), 0)
   if (members.every(({ all, data }) => all === null && data === null)) return 'no member reports its watches'
   if (members.every(({ all }) => all === null))
     return `${countOf(

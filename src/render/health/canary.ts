@@ -18,8 +18,8 @@ export function canarySentence({ members, findings }: Pick<CanaryResult, 'member
   const unreachable = findings.filter(({ code }) => code === 'canary.unreachable').length
   const untested = unreachable === 0 ? '' : `; ${unreachable} not reachable from here`
   const slow = new Set(findings.flatMap(({ code, member }) => (code === 'canary.slow' ? [member] : []))).size
-  const slowly = slow === 0 ? '' : `, ${slow} of them too slowly`
-  return `${members.filter(({ ok }) => ok).length} of ${members.length} members passed${slowly}${untested}`
+  const slowNote = slow === 0 ? '' : `, ${slow} of them too slowly`
+  return `${members.filter(({ ok }) => ok).length} of ${members.length} members passed${slowNote}${untested}`
 }
 
 export function canaryText(result: CanaryResult, style: Style): string {
@@ -30,7 +30,7 @@ export function canaryText(result: CanaryResult, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${paint(label.toUpperCase())}: ${canarySentence(result)}\n`,
     findingsText(result.findings, style),
-    `${(verdict === null ? onceRows(members) : manyRows(members)).join('\n')}\n`,
+    `${(verdict === null ? singleRoundRows(members) : multiRoundRows(members)).join('\n')}\n`,
     `client: ${result.client}\n`,
   ].join('')
 }
@@ -40,7 +40,7 @@ const head = ({ id, host, clientPort }: Member) => [
   printable(hostText(host, clientPort)),
 ]
 
-function onceRows(members: readonly Member[]): readonly string[] {
+function singleRoundRows(members: readonly Member[]): readonly string[] {
   const rows = members.map((member) => [
     ...head(member),
     member.state,
@@ -50,7 +50,7 @@ function onceRows(members: readonly Member[]): readonly string[] {
   return columns([['id', 'host', 'state', 'create', 'read', 'watch', 'delete', 'read on'], ...rows], [3, 4, 5, 6])
 }
 
-function manyRows(members: readonly Member[]): readonly string[] {
+function multiRoundRows(members: readonly Member[]): readonly string[] {
   const rows = members.flatMap((member) => {
     if (member.performance === null) return [[...head(member), '-', '0', '-', '-', '-', '-']]
     return Object.entries(member.performance).map(([step, { p50, p95, p99, max }], i) => [

@@ -34,10 +34,10 @@ function basisText(basis: ForecastResult['basis']): string {
 
 function cells(one: Forecast): readonly string[] {
   const { what, member, subject, value, limit, unit, perDay, daysLeft, confidence } = one
-  const of = [member === null ? [] : `server ${member}`, subject ?? []].flat().join(' ')
+  const subjectText = [member === null ? [] : `server ${member}`, subject ?? []].flat().join(' ')
   const text = (number: number) => amount(number, unit)
   const rate = perDay === null ? '?' : text(perDay)
-  return [what, of, text(value), text(limit), rate, leftText(daysLeft, perDay), confidence ?? '-']
+  return [what, subjectText, text(value), text(limit), rate, leftText(daysLeft, perDay), confidence ?? '-']
 }
 
 function amount(number: number, unit: Forecast['unit']): string {

@@ -38,19 +38,19 @@ function nagiosText(sentence: string, { status, findings, metrics }: CheckOutcom
   const [worst] = problems
   const reason = worst === undefined || status === 'ok' ? '' : ` - ${findingLine(worst)}`
   const packet = Math.min(NRPE_BYTES, maxBytes)
-  const summary = truncated(`ZOOKEEPER ${status.toUpperCase()}: ${safe(sentence + reason)}`, packet / 2)
+  const summary = truncated(`ZOOKEEPER ${status.toUpperCase()}: ${sanitize(sentence + reason)}`, packet / 2)
   const details = [...problems, ...findings.filter(({ severity }) => severity === 'info')].map(
-    (finding) => `${finding.severity} ${finding.code}: ${safe(findingLine(finding))}`,
+    (finding) => `${finding.severity} ${finding.code}: ${sanitize(findingLine(finding))}`,
   )
   const free = packet - sizeOf([summary, '|'])
   const budget = free - Math.min(sizeOf(details.slice(0, problems.length)), (free * 3) / 4)
   const fits = sizeOf(metrics.map(perfText)) <= budget
   const perfdata = (fits ? metrics : metrics.toSorted((a, b) => rankOf(a) - rankOf(b))).map(perfText)
-  const leading = fitting(perfdata, budget)
+  const leading = takeWithinBytes(perfdata, budget)
   const first = leading.length === 0 ? summary : `${summary} | ${leading.join(' ')}`
-  const lines = fitting([first, ...details], maxBytes)
+  const lines = takeWithinBytes([first, ...details], maxBytes)
   const detailLines = lines.length === 1 ? [...lines, 'more performance data'] : lines
-  const trailing = fitting(perfdata.slice(leading.length), maxBytes - sizeOf([...detailLines, '|']))
+  const trailing = takeWithinBytes(perfdata.slice(leading.length), maxBytes - sizeOf([...detailLines, '|']))
   return trailing.length === 0 ? `${lines.join('\n')}\n` : `${detailLines.join('\n')} | ${trailing.join(' ')}\n`
 }
 
@@ -62,7 +62,7 @@ function rankOf({ name, host }: HealthMetric): number {
 /** Counts one separator byte after each part. */
 const sizeOf = (parts: readonly string[]): number => parts.reduce((sum, part) => sum + Buffer.byteLength(part) + 1, 0)
 
-function fitting(parts: readonly string[], bytes: number): readonly string[] {
+function takeWithinBytes(parts: readonly string[], bytes: number): readonly string[] {
   let used = 0
   return parts.filter((part) => {
     used += sizeOf([part])
@@ -84,7 +84,7 @@ interface CheckOutcome {
 
 /** The output of a check that could not run, for example because of invalid flags or unreadable files. */
 export function nagiosUnknown(message: string): string {
-  return `ZOOKEEPER UNKNOWN: ${safe(message)}\n`
+  return `ZOOKEEPER UNKNOWN: ${sanitize(message)}\n`
 }
 
 const findingLine = ({ member, message }: Finding): string =>
@@ -93,10 +93,10 @@ const findingLine = ({ member, message }: Finding): string =>
     : `server ${member}: ${message}`
 
 /** A `|` would start the perfdata. */
-const safe = (text: string): string => printable(text).replaceAll('|', '/')
+const sanitize = (text: string): string => printable(text).replaceAll('|', '/')
 
 function perfText({ name, member, host, value, unit, warn, critical }: HealthMetric): string {
-  const of = member ?? host?.replace(/[='\s|]/g, '_')
-  const label = of === undefined ? name : `${name}_${of}`
+  const suffix = member ?? host?.replace(/[='\s|]/g, '_')
+  const label = suffix === undefined ? name : `${name}_${suffix}`
   return `'${label}'=${value}${unit};${warn ?? ''};${critical ?? ''};0;`
 }

@@ -53,7 +53,7 @@ function sentence({ links, views, leader, findings }: NetworkCheck): string {
 }
 
 function matrix({ views, members, leader }: NetworkCheck, links: readonly JudgedLink[], { color }: Style): string {
-  const sources = views.filter(({ looked: probingMembers }) => probingMembers).map(({ from }) => from)
+  const sources = views.filter(({ looked: hasProbed }) => hasProbed).map(({ from }) => from)
   const cellsOf = (from: string, to: string) => links.filter((link) => link.from === from && link.to === to)
   const rows = sources.map((from) => [
     `  ${printable(from === HERE ? 'here' : from)}`,

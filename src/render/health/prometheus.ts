@@ -27,8 +27,10 @@ export function healthPrometheus(result: HealthResult): string {
   const cluster = result.ensemble
   const answered = result.members.some(({ via }) => via !== null)
   const checks = result.checks.map(({ code, status }): Sample => [{ cluster, check: code }, STATUS[status]])
-  const count = (of: keyof QuorumView): readonly Sample[] =>
-    result.metrics.filter(({ name, host }) => name === of && host === null).map(({ value }) => [{ cluster }, value])
+  const count = (metricName: keyof QuorumView): readonly Sample[] =>
+    result.metrics
+      .filter(({ name, host }) => name === metricName && host === null)
+      .map(({ value }) => [{ cluster }, value])
   return familiesText([
     ...runFamilies(cluster, Date.parse(result.at), answered, result.tookMs),
     gauge('check_status', STATUS_HELP, [[{ cluster, check: 'all' }, STATUS[result.status]], ...checks]),
@@ -91,7 +93,7 @@ const NAMES: Readonly<Record<string, readonly [name: string, type: Family['type'
 
 function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly Family[] {
   const labels = (id: number | null, host: string): Labels => ({ cluster: ensemble, sid: String(id ?? '?'), host })
-  const of = (value: (member: MemberHealth) => number | null) =>
+  const memberSamples = (value: (member: MemberHealth) => number | null) =>
     members.flatMap((member): Sample[] => {
       const one = value(member)
       return one === null ? [] : [[labels(member.id, hostOf(member)), one]]
@@ -111,12 +113,12 @@ function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly 
     gauge(
       'member_epoch',
       'Epoch (upper 32 bits of the zxid).',
-      of(({ zxid }) => (zxid === null ? null : Number(epochOf(zxid)))),
+      memberSamples(({ zxid }) => (zxid === null ? null : Number(epochOf(zxid)))),
     ),
     gauge(
       'member_epoch_transactions',
       'Transactions in the current epoch (lower 32 bits of the zxid).',
-      of(({ zxid }) => (zxid === null ? null : Number(counterOf(zxid)))),
+      memberSamples(({ zxid }) => (zxid === null ? null : Number(counterOf(zxid)))),
     ),
   ]
 }

@@ -11,7 +11,7 @@ import type { Tone } from './page.ts'
 export const percent = (share: number): string => `${Number((share * 100).toFixed(3))}%`
 
 /** Truncates a path to `width` characters. It keeps the end, which distinguishes the path from its siblings. */
-export const endOf = (path: string, width: number): string =>
+export const truncateStart = (path: string, width: number): string =>
   path.length <= width ? path : `…${path.slice(1 - width)}`
 
 /** Draws `part / whole` as a thin bar. The caller prints the numbers next to it. */

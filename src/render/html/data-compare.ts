@@ -18,7 +18,8 @@ const VERDICTS: Readonly<Record<CompareDataResult['verdict'], Pick<Page['verdict
 
 export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigin): string {
   const { verdict, data, directories, common, firstDifference, wouldWin, truth, why, findings } = result
-  const or = (directory: string | null): Content => (directory === null ? 'cannot be determined' : code(directory))
+  const directoryOrUnknown = (directory: string | null): Content =>
+    directory === null ? 'cannot be determined' : code(directory)
   const page: Page = {
     command: 'data compare',
     title: 'Data directory comparison',
@@ -34,9 +35,9 @@ export function dataComparePage(result: CompareDataResult, pageInfo: ReportOrigi
     sections: [
       section(
         'Recommendation',
-        html`<dl class="answers"><dt>Continue with</dt><dd>${or(truth)}<p>${why}</p></dd>
+        html`<dl class="answers"><dt>Continue with</dt><dd>${directoryOrUnknown(truth)}<p>${why}</p></dd>
 <dt>Data</dt><dd>${dataText(data)}</dd>
-<dt>Would win an election</dt><dd>${or(wouldWin)}</dd></dl>`,
+<dt>Would win an election</dt><dd>${directoryOrUnknown(wouldWin)}</dd></dl>`,
       ),
       section('Histories', historyChart(result)),
       findingsSection(findings),

@@ -7,7 +7,7 @@ import type { CompareDataResult, ComparedDirectory } from '../../operations/data
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { hex64 } from '../../support/hex.ts'
 import { printable } from '../common/style.ts'
-import { endOf, percent } from './charts.ts'
+import { percent, truncateStart } from './charts.ts'
 import { type Content, html, type Markup } from './markup.ts'
 
 const ROW = 62
@@ -45,7 +45,7 @@ export function historyChart(result: CompareDataResult): Markup | null {
       ({ kind, from, end }) =>
         html`<rect class="${kind}" x="${percent(positionOf(from))}" width="${percent(positionOf(end) - positionOf(from))}" y="${top + 18}" height="${BAR}"><title>${hex64(from)} to ${hex64(end - 1n)}</title></rect>`,
     )
-    return html`<text y="${top + 12}" class="name">${endOf(printable(row.directory), NAME)}</text>${rects}<text class="range" y="${top + 18 + BAR + 14}">${rangeText(row)}</text>\n`
+    return html`<text y="${top + 12}" class="name">${truncateStart(printable(row.directory), NAME)}</text>${rects}<text class="range" y="${top + 18 + BAR + 14}">${rangeText(row)}</text>\n`
   })
   const seen = new Set(rows.flatMap(({ parts }) => parts.map(({ kind }) => kind)))
   const legend = [...seen].map((kind) => html`<span class="swatch ${kind}">${KINDS[kind]}</span> `)

@@ -7,7 +7,7 @@ import { treemap as d3Treemap, hierarchy, treemapSquarify } from 'd3-hierarchy'
 import type { Usage } from '../../znodes/disk-usage.ts'
 import { countOf, sizeText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
-import { endOf, percent } from './charts.ts'
+import { percent, truncateStart } from './charts.ts'
 import { html, type Markup } from './markup.ts'
 
 /** The size in pixels of each layout on the smallest page that uses it. */
@@ -20,7 +20,7 @@ const SHAPES = [
 const COLORS = 8
 /** A prefix with a smaller share of the total is merged into the remainder of its parent. */
 const MIN_SHARE = 0.002
-const CHARACTER = 7.4
+const CHAR_WIDTH = 7.4
 const LINE = 16
 const MARGIN = 6
 
@@ -91,21 +91,21 @@ const sum = (areas: readonly Area[]): number => areas.reduce((total, { size }) =
 
 function areaMarkup({ path, color }: Area, box: Box, shape: Pick<Box, 'width' | 'height'>, size: string): Markup {
   const [x, y] = [percent(box.x / shape.width), percent(box.y / shape.height)]
-  const maxLength = Math.floor((box.width - 2 * MARGIN) / CHARACTER)
-  const lines = [nameIn(path, maxLength), size.length <= maxLength ? size : ''].slice(
+  const maxLength = Math.floor((box.width - 2 * MARGIN) / CHAR_WIDTH)
+  const lines = [fitName(path, maxLength), size.length <= maxLength ? size : ''].slice(
     0,
     Math.floor((box.height - MARGIN) / LINE),
   )
-  const texts = lines.map(
+  const labels = lines.map(
     (line, i) => html`<text x="${x}" y="${y}" dx="${MARGIN}" dy="${(i + 1) * LINE}">${line}</text>`,
   )
-  return html`<g class="${color}"><title>${path}: ${size}</title><rect x="${x}" y="${y}" width="${percent(box.width / shape.width)}" height="${percent(box.height / shape.height)}"/>${texts}</g>
+  return html`<g class="${color}"><title>${path}: ${size}</title><rect x="${x}" y="${y}" width="${percent(box.width / shape.width)}" height="${percent(box.height / shape.height)}"/>${labels}</g>
 `
 }
 
 /** Returns the full path if it fits, or else its end, which distinguishes siblings. */
-function nameIn(path: string, maxLength: number): string {
+function fitName(path: string, maxLength: number): string {
   const shown = printable(path)
   if (shown.length <= maxLength) return shown
-  return maxLength < 4 ? '' : endOf(shown.slice(shown.lastIndexOf('/')), maxLength)
+  return maxLength < 4 ? '' : truncateStart(shown.slice(shown.lastIndexOf('/')), maxLength)
 }

@@ -1,5 +1,5 @@
 /* The layout that all inspect commands share: problems first, then the entries, the history and the notes. */
-import type { Inspected } from '../../operations/inspect/inspect.ts'
+import type { InspectionResult } from '../../operations/inspect/inspect.ts'
 import type { DataValue } from '../../support/data-value.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
@@ -20,7 +20,7 @@ export interface View<Entry> {
   lines(entries: readonly Entry[], style: Style): readonly string[]
 }
 
-export function inspectionText<Entry>(result: Inspected<Entry>, view: View<Entry>, style: Style): string {
+export function inspectionText<Entry>(result: InspectionResult<Entry>, view: View<Entry>, style: Style): string {
   const { entries, history, findings, zxid, time, root, complete } = result
   const isInfo = ({ severity }: Finding): boolean => severity === 'info'
   const scopeParts = [

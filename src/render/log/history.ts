@@ -72,7 +72,7 @@ function eventText(event: HistoryEvent, clock: string, options: EventOptions): s
   )
   return [
     title,
-    ...[originText(event), auditText(event), unrecordedText(event), step(event), ...lines]
+    ...[originText(event), auditText(event), unrecordedText(event), versionChangeText(event), ...lines]
       .filter((line) => line !== '')
       .map((line) => INDENT + line),
     '',
@@ -118,7 +118,7 @@ function unrecordedText({ unrecordedEnd }: ZnodeEvent): string {
 }
 
 /** Describes the change in version and size. */
-function step({ change, before, after }: ZnodeEvent): string {
+function versionChangeText({ change, before, after }: ZnodeEvent): string {
   if (change === 'data') {
     const version = fromTo(before?.version, after?.version, '')
     const same = before?.data !== undefined && after?.data !== undefined && isSame(before.data, after.data)
@@ -133,9 +133,9 @@ function isSame(before: Uint8Array | null, after: Uint8Array | null): boolean {
 }
 
 function fromTo(before: number | null | undefined, after: number | null | undefined, unit: string): string {
-  const known = (value: number | null | undefined) =>
+  const formatValue = (value: number | null | undefined) =>
     value === undefined ? '?' : value === null ? 'null' : `${value}${unit}`
-  return `${known(before)} -> ${known(after)}`
+  return `${formatValue(before)} -> ${formatValue(after)}`
 }
 
 function changeDiff(event: ZnodeEvent, options: EventOptions): readonly DiffLine[] {

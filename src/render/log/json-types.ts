@@ -1,5 +1,5 @@
 /* The JSON forms of transactions, znode histories and sessions. */
-import type { Audited } from '../../datadir/history/audit.ts'
+import type { AuditInfo } from '../../datadir/history/audit.ts'
 import type { Ephemeral } from '../../datadir/history/ephemerals.ts'
 import type { HistoryEvent } from '../../datadir/history/log-history.ts'
 import type { HistoryRange } from '../../datadir/history/read-history.ts'
@@ -63,7 +63,7 @@ export type AuditJson = {
   /** @description Present with --audit. */
   ip?: string | null
   /** @description How user and ip were found. Present with --audit. */
-  audit?: Pick<Audited, 'match' | 'ambiguous'>
+  audit?: Pick<AuditInfo, 'match' | 'ambiguous'>
 }
 
 export type EventJson = ZxidTimeJson &

@@ -21,8 +21,8 @@ export function statText(result: StatLogResult, style: Style, top = Number.POSIT
   const [byPrefix, paths] = [result.byPrefix.slice(0, top), result.paths.slice(0, top)]
   const [sessions, largest] = [result.sessions.slice(0, top), result.largest.slice(0, top)]
   const title = (name: string, shown: number, all: number | null, suffix = '') => {
-    const of = all === null ? '' : ` of ${countText(all)}`
-    const qualifier = [suffix, all === shown ? '' : `top ${shown}${of}`].filter((text) => text !== '').join(', ')
+    const totalText = all === null ? '' : ` of ${countText(all)}`
+    const qualifier = [suffix, all === shown ? '' : `top ${shown}${totalText}`].filter((text) => text !== '').join(', ')
     return qualifier === '' ? name : `${name} (${qualifier})`
   }
   const sections: (readonly [string, readonly string[]])[] = [
@@ -120,7 +120,7 @@ function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[]
   if (byOp.length === 0) return rows
   return [
     ...rows,
-    ...wrapped(
+    ...wrapList(
       'inside multi:',
       byOp.map(({ type, count }) => `${type} ${countText(count)}`),
     ),
@@ -128,14 +128,15 @@ function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[]
 }
 
 function errorRows({ errors, failedOps }: StatLogResult): string[] {
-  const named = (counts: readonly ErrorCount[]) => counts.map((error) => [countText(error.count), errorText(error)])
-  const rows = columns(named(errors), [0])
+  const errorCells = (counts: readonly ErrorCount[]) =>
+    counts.map((error) => [countText(error.count), errorText(error)])
+  const rows = columns(errorCells(errors), [0])
   if (failedOps.length === 0) return rows
   return [
     ...rows,
-    ...wrapped(
+    ...wrapList(
       'inside multi:',
-      named(failedOps).map(([count, code]) => `${code}: ${count}`),
+      errorCells(failedOps).map(([count, code]) => `${code}: ${count}`),
     ),
   ]
 }
@@ -144,7 +145,7 @@ export const errorText = ({ code, name }: ErrorCount): string =>
   code === null ? '(no code)' : `${name ?? 'unknown'} ${code}`
 
 /** Formats `label one, two, three`, wrapped to the line width. */
-function wrapped(label: string, items: readonly string[]): string[] {
+function wrapList(label: string, items: readonly string[]): string[] {
   const lines = [label]
   for (const [i, item] of items.entries()) {
     const next = ` ${item}${i === items.length - 1 ? '' : ','}`

@@ -46,22 +46,22 @@ const MAX_WIDTH = 2 ** 31 - 1
 const TYPE_WIDTH = 15
 
 /** The formatter is stateful: it remembers the last file and date that it printed. */
-export function txnTextForm(given: TxnTextOptions): LineForm {
-  const { color } = given.style
+export function txnTextForm(textOptions: TxnTextOptions): LineForm {
+  const { color } = textOptions.style
   let last = ''
-  const painted = (head: string): string => {
+  const changedHeader = (head: string): string => {
     if (head === last) return ''
     last = head
     return color.bold(head)
   }
   return {
     format: 'text',
-    data: given.data ? Math.min(given.dataWidth, MAX_WIDTH) : 0,
+    data: textOptions.data ? Math.min(textOptions.dataWidth, MAX_WIDTH) : 0,
     second: (seconds) => new Date(seconds * 1000).toISOString().slice(11, 20),
     head: ({ log, view, table }, row) =>
-      painted(dayAndClock(log.file, view.getBigInt64(table[2 * row]! + FIELD.timeMs)).head),
+      changedHeader(dayAndClock(log.file, view.getBigInt64(table[2 * row]! + FIELD.timeMs)).head),
     line: (batch, row) => {
-      const options: LineOptions = { ...given, decode: batch.decode }
+      const options: LineOptions = { ...textOptions, decode: batch.decode }
       const at = batch.table[2 * row]! + 12
       const { header, body } = decodeTxn(batch.bytes, at, at + batch.table[2 * row + 1]!)
       const { head, clock } = dayAndClock(batch.log.file, header.timeMs)
@@ -69,7 +69,7 @@ export function txnTextForm(given: TxnTextOptions): LineForm {
       const name = typeName(header.type, body)
       const line = `${color.dim(left)}${paint(name.padEnd(TYPE_WIDTH), name, options)} ${changeText(body, options)}`
       const ops = body.kind === 'multi' ? (body.ops ?? []).map((op) => opLine(op, left.length, options)).join('') : ''
-      return `${painted(head)}${line.trimEnd()}\n${ops}`
+      return `${changedHeader(head)}${line.trimEnd()}\n${ops}`
     },
   }
 }

@@ -24,11 +24,11 @@ export function toolkitRenderer(write: WriteBytes): {
   records(batch: DumpBatch): void
   end(part: DumpEnd): void
 } {
-  let opened: object | undefined
+  let currentLog: object | undefined
   let count = 0
   const open = (log: object, header: { dbId: bigint; version: number }) => {
-    if (opened === log) return
-    opened = log
+    if (currentLog === log) return
+    currentLog = log
     count = 0
     write(`ZooKeeper Transactional Log File with dbid ${header.dbId} txnlog format version ${header.version}\n`)
   }

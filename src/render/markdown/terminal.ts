@@ -3,7 +3,7 @@ import type { MarkedToken, Token, Tokens } from 'marked'
 import wrapAnsi from 'wrap-ansi'
 import type { Style } from '../common/style.ts'
 import { padded, widest } from '../common/width.ts'
-import { known, markdownTokens, markerOf, pageOf } from './tokens.ts'
+import { contentTokens, markdownTokens, markerOf, pageOf } from './tokens.ts'
 
 type Lines = readonly string[]
 
@@ -25,7 +25,7 @@ export function pageText(
 }
 
 function blocksText(blocks: readonly Token[], width: number, style: Style): Lines {
-  return known(blocks)
+  return contentTokens(blocks)
     .map((block) => blockText(block, width, style))
     .filter((lines) => lines.length > 0)
     .flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]))
@@ -58,7 +58,7 @@ function blockText(block: MarkedToken, width: number, style: Style): Lines {
 }
 
 function listText(list: Tokens.List, width: number, style: Style): Lines {
-  const isLoose = list.items.some(({ tokens }) => known(tokens).length > 1)
+  const isLoose = list.items.some(({ tokens }) => contentTokens(tokens).length > 1)
   return list.items.flatMap(({ tokens }, i) => {
     const marker = `${markerOf(list, i)} `
     const lines = blocksText(tokens, width - marker.length, style).map((line, at) =>
@@ -100,8 +100,8 @@ function rowLists([head, ...rows]: readonly Lines[], width: number, style: Style
     ...(r === 0 ? [] : ['']),
     ...wrapped(first, width).map((line) => style.color.bold(line)),
     ...others.flatMap((text, c) => {
-      const named = text === '' || head![c + 1] === '' ? text : `${head![c + 1]}: ${text}`
-      return wrapped(named, width - INDENT.length).map((line) => INDENT + line)
+      const labelled = text === '' || head![c + 1] === '' ? text : `${head![c + 1]}: ${text}`
+      return wrapped(labelled, width - INDENT.length).map((line) => INDENT + line)
     }),
   ])
 }
@@ -112,13 +112,13 @@ function wrapped(text: string, width: number): Lines {
 }
 
 function inlineText(tokens: readonly Token[] | undefined, style: Style, upperCase: boolean = false): string {
-  const shown = (text: string): string => (upperCase ? text.toUpperCase() : text).replace(/\s+/g, ' ')
-  const parts = known(tokens).map((token) => {
-    if (token.type === 'codespan') return style.color.cyan(shown(token.text))
+  const normalize = (text: string): string => (upperCase ? text.toUpperCase() : text).replace(/\s+/g, ' ')
+  const parts = contentTokens(tokens).map((token) => {
+    if (token.type === 'codespan') return style.color.cyan(normalize(token.text))
     if (token.type === 'strong') return style.color.bold(inlineText(token.tokens, style, upperCase))
     if (token.type === 'em') return inlineText(token.tokens, style, upperCase)
-    if (token.type === 'link') return shown(linkText(token))
-    return shown(token.type === 'escape' ? token.text : token.raw)
+    if (token.type === 'link') return normalize(linkText(token))
+    return normalize(token.type === 'escape' ? token.text : token.raw)
   })
   return parts.join('')
 }

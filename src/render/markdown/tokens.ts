@@ -1,12 +1,12 @@
 import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 
 /** Narrows marked's token type, which also covers extension tokens, and drops blank lines. */
-export function known(tokens: readonly Token[] = []): readonly MarkedToken[] {
+export function contentTokens(tokens: readonly Token[] = []): readonly MarkedToken[] {
   return (tokens as readonly MarkedToken[]).filter(({ type }) => type !== 'space')
 }
 
 export function markdownTokens(markdown: string): readonly MarkedToken[] {
-  return known(Lexer.lex(markdown))
+  return contentTokens(Lexer.lex(markdown))
 }
 
 /** `-`, or the number of the item, as in `1.`. */

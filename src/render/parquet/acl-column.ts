@@ -44,11 +44,12 @@ function hash(view: DataView, from: number, to: number): number {
   return sum >> 2
 }
 
-function isSame(known: DataView, view: DataView, from: number, to: number): boolean {
+function isSame(cachedAcl: DataView, view: DataView, from: number, to: number): boolean {
   const length = to - from
-  if (known.byteLength !== length) return false
-  for (let i = 0; i + 4 < length; i += 4) if (known.getInt32(i, true) !== view.getInt32(from + i, true)) return false
-  return known.getInt32(length - 4, true) === view.getInt32(to - 4, true)
+  if (cachedAcl.byteLength !== length) return false
+  for (let i = 0; i + 4 < length; i += 4)
+    if (cachedAcl.getInt32(i, true) !== view.getInt32(from + i, true)) return false
+  return cachedAcl.getInt32(length - 4, true) === view.getInt32(to - 4, true)
 }
 
 /** Returns a function that converts the ACL of the reference at `at`; undefined if the table does not define it. */

@@ -27,7 +27,7 @@ class Dictionary {
       this.last = value
       this.lastIndex = index
     }
-    if (this.count === this.indexes.length) this.indexes = extended(this.indexes, new Int32Array(2 * this.count))
+    if (this.count === this.indexes.length) this.indexes = copyInto(this.indexes, new Int32Array(2 * this.count))
     this.indexes[this.count++] = this.lastIndex
     return bytes
   }
@@ -124,9 +124,9 @@ export class ListColumn implements Column {
     this.extraLevels += items - 1
     const needed = GROUP_ROWS + this.extraLevels
     if (needed > this.repetitionLevels.length) {
-      this.repetitionLevels = extended(this.repetitionLevels, new Uint8Array(2 * needed))
+      this.repetitionLevels = copyInto(this.repetitionLevels, new Uint8Array(2 * needed))
       for (const leaf of this.leaves)
-        leaf.definitionLevels = extended(leaf.definitionLevels, new Uint8Array(2 * needed))
+        leaf.definitionLevels = copyInto(leaf.definitionLevels, new Uint8Array(2 * needed))
     }
     for (let i = 1; i < items; i++) this.repetitionLevels[first + i] = 1
   }
@@ -160,7 +160,7 @@ export class ListColumn implements Column {
   }
 }
 
-function extended<T extends Uint8Array | Int32Array>(array: T, larger: T): T {
+function copyInto<T extends Uint8Array | Int32Array>(array: T, larger: T): T {
   larger.set(array)
   return larger
 }

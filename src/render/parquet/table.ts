@@ -23,15 +23,15 @@ export function parquetTable(
   size: GroupSize,
   output: ParquetOutput,
 ): ParquetTable {
-  const named = Object.entries(columns).flatMap(([name, column]) =>
+  const namedColumns = Object.entries(columns).flatMap(([name, column]) =>
     column ? [{ column, elements: column.schema(name) }] : [],
   )
-  const root = { name: 'schema', num_children: named.length }
-  const schema = [root, ...named.flatMap(({ elements }) => elements)]
+  const root = { name: 'schema', num_children: namedColumns.length }
+  const schema = [root, ...namedColumns.flatMap(({ elements }) => elements)]
   let rows = 0
   let total = 0
   const group = (): RowGroup => {
-    const chunks = named.flatMap(({ column, elements }) => {
+    const chunks = namedColumns.flatMap(({ column, elements }) => {
       const parents = elements.filter(({ type }) => type === undefined)
       const leaves = elements.slice(parents.length)
       return column.chunks(rows).map((chunk, i) => ({ ...chunk, schemaPath: [root, ...parents, leaves[i]!] }))
@@ -42,7 +42,7 @@ export function parquetTable(
     addRow() {
       if (rows === GROUP_ROWS || size.bytes >= GROUP_BYTES) {
         output.add(group())
-        for (const { column } of named) column.clear()
+        for (const { column } of namedColumns) column.clear()
         rows = 0
         size.bytes = 0
       }

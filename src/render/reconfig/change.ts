@@ -22,7 +22,7 @@ export function prechecksText(
 ): string {
   if (checks.length === 0) return ''
   const { color, verbose } = style
-  const signs = {
+  const labels = {
     passed: color.green('passed'),
     warned: color.yellow('warned'),
     refused: color.red('refused'),
@@ -39,9 +39,9 @@ export function prechecksText(
         ...byReason(withResult('not checked')),
       ]
   const rows = shown.map(({ check, about, result, detail }) => {
-    const blanks = ' '.repeat('not checked'.length - result.length)
+    const padding = ' '.repeat('not checked'.length - result.length)
     const text = refused?.why === `${check}: ${detail}` ? 'see below' : printable(detail)
-    return `  ${signs[result]}${blanks}  ${check.padEnd(8)}  ${about}: ${text}\n`
+    return `  ${labels[result]}${padding}  ${check.padEnd(8)}  ${about}: ${text}\n`
   })
   const title = color.bold('Pre-checks:')
   const counts = RESULTS.flatMap((result) =>
@@ -61,10 +61,10 @@ function byReason(checks: PreChecks): PreChecks {
 }
 
 export function reconfigStatusText({ ensemble, changes, findings }: Changes, style: Style): string {
-  const found = findingsText(findings, style)
-  if (changes.length === 0 && findings.some(({ code }) => code === 'journal.unreadable')) return found
-  if (changes.length === 0) return `${found}${style.color.bold(printable(ensemble))}: no unfinished change\n`
-  return `${found}${style.color.bold(printable(ensemble))}:\n${changes.map((change) => changeText(change, style)).join('')}`
+  const findingsOutput = findingsText(findings, style)
+  if (changes.length === 0 && findings.some(({ code }) => code === 'journal.unreadable')) return findingsOutput
+  if (changes.length === 0) return `${findingsOutput}${style.color.bold(printable(ensemble))}: no unfinished change\n`
+  return `${findingsOutput}${style.color.bold(printable(ensemble))}:\n${changes.map((change) => changeText(change, style)).join('')}`
 }
 
 function changeText(change: ChangeStatus, { color }: Style): string {

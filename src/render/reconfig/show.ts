@@ -11,16 +11,16 @@ export function reconfigText(shown: ReconfigShowResult, terminal: TableDisplay):
   const voters = servers.filter(({ role }) => role === 'participant').length
   // Exclude joiners, which have also adopted the configuration but are not members.
   const members = byMember.filter(({ id }) => servers.some((server) => server.id === id))
-  const agree = members.filter(({ agrees }) => agrees).length
-  const sentence =
+  const agreeingCount = members.filter(({ agrees }) => agrees).length
+  const headline =
     version === null
       ? (findings.find(({ code }) => code === 'reconfig.not-kept')?.message.replace('no member has a', 'no') ??
         'no dynamic configuration')
-      : `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agree} of ${servers.length} members agree; ${leader === null ? 'no leader found' : `leader ${leader}`}`
+      : `version ${hex64(version)}, ${voters} voters (${quorumSystem}), ${agreeingCount} of ${servers.length} members agree; ${leader === null ? 'no leader found' : `leader ${leader}`}`
   const table = servers.length === 0 ? '' : fittedTableText(servers, serverColumns(shown), terminal)
   const proposal = pending === null ? '' : `${color.yellow(`pending: ${hex64(pending)}`)}\n`
-  const found = findingsText(findings, style)
-  return `${color.bold(ensemble)}: ${sentence}\n${table}${proposal}${found === '' ? '' : `\n${found}`}`
+  const findingsOutput = findingsText(findings, style)
+  return `${color.bold(ensemble)}: ${headline}\n${table}${proposal}${findingsOutput === '' ? '' : `\n${findingsOutput}`}`
 }
 
 type Server = ReconfigShowResult['servers'][number]
@@ -28,16 +28,16 @@ type Server = ReconfigShowResult['servers'][number]
 function serverColumns({ servers, byMember, version }: ReconfigShowResult): readonly Column<Server>[] {
   const grouped = servers.some(({ group }) => group !== null)
   const agreement = (server: Server) => {
-    const own = byMember.find(({ id }) => id === server.id)
-    return own === undefined
+    const memberConfig = byMember.find(({ id }) => id === server.id)
+    return memberConfig === undefined
       ? '-'
-      : own.agrees
+      : memberConfig.agrees
         ? 'same'
-        : own.version === null
+        : memberConfig.version === null
           ? 'unknown'
-          : own.version === version
+          : memberConfig.version === version
             ? 'differs'
-            : hex64(own.version)
+            : hex64(memberConfig.version)
   }
   return [
     { head: 'id', keep: 0, text: ({ id }) => String(id) },

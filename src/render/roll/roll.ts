@@ -14,7 +14,7 @@ import { hiddenText } from '../common/verbose.ts'
 export type RollResult = (PlanResult | ChangeResult) & Partial<Pick<RollApplied, 'members' | 'timing' | 'rollback'>>
 
 /** A timing breakdown. Only --verbose prints it, because the progress lines show the time of each member. */
-export function rolledText(result: object, style: Style): string {
+export function rollTimingText(result: object, style: Style): string {
   if (!style.verbose || !('timing' in result)) return ''
   const { members, timing } = result as RollApplied
   const lines = members.map(
@@ -26,7 +26,7 @@ export function rolledText(result: object, style: Style): string {
   return `${lines.join('')}${style.color.dim(totalText)}\n`
 }
 
-const SIGNS: Readonly<Record<StepStatus['state'], string>> = {
+const STATE_LABELS: Readonly<Record<StepStatus['state'], string>> = {
   done: 'done',
   unknown: 'begun',
   failed: 'failed',
@@ -34,31 +34,31 @@ const SIGNS: Readonly<Record<StepStatus['state'], string>> = {
 }
 
 export function rollStatusText({ ensemble, changes, findings }: Changes, style: Style): string {
-  const found = findingsText(findings, style)
+  const findingsOutput = findingsText(findings, style)
   if (changes.length === 0 && !findings.some(({ code }) => code === 'journal.unreadable'))
-    return `${found}There is no unfinished roll of ${printable(ensemble)}.\n`
+    return `${findingsOutput}There is no unfinished roll of ${printable(ensemble)}.\n`
   const blocks = changes.map(({ id, kind, startedAt, by, running, outcome, steps, failure, resume }) => {
     const stateText = outcome ?? (running === true ? 'running' : 'unfinished')
     const head = `${style.color.bold(printable(id))}  ${kind}, started ${startedAt} by ${printable(by)}: ${stateText}\n`
-    const rows = steps.map(({ n, target, state }) => `  ${n}. ${SIGNS[state].padEnd(6)}  ${printable(target)}\n`)
+    const rows = steps.map(({ n, target, state }) => `  ${n}. ${STATE_LABELS[state].padEnd(6)}  ${printable(target)}\n`)
     const reason =
       failure === null || outcome !== null ? '' : `  ${style.color.red('stopped')}: ${printable(failure)}\n`
     const next = resume === null ? '' : `  resume: ${printable(resume)}\n`
     return `${head}${rows.join('')}${reason}${next}`
   })
-  return `${found}${blocks.join('\n')}`
+  return `${findingsOutput}${blocks.join('\n')}`
 }
 
 /** Prints each changed setting once for all members that share the change. --verbose prints a diff per file. */
 export function configDiffsText(files: readonly (ConfigDiff | PhaseDiff)[], style: Style): string {
   if (style.verbose) return files.map((one) => linesText(one, style)).join('')
   const changes = files.flatMap((one) => changesOf(one).map((text) => ({ id: one.id, phase: phaseOf(one), text })))
-  const rows = [...groupBy(changes, ({ phase, text }) => phase + text).values()].map((same) => ({
-    head: `${same[0]!.phase}zoo.cfg of ${nameList(same.map(({ id }) => String(id)))}:`,
-    text: same[0]!.text,
+  const rows = [...groupBy(changes, ({ phase, text }) => phase + text).values()].map((group) => ({
+    head: `${group[0]!.phase}zoo.cfg of ${nameList(group.map(({ id }) => String(id)))}:`,
+    text: group[0]!.text,
   }))
   const blocks = [...groupBy(rows, ({ head }) => head)].map(
-    ([head, same]) => `${style.color.bold(head)}\n${same.map(({ text }) => `  ${printable(text)}\n`).join('')}`,
+    ([head, group]) => `${style.color.bold(head)}\n${group.map(({ text }) => `  ${printable(text)}\n`).join('')}`,
   )
   const others = files.reduce((sum, one) => sum + otherLines(one), 0)
   return blocks.join('') + (others === 0 ? '' : hiddenText(plural(others, 'other changed line'), style))

@@ -27,7 +27,7 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
   const aclJson = (acls: AclTable, ref: bigint): string => `,${jsonLine(nodeAclJson(acls, ref)).slice(1, -2)}`
   const formatAcl = format === 'text' ? nodeAclText : aclJson
   const formatChangedAcl = format === 'text' ? changedAclText : aclJson
-  const texts = [formatAcl, formatAcl, formatChangedAcl, formatChangedAcl].map((text) => new AclTexts(text))
+  const aclCaches = [formatAcl, formatAcl, formatChangedAcl, formatChangedAcl].map((text) => new AclTexts(text))
   let buffered: NodePair | undefined
   const flush = (): void => {
     if (buffered !== undefined) write(buffered.take())
@@ -41,9 +41,9 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
     buffered = pair
     const isChanged = left !== 0 && right !== 0
     if (isChanged && format === 'text' && (fields & DIFFERS.acl) === 0) return pair.write(format, fields, width, 0, 0)
-    if (pair.reserveTexts()) for (const cache of texts) cache.clear()
-    const leftAcl = left && texts[isChanged ? 2 : 0]!.address(pair, left, before)
-    const rightAcl = right && texts[isChanged ? 3 : 1]!.address(pair, right, after)
+    if (pair.reserveTexts()) for (const cache of aclCaches) cache.clear()
+    const leftAcl = left && aclCaches[isChanged ? 2 : 0]!.address(pair, left, before)
+    const rightAcl = right && aclCaches[isChanged ? 3 : 1]!.address(pair, right, after)
     if ((left !== 0 && leftAcl === 0) || (right !== 0 && rightAcl === 0)) return false
     return pair.write(format, fields, width, leftAcl, rightAcl)
   }

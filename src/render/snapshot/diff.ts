@@ -33,9 +33,15 @@ export interface SnapshotDiffOptions extends Redaction {
 /** Returns a function that formats the line of one znode. */
 export function changeLine(options: SnapshotDiffOptions): (change: NodeChange) => string {
   if (options.format === 'text') return (change) => changeText(change, options)
-  const form = (state: NodeState | null) => (state === null ? null : nodeFields(state.node, state.acls, options))
+  const stateJson = (state: NodeState | null) => (state === null ? null : nodeFields(state.node, state.acls, options))
   return ({ change, path, fields, before, after }) =>
-    jsonLine({ change, path: pathText(path), fields, before: form(before), after: form(after) } satisfies ChangeLine)
+    jsonLine({
+      change,
+      path: pathText(path),
+      fields,
+      before: stateJson(before),
+      after: stateJson(after),
+    } satisfies ChangeLine)
 }
 
 /** Formats the findings, followed by the summary that ends the text output. */
@@ -44,7 +50,7 @@ export function diffSummaryText(result: DiffSnapshotsResult, style: Style): stri
   const fieldCounts = CHANGE_FIELDS.filter((field) => fields[field] > 0).map(
     (field) => `${countText(fields[field])} ${field}`,
   )
-  const of = sides
+  const sidesText = sides
     .map(({ where, zxid, nodes }) => {
       return `${printable(where)} (${zxid === null ? '' : `${hex64(zxid)}, `}${countOf(nodes, 'znode')})`
     })
@@ -53,7 +59,7 @@ export function diffSummaryText(result: DiffSnapshotsResult, style: Style): stri
   const counts = `${countText(added)} added, ${countText(removed)} removed, ${countText(changed)} changed`
   return [
     findingsText(findings, style),
-    `${paint(counts)}${fieldCounts.length === 0 ? '' : ` (${fieldCounts.join(', ')})`}: ${of}\n`,
+    `${paint(counts)}${fieldCounts.length === 0 ? '' : ` (${fieldCounts.join(', ')})`}: ${sidesText}\n`,
   ].join('')
 }
 

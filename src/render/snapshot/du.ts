@@ -53,7 +53,7 @@ export function levelRows({ levels }: DiskUsage): readonly { depth: string; node
   const rows = levels.slice(0, MAX_LEVELS).map((level) => ({ ...level, depth: String(level.depth) }))
   const rest = levels.slice(MAX_LEVELS)
   if (rest.length === 0) return rows
-  const sum = (of: (one: (typeof rest)[number]) => number) => rest.reduce((total, one) => total + of(one), 0)
+  const sum = (select: (one: (typeof rest)[number]) => number) => rest.reduce((total, one) => total + select(one), 0)
   const depth = `${MAX_LEVELS}-${levels.length - 1}`
   return [...rows, { depth, nodes: sum((one) => one.nodes), dataBytes: sum((one) => one.dataBytes) }]
 }

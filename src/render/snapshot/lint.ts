@@ -6,12 +6,12 @@ import { findingsText, findingText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { isNote } from '../common/verbose.ts'
 
-interface GroupForm {
+interface GroupFormat {
   headline(count: number): string
   detail(finding: Finding): string
 }
 
-const GROUP_FORMS: Readonly<Record<string, GroupForm>> = {
+const GROUP_FORMATS: Readonly<Record<string, GroupFormat>> = {
   'tree.world-writable': {
     headline: (count) => `${count} subtrees are world-writable`,
     detail: ({ evidence }) => `${evidence?.perms}, ${countOf(Number(evidence?.nodes), 'znode')}`,
@@ -22,7 +22,7 @@ const GROUP_FORMS: Readonly<Record<string, GroupForm>> = {
   },
 }
 
-const PLAIN_GROUP: GroupForm = { headline: (count) => `${count} znodes`, detail: ({ message }) => message }
+const PLAIN_GROUP: GroupFormat = { headline: (count) => `${count} znodes`, detail: ({ message }) => message }
 
 /** Prints the findings, with repeated ones grouped, followed by their count. */
 export function snapshotLintText({ file, logs, nodes, findings, omitted }: LintSnapshotResult, style: Style): string {
@@ -50,8 +50,8 @@ function groupKey(finding: Finding): Finding | string {
 function groupText(group: readonly Finding[], style: Style): string {
   if (group.length === 1) return findingText(group[0]!, style)
   const { path: _path, offset: _offset, ...common } = group[0]!
-  const form = GROUP_FORMS[common.code] ?? PLAIN_GROUP
-  const [headline, ...rest] = findingText({ ...common, message: form.headline(group.length) }, style).split('\n')
-  const lines = group.map((finding) => `  ${printable(`${finding.path}: ${form.detail(finding)}`)}`)
+  const format = GROUP_FORMATS[common.code] ?? PLAIN_GROUP
+  const [headline, ...rest] = findingText({ ...common, message: format.headline(group.length) }, style).split('\n')
+  const lines = group.map((finding) => `  ${printable(`${finding.path}: ${format.detail(finding)}`)}`)
   return [headline, ...lines, ...rest].join('\n')
 }

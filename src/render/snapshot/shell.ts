@@ -2,7 +2,7 @@ import type { ShellResult } from '../../operations/snapshot/browse/shell.ts'
 import type { TreeSource } from '../../znodes/source.ts'
 import { printable, type Style } from '../common/style.ts'
 import { foundLine, listingText, statText, treeText } from '../znode/text.ts'
-import { shownValue } from '../znode/value.ts'
+import { terminalValueText } from '../znode/value.ts'
 import { diskUsageText } from './du.ts'
 
 const HELP = `ls [-l] [PATH]    List children; -l adds type, size, version and time.
@@ -31,7 +31,7 @@ export function shellText(response: ShellResult, source: TreeSource, style: Styl
     case 'stat':
       return statText(response.znode, source, style)
     case 'value':
-      return shownValue(response.value)
+      return terminalValueText(response.value)
     case 'tree':
       return treeText(response.branch, style)
     case 'usage':

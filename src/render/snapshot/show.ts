@@ -24,7 +24,7 @@ export function snapshotShowText(shown: ShownTree, style: Style): string {
   const time = timeMs === null ? '' : `  ${clock(timeMs)}`
   const rows: readonly (readonly [string, string])[] = [
     ['from', printable(sourceText(shown))],
-    ...(snapshot === null ? [] : [['snapshot', formText(snapshot)] as const]),
+    ...(snapshot === null ? [] : [['snapshot', snapshotFormatText(snapshot)] as const]),
     ['znodes', `${countText(nodes)} as counted by srvr: ${kindsText(kinds)}, and the root a second time`],
     ['data', sizeText(dataBytes)],
     ['sessions', countText(sessions)],
@@ -53,7 +53,7 @@ function sourceText({ source: { snapshot, logs } }: ShownTree): string {
   return `${start}, ${logs[0]} … ${logs.at(-1)} (${countOf(logs.length, 'log')})`
 }
 
-function formText({ format, fileBytes, compression, dbId }: ShownSnapshot): string {
+function snapshotFormatText({ format, fileBytes, compression, dbId }: ShownSnapshot): string {
   const size = fileBytes === undefined ? '' : `, ${sizeText(fileBytes)}`
   return `format ${format}${size}${compression === 'none' ? '' : `, ${compression}`}, database ${hex64(dbId)}`
 }

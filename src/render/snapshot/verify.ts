@@ -8,12 +8,12 @@ import { verificationText } from './show.ts'
 /** Prints a summary of the snapshot, then the findings and the verdict. */
 export function snapshotVerifyText(result: VerifySnapshotResult, style: Style): string {
   const { file, compression, format, nodes, sessions, acls, digest, lastZxid, fuzzy, nameZxid, verdict, proof } = result
-  const form = compression === 'none' ? '' : `, ${compression}`
+  const compressionText = compression === 'none' ? '' : `, ${compression}`
   // The blocks that identify a newer format are at the end of the file, and may be lost.
   const later = verdict === 'damaged' && format !== '3.9' ? ' or later' : ''
   const digestStatus = proof === null && verdict === 'damaged' ? 'not verified' : verificationText(proof ?? null, style)
   const lines = [
-    `${printable(file)}  format ${format}${later}${form}`,
+    `${printable(file)}  format ${format}${later}${compressionText}`,
     `  ${plural(nodes, 'znode')}, ${plural(sessions, 'session')}, ${plural(acls, 'ACL')}`,
     nameZxid === null ? undefined : `  taken at ${hex64(nameZxid)}${verdict === 'valid' ? fuzzyText(fuzzy) : ''}`,
     digest === null ? undefined : `  ${digestText(digest)}`,

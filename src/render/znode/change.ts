@@ -12,7 +12,7 @@ import { columns } from '../common/table.ts'
 
 export type { PreparedZnodes, ZnodeChangeDetails }
 
-const SHOWN = 20
+const MAX_LISTED = 20
 const SIGNS = { create: ['+', 'green'], delete: ['-', 'red'], set: ['~', 'yellow'], setacl: ['~', 'yellow'] } as const
 
 const more = (count: number, noun: string): string => (count > 0 ? `  and ${countText(count)} more ${noun}\n` : '')
@@ -24,7 +24,7 @@ export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style
   if (changes.length === 1) return ''
   const parts = (['create', 'set', 'setacl', 'delete'] as const).map((op) => {
     const [sign, color] = SIGNS[op]
-    const shown = changes.filter((change) => change.op === op).slice(0, SHOWN)
+    const shown = changes.filter((change) => change.op === op).slice(0, MAX_LISTED)
     const lines = shown.map(
       ({ path, bytes }) =>
         `${style.color[color](sign)} ${printable(path)}  ${op === 'setacl' ? 'ACL' : sizeText(bytes)}\n`,
@@ -36,11 +36,11 @@ export function previewText({ changes, counts, diff }: ZnodeChangeDetails, style
 
 function valueDiffText({ beforeBytes, afterBytes, hidden, lines }: ValueDiff, { color }: Style): string {
   const size = (bytes: number | null) => (bytes === null ? 'null' : sizeText(bytes))
-  const why = { secret: ' (redacted; pass --show-secrets to see the diff)', binary: ' (binary)' }
+  const hiddenReasons = { secret: ' (redacted; pass --show-secrets to see the diff)', binary: ' (binary)' }
   const body = lines.map(
     ({ sign, text }) => `${(sign === '+' ? color.green : color.red)(`${sign} ${printable(text)}`)}\n`,
   )
-  return `value: ${size(beforeBytes)} -> ${size(afterBytes)}${hidden === null ? '' : why[hidden]}\n${body.join('')}`
+  return `value: ${size(beforeBytes)} -> ${size(afterBytes)}${hidden === null ? '' : hiddenReasons[hidden]}\n${body.join('')}`
 }
 
 /** Formats the conflicts, starting at index `from`. */
@@ -49,7 +49,7 @@ export function conflictsText(
   from: number,
   { color }: Style,
 ): string {
-  const shown = conflicts.slice(from, from + SHOWN)
+  const shown = conflicts.slice(from, from + MAX_LISTED)
   const lines = shown.map(
     ({ path, reason }) => `${color.yellow('conflict')}: ${printable(path)}: ${printable(reason)}\n`,
   )

@@ -44,17 +44,19 @@ export function differenceLine(difference: ZnodeDifference, options: DiffStyle):
     const json = (side: ZnodeRecord | null) => side && contentJson(side, redacted, options.data)
     return jsonLine({ change, path, fields, before: json(before), after: json(after) } satisfies DifferenceLine)
   }
-  const texts: Record<DiffField, (side: ZnodeRecord) => string> = {
+  const formatters: Record<DiffField, (side: ZnodeRecord) => string> = {
     data: (side) => valueText(side, redacted, options),
     acl: ({ acl }) =>
       `acl ${acl?.map(({ scheme, id, perms }) => printable(`${scheme}:${id}:${permsText(perms)}`)).join(',') ?? '(unreadable)'}`,
     type: ({ type, ttlMs }) => (type === 'ttl' ? `ttl ${ttlMs} ms` : type),
   }
-  const only = (before ?? after)!
+  const presentSide = (before ?? after)!
   const parts =
     change === 'changed'
-      ? fields.map((field) => `${texts[field](before!)} -> ${texts[field](after!)}`)
-      : [texts.type(only), texts.data(only), texts.acl(only)].filter((text) => text !== `acl ${OPEN_ACL}`)
+      ? fields.map((field) => `${formatters[field](before!)} -> ${formatters[field](after!)}`)
+      : [formatters.type(presentSide), formatters.data(presentSide), formatters.acl(presentSide)].filter(
+          (text) => text !== `acl ${OPEN_ACL}`,
+        )
   const [sign, color] = SIGNS[change]
   return `${options.style.color[color](sign)} ${printable(path)}  ${parts.join('  ')}\n`
 }

@@ -11,7 +11,7 @@ import type { ValueJson } from './json-types.ts'
 const HEX_LINE = 32
 
 /** Formats a value for a terminal: decoded if possible, or else as lines of text or as hex. Never prints raw bytes. */
-export function shownValue({ bytes, decoded }: ValueAt): string {
+export function terminalValueText({ bytes, decoded }: ValueAt): string {
   if (bytes === null) return 'null\n'
   if (decoded?.kind === 'json') return `${escapeJsonControls(JSON.stringify(decoded.value, null, 2))}\n`
   const decodedLine = decoded ? decodedText(decoded, bytes.length * 4 + 100) : null

@@ -13,7 +13,7 @@ function failure(code: string, literals: readonly string[], rest: Partial<Rule> 
 }
 
 /** Failures that are identified only by the exception type and the frame that threw it. */
-function thrown(code: string, literal: string, frame: RegExp, alternatives: readonly string[] = []): Rule {
+function exceptionRule(code: string, literal: string, frame: RegExp, alternatives: readonly string[] = []): Rule {
   return { literal, kind: 'start-failed', code, alternatives, trace: frame }
 }
 
@@ -74,16 +74,16 @@ export const START_RULES: readonly Rule[] = [
   ...failure('data.config', ['myid file is missing', 'QuorumPeerConfig$ConfigException']),
   ...failure('data.config', ['is not a number'], { pattern: /serverid / }),
   ...failure('data.config', ['Invalid config, exiting abnormally']),
-  thrown('log.empty', 'EOFException', /FileHeader\.deserialize(?![\s\S]*FileSnap\.)/, ['log.header-short']),
-  { ...thrown('log.empty', 'EOFException', /^(?![\s\S]*at \S+\()/, ['log.header-short']), pattern: ABORT },
-  thrown('log.length', 'NullPointerException', /Exception.*\s+at \S*Util\.readTxnBytes/),
+  exceptionRule('log.empty', 'EOFException', /FileHeader\.deserialize(?![\s\S]*FileSnap\.)/, ['log.header-short']),
+  { ...exceptionRule('log.empty', 'EOFException', /^(?![\s\S]*at \S+\()/, ['log.header-short']), pattern: ABORT },
+  exceptionRule('log.length', 'NullPointerException', /Exception.*\s+at \S*Util\.readTxnBytes/),
 ]
 
 /** Startup failures that no other rule matches. These rules come last. */
 export const UNKNOWN_FAILURE_RULES: readonly Rule[] = ['exiting abnormally', 'Unable to load database on disk'].flatMap(
   (literal) => [
-    thrown('data.snapshot-refused', literal, /at \S*FileSnap\.deserialize/),
-    thrown(
+    exceptionRule('data.snapshot-refused', literal, /at \S*FileSnap\.deserialize/),
+    exceptionRule(
       'log.undecodable',
       literal,
       /(?:NullPointer|IndexOutOfBounds)Exception[\s\S]*FileTxnSnapLog\.processTransaction/,

@@ -48,7 +48,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     acl: AclList,
     owner: bigint,
     parentCversion: number,
-    first: boolean,
+    isPlainCreate: boolean,
   ): Outcome {
     const slash = path.lastIndexOf('/')
     if (slash < 0) return 'unreadable'
@@ -60,7 +60,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     const existing = nodes.get(path)
     if (has(RULE.existsByPath) ? existing !== undefined : parent.children.has(name)) {
       if (has(RULE.aclRepair)) existing!.acl = list
-      if (first || has(RULE.adjustAll)) setCversion(parent, parentCversion, true)
+      if (isPlainCreate || has(RULE.adjustAll)) setCversion(parent, parentCversion, true)
       return 'nodeExists'
     }
     setCversion(parent, parentCversion, has(RULE.cversionUp))
@@ -130,7 +130,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
   function multi({ ops }: MultiTxn): void {
     if (ops === null || ops.some(({ type }) => type === OP.error)) return
     for (const [i, { type, body }] of ops.entries()) {
-      const outcome = inMulti(type) ? operation(type, body) : undefined
+      const outcome = isSupportedInMulti(type) ? applyOperation(type, body) : undefined
       if (outcome !== undefined) count(outcome)
       if (outcome !== undefined && outcome !== 'unreadable') continue
       ignored.skippedOps += ops.length - i - (outcome === undefined ? 0 : 1)
@@ -138,13 +138,13 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
     }
   }
 
-  function inMulti(type: number): boolean {
+  function isSupportedInMulti(type: number): boolean {
     if (type === OP.create2) return has(RULE.create2InMulti)
     if (type === OP.createContainer || type === OP.deleteContainer || type === OP.createTTL) return has(RULE.containers)
     return type === OP.create || type === OP.delete || type === OP.setData || type === OP.check
   }
 
-  function operation(type: number, body: TxnBody): Outcome {
+  function applyOperation(type: number, body: TxnBody): Outcome {
     switch (body.kind) {
       case 'create': {
         const owner = body.ephemeral ? header.session : 0n
@@ -191,7 +191,7 @@ export function plainApply(nodes: PlainNodes, acls: PlainAcls, sessions: Map<big
         sessions.delete(header.session)
         if (has(RULE.closeList)) for (const path of body.paths ?? []) count(remove(pathOf(path)))
         killSession(header.session)
-      } else count(operation(header.type, body))
+      } else count(applyOperation(header.type, body))
     },
   }
 }

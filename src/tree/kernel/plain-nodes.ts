@@ -58,7 +58,7 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
     return extendedTypes && BigInt.asUintN(64, owner) >> 40n === 0xff0000n ? 'ttl' : 'ephemeral'
   }
   const crcsOf = (path: string, data: Uint8Array | null) =>
-    Object.keys(CHARSET).map((set) => crc32(data ?? new Uint8Array(), crc32(inCharset(path, set as Charset))))
+    Object.keys(CHARSET).map((set) => crc32(data ?? new Uint8Array(), crc32(encodePath(path, set as Charset))))
 
   return {
     ephemerals,
@@ -117,7 +117,7 @@ export function plainNodes(extendedTypes: boolean, containers: boolean): PlainNo
 }
 
 /** Encodes a path like a JVM with that charset: unmappable characters become question marks. */
-function inCharset(path: string, charset: Charset): Uint8Array {
+function encodePath(path: string, charset: Charset): Uint8Array {
   const bytes = Buffer.from(path, 'latin1')
   if (charset === 'utf8') return bytes
   const last = charset === 'ascii' ? '\x7f' : '\xff'

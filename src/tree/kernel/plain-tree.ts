@@ -16,7 +16,7 @@ import { type Charset, LOAD, REPLAY, type ReplayStart, type TreeKernel } from '.
 
 const DIGEST_VERSION = 2
 /** The bytes after a value in a snapshot: the ACL id and the stat. */
-const REST_BYTES = 68
+const NODE_TRAILER_BYTES = 68
 const TXN_HEADER_BYTES = 32
 
 export function createPlainTree(): TreeKernel {
@@ -43,8 +43,8 @@ export function createPlainTree(): TreeKernel {
   const nameOf = (handle: number): Uint8Array => bytesOf(row(handle).path.slice(row(handle).path.lastIndexOf('/') + 1))
   return {
     log,
-    open(given, extendedTypes, bufferBytes) {
-      rules = given
+    open(ruleFlags, extendedTypes, bufferBytes) {
+      rules = ruleFlags
       if (!log.reserve(FIRST_FREE + bufferBytes))
         throw new ZkopsError('input.too-large', 'not enough memory to load the tree')
       clear = () => {
@@ -73,7 +73,7 @@ export function createPlainTree(): TreeKernel {
         const dataLength = input.getInt32(data - 4)
         if (dataLength !== -1 && dataLength >>> 0 > limit) return { stop: LOAD.badLength, at: data - 4 }
         const rest = data + Math.max(0, dataLength)
-        if (rest + REST_BYTES > to) return { stop: LOAD.needMore, at }
+        if (rest + NODE_TRAILER_BYTES > to) return { stop: LOAD.needMore, at }
         const slash = path.lastIndexOf('/')
         const parent = slash < 0 ? undefined : nodes.get(path.slice(0, slash))
         if (path === '' ? nodes.get('') !== undefined : slash < 0) return { stop: LOAD.badPath, at }
@@ -97,7 +97,7 @@ export function createPlainTree(): TreeKernel {
         const bytes = dataLength < 0 ? null : log.bytes().subarray(data, rest)
         nodes.put(path, long(0), stat, bytes, { length: dataLength, source, offset: base + data })
         if (parent !== undefined) parent.children.add(path.slice(slash + 1))
-        at = rest + REST_BYTES
+        at = rest + NODE_TRAILER_BYTES
         // Every server rewrites this znode when it starts.
         if (path === '/zookeeper/config') continue
         for (const zxid of [stat.czxid, stat.mzxid, stat.pzxid]) if (zxid > highestZxid) highestZxid = zxid

@@ -28,7 +28,7 @@ export interface ZnodeState {
 }
 
 /** A write that the other member lacks, or that it cannot be shown to have applied. */
-export interface LackingWrite {
+export interface MissingWrite {
   readonly path: string
   readonly zxid: bigint
 }
@@ -36,7 +36,7 @@ export interface LackingWrite {
 export interface HistoryComparison {
   /** True if the other member is past the zxid of a write but lacks it, or has a different value for it. */
   readonly differs: boolean
-  readonly lacking: readonly LackingWrite[]
+  readonly lacking: readonly MissingWrite[]
   /** The znodes whose value or ACL differs between the members, although both have applied the same write. */
   readonly altered: readonly string[]
   /** Whether the trees share at least one write. */
@@ -76,16 +76,16 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   const absent = new Map<string, ZnodeState>()
   /** The pzxid of znodes whose children have changed after `ownZxid`; null if the znode is unreadable. */
   const changedParents = new Map<string, bigint | null>()
-  const newer: LackingWrite[] = []
-  const newerChildren: LackingWrite[] = []
-  const unread: LackingWrite[] = []
+  const newer: MissingWrite[] = []
+  const newerChildren: MissingWrite[] = []
+  const unread: MissingWrite[] = []
   const altered: string[] = []
 
   /** Only the last epoch of a lagging member can end with uncommitted writes, which this member correctly lacks. */
   const isInTailEpoch = (zxid: bigint): boolean =>
     epochOf(zxid) === epochOf(otherZxid) && epochOf(zxid) > 0n && epochOf(zxid) < epochOf(ownZxid)
 
-  function reach(zxid: bigint): void {
+  function recordApplied(zxid: bigint): void {
     reached.set(epochOf(zxid), maxOf(zxid, reached.get(epochOf(zxid)) ?? 0n))
   }
 
@@ -144,7 +144,7 @@ export function historyTally({ ownZxid, otherZxid, exactPzxid }: HistoryOptions)
   return {
     absent,
     add(path, own, other) {
-      if (other != null) for (const zxid of [other.created?.zxid ?? 0n, other.mzxid, other.pzxid]) reach(zxid)
+      if (other != null) for (const zxid of [other.created?.zxid ?? 0n, other.mzxid, other.pzxid]) recordApplied(zxid)
       if (own === null) return
       for (const zxid of [own.created?.zxid ?? 0n, own.mzxid, own.pzxid])
         if (isInTailEpoch(zxid)) ownReached = maxOf(ownReached, zxid)

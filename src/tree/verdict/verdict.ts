@@ -50,7 +50,7 @@ export interface UnverifiedMember {
 }
 
 /** The scope of the verified agreement. */
-export interface Examined {
+export interface VerifiedScope {
   /** The largest group of members that the evidence shows to agree; empty if no two members do. */
   readonly members: readonly string[]
   /** True if complete trees were compared for all of them. Otherwise digests were used, which omit ACLs. */
@@ -60,7 +60,7 @@ export interface Examined {
 export interface DataVerdict {
   /** The verdict is `same` only if `examined` includes every member and covers the last transaction of each. */
   readonly verdict: EqualityVerdict
-  readonly examined: Examined
+  readonly examined: VerifiedScope
   /** Same: all members agree up to this zxid. Different: the lowest zxid among the differing pairs. Otherwise null. */
   readonly zxid: bigint | null
   /** The pairs for which there is evidence. */
@@ -108,7 +108,7 @@ export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvi
   const examined = { members: agreeing, acls }
   const unverified = members.flatMap((member) => unverifiedReasons(member, examined, pairs))
   const differing = pairs.filter(({ verdict }) => verdict === 'different')
-  const found = {
+  const details = {
     examined,
     pairs,
     majority,
@@ -117,9 +117,9 @@ export function judgeData(members: readonly MemberEvidence[], ...trees: (TreeEvi
     replaceable,
     unverified,
   }
-  if (differing.length > 0) return { verdict: 'different', zxid: differing.map(zxidOf).reduce(minOf), ...found }
-  if (pairs.length === 0 || unverified.length > 0) return { verdict: 'unknown', zxid: null, ...found }
-  return { verdict: 'same', zxid: pairs.map(zxidOf).reduce(minOf), ...found }
+  if (differing.length > 0) return { verdict: 'different', zxid: differing.map(zxidOf).reduce(minOf), ...details }
+  if (pairs.length === 0 || unverified.length > 0) return { verdict: 'unknown', zxid: null, ...details }
+  return { verdict: 'same', zxid: pairs.map(zxidOf).reduce(minOf), ...details }
 }
 
 const zxidOf = ({ zxid }: PairVerdict): bigint => zxid
@@ -143,8 +143,8 @@ function comparePair(a: MemberEvidence, b: MemberEvidence, trees: TreeEvidence |
     return { content, newest: content }
   }
   if (a.line !== b.line) return {}
-  const at = [...(a.digests?.keys() ?? [])].filter((zxid) => b.digests?.has(zxid)).sort(ascending)
-  const last = at.at(-1)
+  const commonZxids = [...(a.digests?.keys() ?? [])].filter((zxid) => b.digests?.has(zxid)).sort(ascending)
+  const last = commonZxids.at(-1)
   const content = last === undefined ? undefined : pair('digests', last, a.digests!.get(last) === b.digests!.get(last))
   if (content?.verdict === 'different') return { content, newest: content }
   if (countsDiffer(a, b)) return { content, newest: pair('counts', a.zxid!, false) }
@@ -184,11 +184,11 @@ function differsFromGroup(name: string, group: readonly string[], byContent: rea
   const own = byContent.filter((pair) => involves(pair, name) && group.some((other) => involves(pair, other)))
   if (own.length === 0 || own.some(({ verdict }) => verdict === 'same')) return false
   const since = own.map(zxidOf).reduce(minOf)
-  const inside = byContent.filter(({ a, b, zxid }) => group.includes(a) && group.includes(b) && zxid >= since)
+  const groupPairs = byContent.filter(({ a, b, zxid }) => group.includes(a) && group.includes(b) && zxid >= since)
   // Digests omit ACLs, so equal digests are inconclusive if the difference may be in an ACL.
   const isKnownToDiffer = (other: string): boolean => own.some((pair) => pair.by === 'digests' || involves(pair, other))
   return group.every((other) =>
-    inside.some((pair) => involves(pair, other) && (pair.by === 'trees' || isKnownToDiffer(other))),
+    groupPairs.some((pair) => involves(pair, other) && (pair.by === 'trees' || isKnownToDiffer(other))),
   )
 }
 
@@ -211,7 +211,7 @@ function isContained(name: string, other: string, trees: TreeEvidence | undefine
 
 function unverifiedReasons(
   { name, zxid, mismatches }: MemberEvidence,
-  examined: Examined,
+  examined: VerifiedScope,
   pairs: readonly PairVerdict[],
 ): readonly UnverifiedMember[] {
   if (pairs.some((pair) => pair.verdict === 'different' && involves(pair, name))) return []
@@ -219,10 +219,10 @@ function unverifiedReasons(
   if (examined.acls) return []
   // Equal trees or newer digests within a part of the group do not link that part to the rest.
   const links = pairs.filter(({ by, a }) => by === 'digests' && examined.members.includes(a))
-  const agreed = links.map(zxidOf).reduce(minOf)
-  if (agreed === zxid) return []
+  const agreedZxid = links.map(zxidOf).reduce(minOf)
+  if (agreedZxid === zxid) return []
   // A counter shows agreement with the leader that wrote the tail. Two histories can reuse an epoch number, so only a
   // common digest in that epoch shows that the members had the same leader.
-  if (mismatches === 0 && zxid !== null && epochOf(agreed) === epochOf(zxid)) return []
+  if (mismatches === 0 && zxid !== null && epochOf(agreedZxid) === epochOf(zxid)) return []
   return [{ member: name, reason: (mismatches ?? 0) === 0 ? 'unchecked-tail' : 'mismatches' }]
 }

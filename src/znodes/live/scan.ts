@@ -3,10 +3,10 @@
 import { pipelined } from '../../support/pipelined.ts'
 import { isAbsent, type Scan, type Znode, znodeOf } from '../source.ts'
 import { BATCH_BYTES, BATCH_OPS } from './batches.ts'
-import type { Visited, WalkParts } from './sorted-walk.ts'
+import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
 
 export interface ScanParts extends Pick<WalkParts, 'reader' | 'real'> {
-  readonly walk: () => AsyncIterable<readonly Visited[]>
+  readonly walk: () => AsyncIterable<readonly VisitedZnode[]>
   /** Null if ACLs were not requested. */
   readonly aclOf: ((path: string) => Promise<bigint>) | null
   readonly unknownAcl: bigint
@@ -28,7 +28,7 @@ const ZERO_STAT: Znode['stat'] = {
 
 export function liveScan({ walk, reader, real, aclOf, unknownAcl }: ScanParts): Scan<Znode> {
   const owners = new Set<bigint>([0n])
-  const znodeAt = ({ path, stat: lazy }: Visited, aclRef: bigint): Znode => {
+  const znodeAt = ({ path, stat: lazy }: VisitedZnode, aclRef: bigint): Znode => {
     if (lazy === null) return znodeOf(path, ZERO_STAT, 0, 0, aclRef)
     const stat = lazy.full()
     if (stat.ephemeralOwner !== 0n) owners.add(stat.ephemeralOwner)

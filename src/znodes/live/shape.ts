@@ -2,18 +2,18 @@
 
 import { pipelined } from '../../support/pipelined.ts'
 import { baseName, childPath } from '../../support/znode-path.ts'
-import { createsOf, type PathValue, type Skip, type TreeShape, type Znode, znodeOf } from '../source.ts'
+import { childCreateCount, type PathValue, type Skip, type TreeShape, type Znode, znodeOf } from '../source.ts'
 import { BATCH_OPS } from './batches.ts'
-import type { Visited, WalkParts } from './sorted-walk.ts'
+import type { VisitedZnode, WalkParts } from './sorted-walk.ts'
 
 const IN_FLIGHT = 4
 /** A parent with more children is listed in a separate request, which keeps replies small. */
-const NARROW = 16
+const MAX_BATCHED_CHILDREN = 16
 
 export interface ShapeParts extends WalkParts {
   readonly unknownAcl: bigint
   /** Called for each znode, with the number read so far. */
-  readonly onZnode: (znode: Pick<Visited, 'path' | 'stat'>, count: number) => void
+  readonly onZnode: (znode: Pick<VisitedZnode, 'path' | 'stat'>, count: number) => void
 }
 
 interface Pending {
@@ -75,7 +75,7 @@ export async function liveShape(parts: ShapeParts, start: string, skip: Skip): P
     dataBytes: (number) => znodes[number]?.dataBytes ?? 0,
     owner: (number) => (znodes[number] === null ? null : (znodes[number]?.stat.ephemeralOwner ?? 0n)),
     znode: (number) => znodes[number] ?? null,
-    creates: (number) => (znodes[number] ? createsOf(znodes[number]) : null),
+    creates: (number) => (znodes[number] ? childCreateCount(znodes[number]) : null),
   }
 }
 
@@ -86,8 +86,8 @@ async function listChildren(
   counts: readonly number[],
 ): Promise<ReadonlyMap<number, readonly string[]>> {
   const parents = [...counts.keys()].filter((i) => counts[i]! > 0)
-  const wide = parents.filter((i) => counts[i]! > NARROW)
-  const groups = [parents.filter((i) => counts[i]! <= NARROW), ...wide.map((i) => [i])]
+  const wide = parents.filter((i) => counts[i]! > MAX_BATCHED_CHILDREN)
+  const groups = [parents.filter((i) => counts[i]! <= MAX_BATCHED_CHILDREN), ...wide.map((i) => [i])]
   const lists = new Map<number, readonly string[]>()
   await Promise.all(
     groups.map(async (group) => {

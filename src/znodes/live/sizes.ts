@@ -3,7 +3,7 @@
 import { childPath } from '../../support/znode-path.ts'
 import { subtreeTotals } from '../../tree/tree-index.ts'
 import type { SubtreeSizes } from '../sizes.ts'
-import type { Visited } from './sorted-walk.ts'
+import type { VisitedZnode } from './sorted-walk.ts'
 
 const PAGE_BITS = 12
 const PAGE = 1 << PAGE_BITS
@@ -19,7 +19,7 @@ interface Page {
 }
 
 export async function liveSizes(
-  walk: AsyncIterable<readonly Visited[]>,
+  walk: AsyncIterable<readonly VisitedZnode[]>,
   start: string,
 ): Promise<SubtreeSizes | 'missing'> {
   const { pages, count } = await collect(walk)
@@ -40,7 +40,9 @@ export async function liveSizes(
   return { root: 0, firsts, path, name: (number) => Buffer.from(name(number)), dataBytes, totals: () => totals }
 }
 
-async function collect(walk: AsyncIterable<readonly Visited[]>): Promise<{ pages: readonly Page[]; count: number }> {
+async function collect(
+  walk: AsyncIterable<readonly VisitedZnode[]>,
+): Promise<{ pages: readonly Page[]; count: number }> {
   const pages: Page[] = []
   let names: string[] = []
   let [count, end] = [0, 0]
@@ -49,7 +51,7 @@ async function collect(walk: AsyncIterable<readonly Visited[]>): Promise<{ pages
     names = []
     end = 0
   }
-  const add = ({ name, parent, stat }: Visited): void => {
+  const add = ({ name, parent, stat }: VisitedZnode): void => {
     const slot = count++ & SLOT
     if (slot === 0) {
       finishPage()

@@ -18,10 +18,10 @@ const LISTED_PER_BATCH = 2000
 /** How far the walk reads ahead of the next znode to deliver. */
 const LOOKAHEAD = 10_000
 
-export interface Visited {
+export interface VisitedZnode {
   readonly path: string
   readonly name: string
-  readonly parent: Visited | null
+  readonly parent: VisitedZnode | null
   /** Null if the znode is unreadable. */
   readonly stat: LazyStat | null
   /** The position in the walk. It is set on delivery, and a parent is delivered before its children. */
@@ -38,23 +38,23 @@ export interface WalkParts {
 interface Task {
   /** The first path that the task can produce, or a prefix of it. */
   readonly path: string
-  readonly parent: Visited
+  readonly parent: VisitedZnode
   /** The sorted child names, as an array or joined by slashes. */
   readonly names: readonly string[] | string | null
   readonly from: number
 }
 
 interface Outcome {
-  readonly visited: Visited[]
+  readonly visited: VisitedZnode[]
   readonly tasks: Task[]
 }
 
 /** Yields nothing if `start` does not exist. Znodes that are deleted during the walk are omitted. */
-export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerator<readonly Visited[]> {
+export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerator<readonly VisitedZnode[]> {
   const { limiter } = parts
   // Both are sorted in descending order, so that the next item is the last.
   const tasks: Task[] = []
-  const held: Visited[] = []
+  const buffered: VisitedZnode[] = []
   const inFlight: { readonly path: string; readonly outcome: Promise<Outcome> }[] = []
   // Waiting for the limiter delays delivery, so a paced walk starts fewer batches ahead.
   const window = limiter.batchSize === Number.POSITIVE_INFINITY ? IN_FLIGHT : 2
@@ -63,18 +63,18 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
   const root = { path: start, name: baseName(start), parent: null }
   for (let outcome = await readZnodes(parts, [root]); ; outcome = await inFlight.shift()!.outcome) {
     merge(tasks, outcome.tasks)
-    merge(held, outcome.visited)
+    merge(buffered, outcome.visited)
     let bound = tasks.at(-1)?.path
     for (const { path } of inFlight) if (bound === undefined || path < bound) bound = path
-    const ready: Visited[] = []
-    while (held.length > 0 && (bound === undefined || held[held.length - 1]!.path < bound)) {
-      const visited = held.pop()!
+    const ready: VisitedZnode[] = []
+    while (buffered.length > 0 && (bound === undefined || buffered[buffered.length - 1]!.path < bound)) {
+      const visited = buffered.pop()!
       visited.index = count++
       ready.push(visited)
     }
     if (ready.length > 0) yield ready
     if (bound === undefined) return
-    const horizon = held.at(-LOOKAHEAD)?.path
+    const horizon = buffered.at(-LOOKAHEAD)?.path
     // Batches grow with the work done, so a search that ends early has not read much more than it needed.
     const size = Math.min(FIRST_BATCH + (count >> 1), BATCH_OPS, limiter.batchSize)
     while (inFlight.length < window && isDue(tasks, horizon)) {
@@ -89,21 +89,21 @@ export async function* sortedWalk(parts: WalkParts, start: string): AsyncGenerat
   }
 }
 
-type Unread = Pick<Visited, 'path' | 'name' | 'parent'>
+type PendingRead = Pick<VisitedZnode, 'path' | 'name' | 'parent'>
 
 interface Batch {
-  readonly reads: readonly Unread[]
+  readonly reads: readonly PendingRead[]
   readonly listings: readonly Task[]
 }
 
-const prefixOf = ({ path }: Visited): string => (path === '/' ? path : `${path}/`)
+const prefixOf = ({ path }: VisitedZnode): string => (path === '/' ? path : `${path}/`)
 
 function isDue(tasks: readonly Task[], horizon: string | undefined): boolean {
   return tasks.length > 0 && (horizon === undefined || tasks[tasks.length - 1]!.path <= horizon)
 }
 
 function takeBatch(tasks: Task[], size: number, horizon: string | undefined): Batch {
-  const reads: Unread[] = []
+  const reads: PendingRead[] = []
   const listings: Task[] = []
   let listed = 0
   while (reads.length + listings.length < size && isDue(tasks, horizon)) {
@@ -149,7 +149,7 @@ async function run(parts: WalkParts, { reads, listings }: Batch): Promise<Outcom
   return outcome
 }
 
-async function readZnodes({ reader, real }: WalkParts, reads: readonly Unread[]): Promise<Outcome> {
+async function readZnodes({ reader, real }: WalkParts, reads: readonly PendingRead[]): Promise<Outcome> {
   const stats = await reader.stats(reads.map(({ path }) => real(path)))
   const outcome: Outcome = { visited: [], tasks: [] }
   for (let i = 0; i < reads.length; i++) {

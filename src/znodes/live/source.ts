@@ -14,7 +14,7 @@ import { type TreeReads, treeReads } from './reads.ts'
 import { liveScan } from './scan.ts'
 import { liveShape, liveValues, type ShapeParts } from './shape.ts'
 import { liveSizes } from './sizes.ts'
-import { sortedWalk, type Visited } from './sorted-walk.ts'
+import { sortedWalk, type VisitedZnode } from './sorted-walk.ts'
 import {
   cannotSync,
   liveAcls,
@@ -92,17 +92,17 @@ export function liveTree(
     return [znodeAt(path, listed.stat, acl ? await aclRef(path) : unknownAcl), sortedByBytes(listed.names)]
   }
   const reader = batchReader(session)
-  const note = ({ path, stat }: Pick<Visited, 'path' | 'stat'>): void => {
+  const recordFindings = ({ path, stat }: Pick<VisitedZnode, 'path' | 'stat'>): void => {
     if (stat === null) unreadable.add(path)
     const finding = stat === null ? undefined : wideFinding(path, stat.numChildren)
     if (finding !== undefined) wide.set(path, finding)
   }
-  async function* walkSorted(start: string): AsyncGenerator<readonly Visited[]> {
+  async function* walkSorted(start: string): AsyncGenerator<readonly VisitedZnode[]> {
     checkStoredPath(start)
     progress.start(`znodes below ${start}`)
     try {
       for await (const batch of sortedWalk({ reader, real, limiter }, start)) {
-        batch.forEach(note)
+        batch.forEach(recordFindings)
         if (batch.some(({ index }) => index === LARGE_WALK)) limitHeapGrowth()
         if (batch.some(({ stat }) => (stat?.numChildren ?? 0) > LARGE_WALK)) limitOldSpaceGrowth()
         progress.update(batch.at(-1)!.index + 1)
@@ -134,7 +134,7 @@ export function liveTree(
       checkStoredPath(start)
       progress.start(`znodes below ${start}`)
       const onZnode: ShapeParts['onZnode'] = (znode, count) => {
-        note(znode)
+        recordFindings(znode)
         progress.update(count)
       }
       return liveShape({ reader, real, limiter, unknownAcl, onZnode }, start, skip).finally(() => progress.finish())

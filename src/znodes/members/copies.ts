@@ -64,12 +64,18 @@ const isPublic = ({ acl }: FoundZnode): boolean =>
   acl.some(({ perms, scheme, id }) => scheme === 'world' && id === 'anyone' && (perms & READ) !== 0)
 
 /** A placeholder for an unreadable copy. It differs from every readable copy, and may contain any write. */
-const opaque = (content: string): ZnodeVersion => ({ czxid: -1n, mzxid: -1n, pzxid: -1n, aversion: -1, content })
+const unreadableCopy = (content: string): ZnodeVersion => ({
+  czxid: -1n,
+  mzxid: -1n,
+  pzxid: -1n,
+  aversion: -1,
+  content,
+})
 
-export const isOpaque = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
+export const isUnreadableCopy = (copy: ZnodeCopy): boolean => copy?.czxid === -1n
 
 /** The members that failed to serve the znode in all three rounds. */
-export const faultyIn = (rounds: readonly Round[]): readonly number[] =>
+export const faultyMembers = (rounds: readonly Round[]): readonly number[] =>
   [...rounds[0]!.keys()].filter((i) => rounds.every((round) => round[i]?.fault !== undefined))
 
 /** Returns null unless a difference is confirmed. `comparePzxid` is false if a restart can lose the pzxid. */
@@ -93,7 +99,7 @@ export function confirmDifference(
         return other.state === 'missing' ? part === 'existence' : part === 'acl' && isPublic(before)
       })
     })
-  const faulty = faultyIn(rounds)
+  const faulty = faultyMembers(rounds)
   const isServedElsewhere =
     faulty.length > 0 && second.some((znode) => znode !== undefined && znode.fault === undefined)
   const parts = (['existence', 'data', 'acl', 'children'] as const).filter(
@@ -103,9 +109,9 @@ export function confirmDifference(
   // Unless the znode is public, a member may deny access because it sees this client under another identity or address.
   const isDenialProof = parts.includes('acl') && second.every((znode) => !znode || !isFound(znode) || isPublic(znode))
   const copies = second.map((znode, i): ZnodeCopy => {
-    if (faulty.includes(i)) return opaque('fault')
+    if (faulty.includes(i)) return unreadableCopy('fault')
     if (znode === undefined || znode.fault !== undefined) return undefined
-    if (!isFound(znode)) return znode.state === 'missing' ? null : isDenialProof ? opaque('denied') : undefined
+    if (!isFound(znode)) return znode.state === 'missing' ? null : isDenialProof ? unreadableCopy('denied') : undefined
     const { czxid, mzxid, pzxid, ctime, aversion, cversion, ephemeralOwner } = znode.stat
     return {
       czxid,

@@ -6,7 +6,7 @@ import { isFound, type LiveZnode, record, type Tally, tally, type ZnodeStat } fr
 import { secretIn } from '../../formats/payload/secrets.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
-import { type ConfirmedDifference, checksumOf, isOpaque, type Round, type ZnodePart } from './copies.ts'
+import { type ConfirmedDifference, checksumOf, isUnreadableCopy, type Round, type ZnodePart } from './copies.ts'
 
 export interface MemberCopy {
   readonly member: string
@@ -43,7 +43,7 @@ export interface DifferingZnode {
 }
 
 /** The znodes for which one member has a write that another member lacks. */
-export interface Exclusive {
+export interface ExclusiveWrites {
   readonly znodes: Tally<string>
   /** The deepest znode whose subtree contains all of `znodes`. */
   root: string
@@ -52,16 +52,16 @@ export interface Exclusive {
 export interface Differences {
   readonly tally: TreeTally
   readonly znodes: Tally<DifferingZnode>
-  readonly exclusive: ReadonlyMap<string, Exclusive>
-  add(path: string, round: Round, settled: ConfirmedDifference, ancestorPzxids: readonly (bigint | undefined)[]): void
+  readonly exclusive: ReadonlyMap<string, ExclusiveWrites>
+  add(path: string, round: Round, confirmed: ConfirmedDifference, ancestorPzxids: readonly (bigint | undefined)[]): void
 }
 
-const LARGEST_VALUE = 1024
+const MAX_REPORTED_VALUE_BYTES = 1024
 
 export function differences(members: readonly string[]): Differences {
   const evidence = treeTally(members)
   const znodes = tally<DifferingZnode>()
-  const exclusive = new Map<string, Exclusive>()
+  const exclusive = new Map<string, ExclusiveWrites>()
   return {
     tally: evidence,
     znodes,
@@ -71,12 +71,13 @@ export function differences(members: readonly string[]): Differences {
       const secret = round.some((znode) => secretIn(Buffer.from(path), znode?.data) !== undefined)
       record(znodes, { path, parts, copies: members.map((member, i) => copyOf(member, round[i], secret)) })
       for (const [i, own] of copies.entries()) {
-        if (own == null || isOpaque(own)) continue
-        if (!copies.some((other) => other !== undefined && !isOpaque(other) && hasExclusiveWrite(own, other))) continue
-        const known = exclusive.get(members[i]!) ?? { znodes: tally<string>(), root: path }
-        exclusive.set(members[i]!, known)
-        record(known.znodes, path)
-        while (!isWithin(path, known.root)) known.root = parentPath(known.root)
+        if (own == null || isUnreadableCopy(own)) continue
+        if (!copies.some((other) => other !== undefined && !isUnreadableCopy(other) && hasExclusiveWrite(own, other)))
+          continue
+        const entry = exclusive.get(members[i]!) ?? { znodes: tally<string>(), root: path }
+        exclusive.set(members[i]!, entry)
+        record(entry.znodes, path)
+        while (!isWithin(path, entry.root)) entry.root = parentPath(entry.root)
       }
     },
   }
@@ -97,14 +98,14 @@ function copyOf(member: string, znode: LiveZnode | undefined, secret: boolean): 
     mtime: new Date(Number(mtime)),
     ephemeralOwner: BigInt.asUintN(64, ephemeralOwner),
   }
-  return { member, state: 'found', stat, acl: aclSummary(znode.acl), ...shownValue(znode.data, secret) }
+  return { member, state: 'found', stat, acl: aclSummary(znode.acl), ...reportedValue(znode.data, secret) }
 }
 
-function shownValue(data: LiveZnode['data'], secret: boolean): Pick<MemberCopy, 'data' | 'sha256' | 'redacted'> {
+function reportedValue(data: LiveZnode['data'], secret: boolean): Pick<MemberCopy, 'data' | 'sha256' | 'redacted'> {
   if (data === undefined) return {}
   if (data === null) return { data }
   if (secret) return { redacted: true }
-  if (data.length > LARGEST_VALUE) return { sha256: checksumOf(data) }
+  if (data.length > MAX_REPORTED_VALUE_BYTES) return { sha256: checksumOf(data) }
   const encoding = isUtf8(data) ? 'utf8' : 'base64'
   return { data: { encoding, value: Buffer.from(data).toString(encoding) } }
 }

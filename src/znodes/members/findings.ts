@@ -19,7 +19,7 @@ export interface DigestDifference {
 
 const finding = findingFactory(DIVERGENCE_FINDINGS)
 
-const NAMED_ZNODES = 5
+const MAX_LISTED_ZNODES = 5
 const UNDECIDED = 'it is unknown which member is right'
 
 export const treesCommand = ({ flags }: Target): string => `zkops ensemble divergence --trees${flags}`
@@ -63,8 +63,8 @@ function unreadFindings({ trees, verdict }: MemberComparison, target: Target): r
 }
 
 function znodesText(count: number, first: readonly string[]): string {
-  const more = count > NAMED_ZNODES ? ` and ${count - NAMED_ZNODES} more` : ''
-  return `${first.slice(0, NAMED_ZNODES).join(', ')}${more}`
+  const more = count > MAX_LISTED_ZNODES ? ` and ${count - MAX_LISTED_ZNODES} more` : ''
+  return `${first.slice(0, MAX_LISTED_ZNODES).join(', ')}${more}`
 }
 
 function differenceFindings(comparison: MemberComparison, target: Target): readonly Finding[] {
@@ -84,13 +84,13 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
   const divergent = members.filter(
     (member) => verdict.divergent.includes(memberKey(member)) && !isExplained(memberKey(member)),
   )
-  const named = divergent.map((member) => {
+  const memberFindings = divergent.map((member) => {
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
     const resync = `Resync ${memberName(member)}, which has no write that the others lack. Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
-    const readLogs = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
-    const fallbackAdvice = isFullComparison && !trees.exclusive.has(key) ? readLogs : advice
-    const { code, text, ...details } = proofOf(comparison, key)
+    const compareLogsAdvice = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
+    const fallbackAdvice = isFullComparison && !trees.exclusive.has(key) ? compareLogsAdvice : advice
+    const { code, text, ...details } = differenceEvidence(comparison, key)
     const message = `the data of ${memberName(member)} differs from that of servers ${others}: ${text}`
     return finding(code, 'error', message, {
       ...details,
@@ -98,30 +98,34 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
       remedy: verdict.replaceable.includes(key) ? resync : fallbackAdvice,
     })
   })
-  const isNamed = (name: string): boolean => verdict.divergent.includes(name) || isExplained(name)
-  const hasUnnamed = verdict.pairs.some(({ a, b, verdict }) => verdict === 'different' && !isNamed(a) && !isNamed(b))
-  const { code, text, ...details } = proofOf(comparison)
-  const unnamed = hasUnnamed ? [finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice })] : []
-  const counts = countsProof(comparison)
-  const listed = [...named, ...unnamed]
+  const isAttributed = (name: string): boolean => verdict.divergent.includes(name) || isExplained(name)
+  const hasUnattributed = verdict.pairs.some(
+    ({ a, b, verdict }) => verdict === 'different' && !isAttributed(a) && !isAttributed(b),
+  )
+  const { code, text, ...details } = differenceEvidence(comparison)
+  const unattributedFindings = hasUnattributed
+    ? [finding(code, 'error', `${text}; ${UNDECIDED}`, { ...details, remedy: advice })]
+    : []
+  const counts = countsEvidence(comparison)
+  const allFindings = [...memberFindings, ...unattributedFindings]
   // Scripts look for this code whenever the counts differ.
-  if (counts !== null && !listed.some(({ code }) => code === counts.code)) {
+  if (counts !== null && !allFindings.some(({ code }) => code === counts.code)) {
     const { code, text, ...details } = counts
-    listed.push(
+    allFindings.push(
       finding(code, 'error', text, { ...details, remedy: isFullComparison ? 'See the finding above.' : advice }),
     )
   }
-  const isSettled = !hasUnnamed && verdict.divergent.every((name) => verdict.replaceable.includes(name))
-  return [...listed, ...(isSettled ? [] : exclusiveFindings(comparison, target))]
+  const isResolvable = !hasUnattributed && verdict.divergent.every((name) => verdict.replaceable.includes(name))
+  return [...allFindings, ...(isResolvable ? [] : exclusiveFindings(comparison, target))]
 }
 
-interface Proof extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
+interface DifferenceEvidence extends Pick<Finding, 'zxid' | 'path' | 'evidence'> {
   readonly code: keyof typeof DIVERGENCE_FINDINGS
   readonly text: string
 }
 
 /** The evidence of a difference that involves `name`, or of any difference. */
-function proofOf(comparison: MemberComparison, name?: string): Proof {
+function differenceEvidence(comparison: MemberComparison, name?: string): DifferenceEvidence {
   const { evidence, sampled, verdict, trees } = comparison
   const byDigests = sampled.pairs.some(({ by, verdict }) => by === 'digests' && verdict === 'different')
   const digest = (name === undefined ? byDigests : sampled.divergent.includes(name))
@@ -139,7 +143,7 @@ function proofOf(comparison: MemberComparison, name?: string): Proof {
   }
   const { a, b, zxid } = verdict.pairs.find(({ verdict }) => verdict === 'different')!
   const text = `servers ${a} and ${b} compute different digests for new transactions`
-  return countsProof(comparison) ?? { code: 'divergence.mismatches', text, zxid }
+  return countsEvidence(comparison) ?? { code: 'divergence.mismatches', text, zxid }
 }
 
 /** The first zxid at which members of one release line have different digests. If given, `name` must be one of them. */
@@ -157,15 +161,15 @@ export function firstDigestDifference(evidence: readonly MemberEvidence[], name?
   return null
 }
 
-function countsProof({ evidence, verdict }: MemberComparison): Proof | null {
+function countsEvidence({ evidence, verdict }: MemberComparison): DifferenceEvidence | null {
   // The evidence includes counts only if they differ. A complete comparison with equal trees takes precedence.
   const [first] = evidence.filter(({ counts }) => counts !== undefined)
   if (first === undefined || verdict.verdict !== 'different') return null
   const isAt = (one: MemberEvidence, zxid: bigint | null): boolean => one.counts !== undefined && one.zxid === zxid
   const { zxid } = evidence.find((one) => evidence.filter((other) => isAt(other, one.zxid)).length > 1) ?? first
   const counts = evidence.filter((one) => isAt(one, zxid)).map(({ name, counts }) => ({ member: name, ...counts! }))
-  const each = counts.map(({ member, znodes }) => `${znodes} znodes on server ${member}`).join(', ')
-  const text = `znode or ephemeral counts differ at the same zxid ${hex64(zxid!)}: ${each}`
+  const countsText = counts.map(({ member, znodes }) => `${znodes} znodes on server ${member}`).join(', ')
+  const text = `znode or ephemeral counts differ at the same zxid ${hex64(zxid!)}: ${countsText}`
   return { code: 'divergence.counts', text, zxid: zxid!, evidence: { zxid, counts } }
 }
 

@@ -52,7 +52,7 @@ export async function withReaders<T>(
     const opened = await Promise.all(members.map((member) => attempt(member, failures, () => open(member))))
     options.signal.throwIfAborted()
     return await work(
-      distinct(
+      verifyServerIds(
         opened.flatMap((reader) => reader ?? []),
         failures,
       ),
@@ -78,7 +78,7 @@ async function withMember(
 }
 
 /** The highest byte of a session id is the server's id, which exposes a load balancer in front of the members. */
-function distinct(readers: readonly MemberReader[], failures: ReadFailures): readonly MemberReader[] {
+function verifyServerIds(readers: readonly MemberReader[], failures: ReadFailures): readonly MemberReader[] {
   const servers = readers.map(({ connection }) => Number(connection.session().id >> 56n))
   return readers.filter(({ member }, i) => {
     const id = idOf(member)
@@ -114,11 +114,11 @@ export async function catchUp(readers: readonly MemberReader[], failures: ReadFa
   // The first zxid of an epoch is not a transaction, and followers never report it after a DIFF.
   const seen = readers.filter(({ member }) => !failures.has(member)).map(zxidSeenBy)
   const zxid = seen.filter((one) => counterOf(one) !== 0n).reduce(maxOf, 0n)
-  await Promise.all(readers.map((reader) => attempt(reader.member, failures, () => reach(reader, zxid))))
+  await Promise.all(readers.map((reader) => attempt(reader.member, failures, () => waitForZxid(reader, zxid))))
   return zxid
 }
 
-async function reach(reader: MemberReader, zxid: bigint): Promise<void> {
+async function waitForZxid(reader: MemberReader, zxid: bigint): Promise<void> {
   const { connection } = reader
   const deadline = clock.now() + connection.target.timeoutMs
   for (;;) {

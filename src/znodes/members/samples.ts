@@ -63,12 +63,12 @@ export async function currentMismatches(
   members: readonly ObservedMember[],
   options: ObserveOptions,
 ): Promise<readonly Mismatches[]> {
-  const counted = members.map((member) => (mismatchesOf(member) ?? 0) > 0)
-  if (!counted.includes(true)) return members.map((member) => ({ mismatches: mismatchesOf(member) ?? undefined }))
+  const hasMismatches = members.map((member) => (mismatchesOf(member) ?? 0) > 0)
+  if (!hasMismatches.includes(true)) return members.map((member) => ({ mismatches: mismatchesOf(member) ?? undefined }))
   const { probeSession } = await import('../../net/client/session-probe.ts')
   const granted = await Promise.all(
     members.map(async ({ address }, i) => {
-      const at = counted[i] ? clientEndpoint({ address, tls: options.tls }) : null
+      const at = hasMismatches[i] ? clientEndpoint({ address, tls: options.tls }) : null
       return at !== null && typeof (await probeSession({ host: address.host, ...at }, options)) === 'number'
     }),
   )

@@ -10,7 +10,7 @@ import { noProgress, type Progress } from '../../support/progress.ts'
 import { type RateLimiter, rateLimiter } from '../../support/rate-limit.ts'
 import { childPath, isWithin } from '../../support/znode-path.ts'
 import type { TreeEvidence } from '../../tree/verdict/znodes.ts'
-import { confirmDifference, faultyIn, isHidden, looksEqual, type Round } from './copies.ts'
+import { confirmDifference, faultyMembers, isHidden, looksEqual, type Round } from './copies.ts'
 import { type Differences, differences } from './differences.ts'
 import { attempt, catchUp, type MemberReader, type ReaderOptions, type ReadFailures, withReaders } from './readers.ts'
 
@@ -99,15 +99,15 @@ async function compare(
   const comparePzxid = sources.every(({ member }) => !/^3\.[0-5]\./.test(member.answer?.version ?? '3.4.'))
 
   async function* suspects(): AsyncGenerator<Suspect> {
-    let closed: string | undefined
+    let unreadableRoot: string | undefined
     const ancestors: Row[] = []
-    for await (const row of merged(sources, scope, failures)) {
+    for await (const row of mergeWalks(sources, scope, failures)) {
       const { path, round } = row
-      if (isServerOwned(path) || (closed !== undefined && isWithin(path, closed))) continue
+      if (isServerOwned(path) || (unreadableRoot !== undefined && isWithin(path, unreadableRoot))) continue
       if (++znodes % 256 === 0) progress.update(znodes)
       if (znodes === MANY_ZNODES) limitOldSpaceGrowth()
       if (round.some(isHidden)) record(unreadable, path)
-      if (round.some((znode) => znode?.unreadable)) closed = path
+      if (round.some((znode) => znode?.unreadable)) unreadableRoot = path
       while (ancestors.length > 0 && !isWithin(path, ancestors.at(-1)!.path)) ancestors.pop()
       if (!looksEqual(round)) yield { ...row, ancestorPzxids: sources.map((_, i) => nearestPzxid(ancestors, i)) }
       if (round.some((znode) => znode?.stat?.numChildren)) ancestors.push(row)
@@ -129,13 +129,13 @@ async function compare(
       const third = await readAgain(rows)
       for (const [i, { path, round, ancestorPzxids }] of rows.entries()) {
         const rounds = [round, second[i]!, third[i]!] as const
-        const settled = confirmDifference(path, rounds, comparePzxid)
-        const faulty = faultyIn(rounds).map((member) => memberKey(sources[member]!.member))
+        const confirmed = confirmDifference(path, rounds, comparePzxid)
+        const faulty = faultyMembers(rounds).map((member) => memberKey(sources[member]!.member))
         for (const key of faulty) record(unservable.get(key) ?? unservable.set(key, tally()).get(key)!, path)
         // A single member with a persistent fault differs from all others, so its hidden data is irrelevant.
         const failingCount = round.filter((_, member) => rounds.some((one) => one[member]?.fault !== undefined)).length
-        isPartial ||= failingCount > (settled === null ? 0 : Math.min(faulty.length, 1))
-        if (settled !== null) found.add(path, second[i]!, settled, ancestorPzxids)
+        isPartial ||= failingCount > (confirmed === null ? 0 : Math.min(faulty.length, 1))
+        if (confirmed !== null) found.add(path, second[i]!, confirmed, ancestorPzxids)
         if (!round.some(isHidden) && [...second[i]!, ...third[i]!].some(isHidden)) record(unreadable, path)
       }
     }
@@ -164,7 +164,7 @@ async function readAll({ connection, rate }: Source, paths: readonly string[]): 
 }
 
 /** Yields every path that any member has, in tree order. */
-async function* merged(sources: readonly Source[], scope: TreeScope, failures: ReadFailures): AsyncGenerator<Row> {
+async function* mergeWalks(sources: readonly Source[], scope: TreeScope, failures: ReadFailures): AsyncGenerator<Row> {
   const paths = scope.shallow ? await topPaths(sources, scope.path, failures) : undefined
   const streams = sources.map(({ connection, rate }) => {
     const znodes = paths === undefined ? walk(connection, scope.path, { rate }) : statsOf(connection, paths)

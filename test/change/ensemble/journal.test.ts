@@ -20,7 +20,7 @@ import {
   journalsOf,
   listJournals,
   unfinishedChange,
-  unfinishedOf,
+  unfinishedJournals,
 } from '../../../src/change/ensemble/find.ts'
 import {
   createJournal,
@@ -97,9 +97,9 @@ test('finds the unfinished journals of an ensemble under any name', async () => 
   const other = await begin('other', ['elsewhere:2181'])
   const files = async (given: Promise<readonly { file: string }[]>) => (await given).map(({ file }) => file).sort()
   const both = [first.file, second.file].sort()
-  expect(await files(unfinishedOf({ ensemble: 'prod', members: MEMBERS }))).toEqual(both)
+  expect(await files(unfinishedJournals({ ensemble: 'prod', members: MEMBERS }))).toEqual(both)
   await first.end('done', '')
-  expect(await files(unfinishedOf({ ensemble: 'prod', members: MEMBERS }))).toEqual([second.file])
+  expect(await files(unfinishedJournals({ ensemble: 'prod', members: MEMBERS }))).toEqual([second.file])
   expect(await files(journalsOf({ ensemble: 'prod', members: MEMBERS }))).toEqual(both)
   expect(await files(listJournals())).toEqual([...both, other.file].sort())
 })
@@ -139,11 +139,11 @@ test.each([
   const { file } = await begin()
   writeFileSync(file, edit(readFileSync(file, 'utf8')))
   const expected = { file, message: expect.stringContaining(message) }
-  await expect(unfinishedOf({ ensemble: 'prod', members: MEMBERS })).rejects.toMatchObject({
+  await expect(unfinishedJournals({ ensemble: 'prod', members: MEMBERS })).rejects.toMatchObject({
     code: 'refused.journal',
     ...expected,
   })
-  expect(await unfinishedOf({ ensemble: 'other', members: [] })).toEqual([])
+  expect(await unfinishedJournals({ ensemble: 'other', members: [] })).toEqual([])
   const status = await changesOf('roll', { live: { connect: MEMBERS.join() }, all: false })
   expect([isUnfinished(status), status.findings]).toMatchObject([true, [{ code: 'journal.unreadable', ...expected }]])
 })

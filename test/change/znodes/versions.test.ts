@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { dataFromBase64, expectedStateOfNew } from '../../../src/change/znodes/edits.ts'
-import { MAX_VERSION_WRITES, VersionPlan, versionUse } from '../../../src/change/znodes/versions.ts'
+import { MAX_VERSION_WRITES, VersionPlan, versionRequirement } from '../../../src/change/znodes/versions.ts'
 
 const [OLD, NEW] = ['a', 'b'].map((key) => Buffer.from(`metadata format version: 1\nprimary key: ${key}\n`))
 
 function plan(path: string, version: number, saved: number | undefined, data = OLD) {
   const versions = new VersionPlan()
   versions.add(path, {
-    use: versionUse(path, data),
+    use: versionRequirement(path, data),
     seen: { ...expectedStateOfNew([]), version },
     current: OLD,
     data,
@@ -39,6 +39,6 @@ test('only the last edit changes the value, so that an undo finds the old one', 
 })
 
 test('the versions of replica metadata and of unrelated metadata znodes are ignored', () => {
-  expect(versionUse('/t/replicas/r/metadata', OLD)).toBeUndefined()
-  expect(versionUse('/app/metadata', Buffer.from('{}'))).toBeUndefined()
+  expect(versionRequirement('/t/replicas/r/metadata', OLD)).toBeUndefined()
+  expect(versionRequirement('/app/metadata', Buffer.from('{}'))).toBeUndefined()
 })

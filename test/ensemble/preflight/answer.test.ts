@@ -3,21 +3,12 @@ import { RECONFIG } from '../../../src/cli/flags/reconfig.ts'
 import { acceptedRisks } from '../../../src/cli/flags/roll.ts'
 import * as answers from '../../../src/ensemble/preflight/answer.ts'
 
-const {
-  firstRefusal,
-  need,
-  no,
-  noFaultIn,
-  examinedIfPassed: passedOn,
-  REFUSALS,
-  unknown,
-  unknownText,
-  warningsOf,
-} = answers
+const { firstRefusal, checkItem, no, passIfExamined, examinedIfPassed, REFUSALS, unknown, unknownText, warningsOf } =
+  answers
 const FAULTS = Object.keys(REFUSALS)
 const about = (server, outcome) => ({ ...outcome, question: 'disk', server })
 const faulty = (fault, more = {}) => ({ ...about(1, no(fault, 'problem', 'Remedy')), ...more })
-const SEEN = noFaultIn([{ subject: 'a' }, need('b', true, 'unseen')])
+const SEEN = passIfExamined([{ subject: 'a' }, checkItem('b', true, 'unseen')])
 
 test.each(FAULTS.filter((fault) => fault !== 'empty-data'))('%s is accepted by its own name only', (fault) => {
   const others = FAULTS.filter((other) => other !== fault)
@@ -49,8 +40,8 @@ test('a tolerated fault is a warning, and hides no later one', () => {
 
 test('a check passes only if it examined something and skipped nothing', () => {
   expect(SEEN).toEqual({ answer: 'yes', examined: ['a', 'b'] })
-  expect(noFaultIn([]).answer).toBe('unknown')
-  expect(noFaultIn([{ subject: 'a' }, need('b', false, 'unseen')], 'risk')).toEqual({
+  expect(passIfExamined([]).answer).toBe('unknown')
+  expect(passIfExamined([{ subject: 'a' }, checkItem('b', false, 'unseen')], 'risk')).toEqual({
     answer: 'unknown',
     why: 'unseen',
     warning: 'risk',
@@ -65,7 +56,7 @@ test.each([
   [[about(1, SEEN), faulty('disk', { tolerated: true })], undefined],
   [[about(1, { ...SEEN, warning: 'risk' })], undefined],
 ])('results pass together only if each passes without a warning: %#', (all, examined) => {
-  expect(passedOn(all)).toBe(examined)
+  expect(examinedIfPassed(all)).toBe(examined)
 })
 
 test('unknown answers are grouped by their reason', () => {

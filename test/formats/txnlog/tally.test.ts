@@ -18,7 +18,7 @@ import {
   type TallyOptions,
   type TallyResult,
 } from '../../../src/formats/txnlog/tally/tally.ts'
-import { topOf } from '../../../src/formats/txnlog/tally/top.ts'
+import { topKeys } from '../../../src/formats/txnlog/tally/top.ts'
 import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { fixtureLogs, seeded } from '../../helpers/fixtures.ts'
@@ -43,7 +43,7 @@ const both = (bytes: Uint8Array, options: TallyOptions) =>
 const listed = (counts: KeyCounts) => ({
   keys: counts.keys,
   missed: counts.missed,
-  all: topOf(counts, counts.keys + 1).map(({ key, ...rest }) => ({
+  all: topKeys(counts, counts.keys + 1).map(({ key, ...rest }) => ({
     key: Buffer.from(key).toString('latin1'),
     ...rest,
   })),
@@ -268,7 +268,7 @@ describe('many keys', { tags: ['slow'] }, () => {
     expectBounds(result.paths, truth)
     expect(result.paths.missed).toBeLessThanOrEqual((2 * all) / 5000)
     // what comes often is exact to a few
-    const best = topOf(result.paths, 5)
+    const best = topKeys(result.paths, 5)
     const really = [...truth].sort(([, a], [, b]) => b - a).slice(0, 5)
     expect(best.map(({ key }) => Buffer.from(key).toString()).sort()).toEqual(really.map(([name]) => name).sort())
   })
@@ -329,7 +329,7 @@ test('top lists: by count, then bytes, then key', () => {
     keyAt: (ref) => text(rows[ref]![0]),
     missedAt: () => 0,
   }
-  const top = (most: number) => topOf(counts, most).map(({ key }) => Buffer.from(key).toString())
+  const top = (most: number) => topKeys(counts, most).map(({ key }) => Buffer.from(key).toString())
   expect(top(5)).toEqual(['/d', '/c', '/a', '/b', '/z/0'])
   expect(top(1)).toEqual(['/d'])
   expect(top(5000)).toEqual([

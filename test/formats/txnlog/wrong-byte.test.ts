@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
-import { wrongByte } from '../../../src/formats/txnlog/wrong-byte.ts'
+import { findByteFix } from '../../../src/formats/txnlog/wrong-byte.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 
 function recordOf(payload: Uint8Array): Uint8Array {
@@ -24,22 +24,22 @@ test('finds and corrects a wrong byte in the payload or its checksum', () => {
       const offset = at < 4 ? 4 + at : 8 + at
       const value = record[offset]!
       record[offset] = value ^ mask
-      expect(wrongByte(record)).toEqual({ offset, value })
+      expect(findByteFix(record)).toEqual({ offset, value })
     }),
     { numRuns, seed: 1 },
   )
 })
 
 test('an intact record has no wrong byte', () => {
-  const property = fc.property(payloads, (payload) => wrongByte(recordOf(payload)) === undefined)
+  const property = fc.property(payloads, (payload) => findByteFix(recordOf(payload)) === undefined)
   fc.assert(property, { numRuns, seed: 1 })
 })
 
 const manyWrongBytes = fc.property(payloads, (payload) => {
   const record = recordOf(payload)
-  expect(wrongByte(record)).toBeUndefined()
+  expect(findByteFix(record)).toBeUndefined()
   record.fill(0xa5, 20, 40)
-  expect(wrongByte(record)).toBeUndefined()
+  expect(findByteFix(record)).toBeUndefined()
 })
 const examples: [Uint8Array<ArrayBuffer>][] = [[new Uint8Array(40)]]
 
@@ -55,5 +55,5 @@ test('known limit: Adler-32 is weak on short input, so many wrong bytes can look
 test('finds nothing if several positions fit in a payload over 64 KiB', () => {
   const record = recordOf(new Uint8Array(70_000).fill(7))
   record[12 + 100] = 8
-  expect(wrongByte(record)).toBeUndefined()
+  expect(findByteFix(record)).toBeUndefined()
 })

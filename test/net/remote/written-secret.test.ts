@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { refuseWrittenSecret } from '../../../src/net/remote/written-secret.ts'
+import { refuseLiteralSecret } from '../../../src/net/remote/written-secret.ts'
 
 test.each([
   'restart-zk --password hunter2 {id}',
@@ -15,7 +15,7 @@ test.each([
   "curl -H 'Authorization: Bearer hunter2' https://deploy/restart/1",
   `ssh zk1 'restart-zk --token '\\''hunter2'\\'''`,
 ])('%s is refused without repeating the secret', (command) => {
-  expect(() => refuseWrittenSecret(command)).toThrow(
+  expect(() => refuseLiteralSecret(command)).toThrow(
     expect.objectContaining({ code: 'usage', message: expect.not.stringContaining('hunter2') }),
   )
 })
@@ -31,5 +31,5 @@ test.each([
   'curl -s -u "ops:$PASSWORD" https://deploy:8443/restart/1',
   'bypass=1 systemctl restart zookeeper@1',
 ])('%s contains no secret', (command) => {
-  expect(() => refuseWrittenSecret(command)).not.toThrow()
+  expect(() => refuseLiteralSecret(command)).not.toThrow()
 })

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { loadMember } from '../../../src/config/files/load.ts'
-import { joinerLike } from '../../../src/config/joiner/joiner.ts'
+import { completeJoiner } from '../../../src/config/joiner/joiner.ts'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { listingOf } from '../../../src/operations/config/joiner/listing.ts'
 
@@ -27,7 +27,7 @@ test.each([
     `ensembles:\n  prod:\n    servers: [{id: 1, host: zk1}${listed}]\n    ports: {secure: 2281}\n`,
   )
   const bytes = Buffer.from('secureClientPort=2281\n')
-  const own = joinerLike(4n, entry, loadMember('zoo.cfg', bytes).member)!
+  const own = completeJoiner(4n, entry, loadMember('zoo.cfg', bytes).member)!
   const paths = { confDir: '/conf', dataDir: undefined, logDir: undefined, adminPort: undefined }
   const update = async (write: boolean) =>
     listingOf((await findTarget({ inventory })).target, inventory)!.update(

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, describe, expect, test } from 'vitest'
-import { startWith } from '../../../src/datadir/startup/epoch/start.ts'
+import { simulateEpochCheck } from '../../../src/datadir/startup/epoch/start.ts'
 import { EPOCH_FINDINGS } from '../../../src/operations/data/epoch/findings.ts'
 import { readMembers, showEpochs } from '../../../src/operations/data/epoch/inspect.ts'
 import { planEpochRepair } from '../../../src/operations/data/epoch/repair.ts'
@@ -88,7 +88,7 @@ describe.each(RELEASES)('members of %s', (release) => {
     for (const place of places) {
       const [member] = await readMembers({ ...options, directories: [place[0]], logDirs: [place[1]] }, 'quick')
       const rules = release.startsWith('3.4') ? 'marker' : 'tmp'
-      const start = startWith(member!.files, member!.reach.lastZxid, rules, member!.location.snapshots)
+      const start = simulateEpochCheck(member!.files, member!.reach.lastZxid, rules, member!.location.snapshots)
       const zxid = `0x${member!.reach.lastZxid.toString(16)}`
       const { outcome, ...rest } = start
       predicted.push(

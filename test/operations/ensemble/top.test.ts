@@ -3,7 +3,7 @@ import { clientsOf } from '../../../src/ensemble/clients/clients.ts'
 import type { MemberResponse } from '../../../src/net/observe/model.ts'
 import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
 import { NO_RATES, ratesBetween, type TimedResponse } from '../../../src/operations/ensemble/top/rates.ts'
-import { firstView, pressed, shownMembers, type TopView } from '../../../src/operations/ensemble/top/view.ts'
+import { handleKey, initialView, type TopView, visibleMembers } from '../../../src/operations/ensemble/top/view.ts'
 import { topLook, topMember } from '../../helpers/top.ts'
 
 const moment = (atMs: number, zxid: bigint | null, metrics: Record<string, number>): TimedResponse => ({
@@ -81,8 +81,8 @@ test('the history never grows beyond what a screen shows, and forgets members th
 describe('keys', () => {
   const ROOM = { page: 10, hiddenLines: 25 }
   const then = (keys: readonly string[], from: Partial<TopView> = {}) =>
-    keys.reduce((view, key) => pressed(view, key, ROOM), {
-      ...firstView({ sort: 'id', filter: '', clients: true }),
+    keys.reduce((view, key) => handleKey(view, key, ROOM), {
+      ...initialView({ sort: 'id', filter: '', clients: true }),
       ...from,
     })
 
@@ -120,7 +120,7 @@ describe('keys', () => {
       topMember({ id: 2, host: 'zk2', requestsPerS: null, state: 'down' }),
       topMember({ id: 3, host: 'zk3', requestsPerS: 50, state: 'leading' }),
     ]
-    const ids = (view: Partial<TopView>) => shownMembers(members, { ...then([]), ...view }).map(({ id }) => id)
+    const ids = (view: Partial<TopView>) => visibleMembers(members, { ...then([]), ...view }).map(({ id }) => id)
     expect(ids({})).toEqual([1, 2, 3])
     expect(ids({ sort: 'requests' })).toEqual([3, 1, 2])
     expect(ids({ sort: 'requests', reversed: true })).toEqual([2, 1, 3])

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { failureFinding, statusOf, timesOf } from '../../../src/operations/health/canary/judge.ts'
 import { CANARY_LIMITS, canaryLimits } from '../../../src/operations/health/canary/limits.ts'
-import { canaryNote, isFromDeadCanary, PARENT_MARK } from '../../../src/operations/health/canary/note.ts'
+import { canaryPayload, isFromDeadCanary, PARENT_MARK } from '../../../src/operations/health/canary/note.ts'
 import { type CanaryParent, removeLeftOvers, removeParent } from '../../../src/operations/health/canary/parent.ts'
 import type { CanaryResult } from '../../../src/operations/health/canary/run.ts'
 import { canaryMember, percentilesOf, type TrialResult } from '../../../src/operations/health/canary/trial.ts'
@@ -69,7 +69,7 @@ describe('ownership of znodes', () => {
   const note = (process: object | null) => Buffer.from(JSON.stringify({ by: String(PARENT_MARK), process }))
 
   test('distinguishes a running process from one that has exited', async () => {
-    expect(isFromDeadCanary(canaryNote('made'))).toBe(false)
+    expect(isFromDeadCanary(canaryPayload('made'))).toBe(false)
     const child = spawn('sleep', ['60'])
     const identity = processIdentity(child.pid!)!
     expect(isFromDeadCanary(note({ ...machine, ...identity }))).toBe(false)
@@ -102,7 +102,7 @@ describe('ownership of znodes', () => {
     const values: Readonly<Record<string, Buffer | null>> = {
       '/c': Buffer.from('mine'),
       '/c/canary-0123456789ab-1': dead,
-      '/c/canary-0123456789ac-1': canaryNote('made'),
+      '/c/canary-0123456789ac-1': canaryPayload('made'),
       '/c/canary-x': dead,
       '/c/lock': dead,
     }

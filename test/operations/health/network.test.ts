@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { HERE, type NetworkMember, type ProbedLink } from '../../../src/ensemble/network/model.ts'
 import { isPlainHost, probeScript, readAddresses, readPort } from '../../../src/ensemble/network/script.ts'
 import { reach } from '../../../src/net/reach.ts'
-import { FrameReader, framed } from '../../../src/net/remote/frame.ts'
+import { FrameReader, wrapInFrame } from '../../../src/net/remote/frame.ts'
 import { checkNetwork } from '../../../src/operations/health/network/check.ts'
 import { judgeLinks } from '../../../src/operations/health/network/judge.ts'
 import { linksFrom, namesIn } from '../../../src/operations/health/network/links.ts'
@@ -251,7 +251,7 @@ describe('the probe script', () => {
     const script = probeScript([...places, ...more], ['localhost', 'no-such-host.invalid'], 1000)
     for (const shell of ['sh', 'bash']) {
       const reader = new FrameReader('mark')
-      reader.add(Buffer.from((await run(shell, ['-c', framed(script, 'mark')])).stdout))
+      reader.add(Buffer.from((await run(shell, ['-c', wrapInFrame(script, 'mark')])).stdout))
       const { sections } = reader.finish()
       const ports = [0, 1, 2, 3].map((i) => readPort(sections, i))
       const names = [0, 1].map((i) => readAddresses(sections, i))

@@ -9,7 +9,7 @@ import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import type { MemberResponse, ObservedMember } from '../../../src/net/observe/model.ts'
-import { planOn } from '../../../src/operations/reconfig/change.ts'
+import { planAndCheck } from '../../../src/operations/reconfig/change.ts'
 import { linesOf, sameMembership } from '../../../src/operations/reconfig/current-state.ts'
 import { type PlannedChange, type PreOptions, prechecks } from '../../../src/operations/reconfig/ensemble-checks.ts'
 import { joinerChecks } from '../../../src/operations/reconfig/joiner-checks.ts'
@@ -21,7 +21,7 @@ import {
   type EnsembleObservation,
   type JoinerObservation,
 } from '../../../src/operations/reconfig/observe.ts'
-import { type Request, wantedOf } from '../../../src/operations/reconfig/requested.ts'
+import { type Request, resolveRequest } from '../../../src/operations/reconfig/requested.ts'
 import { stopsOf } from '../../../src/operations/reconfig/stop-removed.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
@@ -328,7 +328,7 @@ test('a member that moves to a loopback address gets a warning', async () => {
   const options = { accept: [], strict: false, live: {} }
   const { signal } = new AbortController()
   const seen = seenOf({})
-  const checked = await planOn(seen, AGREED, wanted, options, signal)
+  const checked = await planAndCheck(seen, AGREED, wanted, options, signal)
   expect(checked.prechecks.slice(10).map(({ check, result }) => [check, result])).toEqual([
     ['member 2', 'warned'],
     ['member 2', 'not checked'],
@@ -338,7 +338,7 @@ test('a member that moves to a loopback address gets a warning', async () => {
     ['data', 'not checked'],
   ])
   expect(checked.refused).toBe(null)
-  const strict = await planOn(seen, AGREED, wanted, { ...options, strict: true }, signal)
+  const strict = await planAndCheck(seen, AGREED, wanted, { ...options, strict: true }, signal)
   expect(strict.refused?.code).toBe('refused.strict')
   // The refusal prints its reason, so the table omits that one detail.
   const style = createStyle({ color: false, unicode: false })
@@ -361,7 +361,7 @@ describe('command-line arguments', () => {
   const several = { ...known, id: 5, host: 'zk5', clientHost: 'zk5', addresses: ['10.0.0.5:2888:3888'] }
   const servers = [known, several].map((server) => ({ ...server, ports }) as unknown as InventoryServer)
   const target = { servers }
-  const of = (request: Request) => wantedOf(request, AGREED.membership, target)
+  const of = (request: Request) => resolveRequest(request, AGREED.membership, target)
   test.each<[Request, unknown]>([
     [{ kind: 'add', servers: ['server.4'], specs: [] }, { servers: ['server.4=zk4:2888:3888:participant;2181'] }],
     [{ kind: 'add', servers: ['4'], specs: ['x:1:2;3'] }, { servers: ['server.4=x:1:2;3'] }],

@@ -2,7 +2,7 @@ import { afterAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { Target } from '../../../src/ensemble/inventory/target.ts'
 import type { Session, SessionOptions } from '../../../src/net/client/session.ts'
 import type { MemberResponse, ObservedMember } from '../../../src/net/observe/model.ts'
-import { identified } from '../../../src/operations/reconfig/identified.ts'
+import { identifyMember } from '../../../src/operations/reconfig/identified.ts'
 import { type Sessions, sessionsFor } from '../../../src/operations/reconfig/sessions.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
 
@@ -71,17 +71,17 @@ describe('a server that answers only srvr', () => {
   const text = 'server.1=zk1:2888:3888:participant;0.0.0.0:2181\nversion=100000000'
 
   test('is identified through a session id and its configuration znode', async () => {
-    const { answer } = await identified(member({}), at(session(async () => ({ text }))) as Sessions)
+    const { answer } = await identifyMember(member({}), at(session(async () => ({ text }))) as Sessions)
     expect([answer!.id, answer!.membership!.version]).toEqual([200, 0x100000000n])
   })
   test('is identified even without a stored configuration', async () => {
-    const { answer } = await identified(member({}), at(session(async () => fail('server.no-node'))) as Sessions)
+    const { answer } = await identifyMember(member({}), at(session(async () => fail('server.no-node'))) as Sessions)
     expect([answer!.id, answer!.membership]).toEqual([200, null])
   })
   test('is left unchanged if it accepts no session or is not serving', async () => {
     const shut = { at: async () => fail('server.timeout') } as unknown as Sessions
-    expect((await identified(member({}), shut)).answer!.id).toBe(null)
+    expect((await identifyMember(member({}), shut)).answer!.id).toBe(null)
     const never = { at: () => Promise.reject(new Error('asked')) } as unknown as Sessions
-    expect((await identified(member({ state: 'looking' }), never)).answer!.id).toBe(null)
+    expect((await identifyMember(member({ state: 'looking' }), never)).answer!.id).toBe(null)
   })
 })

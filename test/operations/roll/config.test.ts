@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, test, vi } from 'vitest'
 import { progressOf, readJournal } from '../../../src/change/ensemble/journal.ts'
-import { configKind, wantedFiles } from '../../../src/operations/roll/config.ts'
+import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
 import { regeneratedFrom } from '../../../src/operations/roll/replaceable.ts'
 import type { RollApplied, RollKindOf } from '../../../src/operations/roll/work.ts'
 import { planText } from '../../../src/render/common/plan.ts'
@@ -51,7 +51,7 @@ describe.each([{}, { exec: 'sh -c' }])('with %j', { tags: ['slow'] }, (fields) =
       hosts.text(1).replace(hosts.entries, `reconfigEnabled=true\ndynamicConfigFile=${dynamic}\n`),
     )
     const shown = vi.fn()
-    const undo = () => hosts.plan(configKind(wantedFiles({ path: old, set: [] }), shown), fields, { servers: [1] })
+    const undo = () => hosts.plan(configKind(configBuilder({ path: old, set: [] }), shown), fields, { servers: [1] })
     expect((await undo()).refused).toBeNull()
     expect(shown.mock.lastCall![0]).toMatchObject([{ lines: [{ sign: '-', text: 'reconfigEnabled=true' }] }])
     appendFileSync(dynamic, 'server.4=127.0.0.1:2003:3003\n')
@@ -105,7 +105,7 @@ test('the plan for a directory of rewritten files fits one screen', { tags: ['sl
     )
   }
   const shown = vi.fn()
-  const change = await hosts.plan(configKind(wantedFiles({ path: `${hosts.dir}/new`, set: [] }), shown), {
+  const change = await hosts.plan(configKind(configBuilder({ path: `${hosts.dir}/new`, set: [] }), shown), {
     exec: 'sh -c',
   })
   const style = createStyle({ color: false, unicode: true })
@@ -161,7 +161,7 @@ test('without rollback, the undo shows the removed line and repairs the failed m
   // The journal must not look as if this process were still working on it.
   writeFileSync(journal!, readFileSync(journal!, 'utf8').replaceAll(/"pid":\d+/g, '"pid":0'))
   const shown = vi.fn()
-  const kind = configKind(wantedFiles({ path: undo!.split(' ')[3], set: [] }), shown)
+  const kind = configKind(configBuilder({ path: undo!.split(' ')[3], set: [] }), shown)
   const result = await (await hosts.plan(failingOn(hosts, 3, 'snapCount', kind))).apply()
   expect(shown.mock.lastCall![0]).toMatchObject(
     [1, 3].map((id) => ({ id, lines: [{ sign: '-', text: 'snapCount=60000' }] })),

@@ -1,7 +1,13 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
-import { blockedBy, inOrder, nextOf, notRejoined, refusalOf } from '../../../src/operations/roll/gates.ts'
+import {
+  blockedBy,
+  inRestartOrder,
+  nextToRestart,
+  refusalOf,
+  rejoinBlocker,
+} from '../../../src/operations/roll/gates.ts'
 import { hasRestarted, type Trace } from '../../../src/operations/roll/trace.ts'
 import { configText, sameConfig, viewOf } from '../../../src/operations/roll/view.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
@@ -19,8 +25,8 @@ test.each([
   ['one that is still in synchronization first', { states: 'FLS' }, [3, 1, 2]],
 ] as const)('%s', (_, spec, order) => {
   const view = rollView(spec)
-  expect(inOrder(view.members).map(({ id }) => id)).toEqual(order)
-  expect(nextOf(view, new Set([order[1], order[2]]))?.id).toBe(order[1])
+  expect(inRestartOrder(view.members).map(({ id }) => id)).toEqual(order)
+  expect(nextToRestart(view, new Set([order[1], order[2]]))?.id).toBe(order[1])
 })
 
 test.each<[string, Spec, string | undefined]>([
@@ -87,7 +93,7 @@ test.each<[string, Spec, RegExp | undefined]>([
   ['the leader does not count it', { states: 'LFF', synced: 1 }, /reports 1 synced followers/],
   ['requests wait', { states: 'LFF', metrics: { 3: { outstanding_requests: 90 } } }, /90 outstanding requests/],
 ])('not back: %s', (_, spec, why) => {
-  const told = notRejoined(rollView(spec), 3, rollView({ states: 'LFF' }))
+  const told = rejoinBlocker(rollView(spec), 3, rollView({ states: 'LFF' }))
   if (why === undefined) expect(told).toBeUndefined()
   else expect(told).toMatch(why)
 })
@@ -96,7 +102,7 @@ test('the first member upgraded from 3.4 is back although only it reports a conf
   const before = rollView({ states: 'LFF', silent: true })
   const told = { config: 'server.3=zk3:2888:3888:participant', configVersion: 0n }
   const members = before.members.map((member) => (member.id === 3 ? { ...member, ...told } : member))
-  expect(notRejoined({ ...before, members }, 3, before)).toBeUndefined()
+  expect(rejoinBlocker({ ...before, members }, 3, before)).toBeUndefined()
 })
 
 const SPEC: fc.Arbitrary<Spec> = fc
@@ -180,7 +186,7 @@ test('hosts do not make two lists differ, but ports and groups do', () => {
 
 test('differing lists block no step once they are accepted', () => {
   const view = rollView({ states: 'LFF', versions: { 1: '0', 2: '0', 3: '0\nserver.9=zk9:1:2' } })
-  const gates = (one) => [refusalOf(one, [3])?.why, blockedBy(one, 2, null), notRejoined(one, 3, one)]
+  const gates = (one) => [refusalOf(one, [3])?.why, blockedBy(one, 2, null), rejoinBlocker(one, 3, one)]
   expect(gates(view)).toEqual([expect.stringContaining('--accept membership'), expect.any(String), expect.any(String)])
   expect(gates({ ...view, allowDifferentLists: true })).toEqual([undefined, undefined, undefined])
 })

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { configKind, wantedFiles } from '../../../src/operations/roll/config.ts'
+import { configBuilder, configKind } from '../../../src/operations/roll/config.ts'
 import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { upgradeKind } from '../../../src/operations/roll/upgrade.ts'
@@ -145,7 +145,7 @@ test.each([
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const { refused } = await planOf(
     members,
-    configKind(wantedFiles({ path: undefined, set }), () => {}),
+    configKind(configBuilder({ path: undefined, set }), () => {}),
   )
   expect(refused?.code).toBe(code)
 })
@@ -160,7 +160,7 @@ test('a new settings file leaves the membership unchanged', async () => {
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const changes = async (path: string | undefined, set: readonly string[]) => {
     let lines: readonly string[] = []
-    const kind = configKind(wantedFiles({ path, set }), ([diff]) => {
+    const kind = configKind(configBuilder({ path, set }), ([diff]) => {
       lines = diff!.lines.map(({ sign, text }) => `${sign}${text}`)
     })
     const { refused } = await planOf(members, kind, { servers: [1] })
@@ -174,7 +174,7 @@ test('a changed secret is shown as changed, without its value', async () => {
   const config = join(mkdtempSync(join(folder, 'config-')), 'zoo.cfg')
   writeFileSync(config, `dataDir=${folder}\nclientPort=2181\nssl.keyStore.password=old-secret\n`)
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
-  const wanted = wantedFiles({ path: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
+  const wanted = configBuilder({ path: undefined, set: ['ssl.keyStore.password=new-secret', 'snapCount=7'] })
   let shown = ''
   const { plan } = await planOf(
     members,

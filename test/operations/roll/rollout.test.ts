@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { judgeRollout } from '../../../src/ensemble/preflight/rollout.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
-import { inOrder, refusalOf } from '../../../src/operations/roll/gates.ts'
+import { inRestartOrder, refusalOf } from '../../../src/operations/roll/gates.ts'
 import { rolloutObserver, rolloutRefusal } from '../../../src/operations/roll/rollout.ts'
 import { rollView } from '../../helpers/roll-view.ts'
 
@@ -41,5 +41,5 @@ test.each([
 test('the successor of a leader that leaves is restarted last', () => {
   const { members } = rollView({ states: 'FFFL' })
   const rollout = { from: list(5), to: list(4), order: [5, 4, 3, 2, 1] }
-  expect(inOrder(members, rollout).map(({ id }) => id)).toEqual([3, 2, 1, 4])
+  expect(inRestartOrder(members, rollout).map(({ id }) => id)).toEqual([3, 2, 1, 4])
 })

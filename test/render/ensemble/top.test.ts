@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
-import { firstView, type TopView } from '../../../src/operations/ensemble/top/view.ts'
+import { initialView, type TopView } from '../../../src/operations/ensemble/top/view.ts'
 import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { topFrame, topText } from '../../../src/render/ensemble/top.ts'
@@ -9,7 +9,7 @@ import { topLook, topMember } from '../../helpers/top.ts'
 const PLAIN = createStyle({ color: false, unicode: false })
 const UNICODE = createStyle({ color: false, unicode: true })
 const COLOR = createStyle({ color: true, unicode: true })
-const VIEW = firstView({ sort: 'id', filter: '', clients: true })
+const VIEW = initialView({ sort: 'id', filter: '', clients: true })
 
 /** As if the same ensemble had been looked at some times before, with growing load. */
 function picture(sample: TopSample) {

@@ -26,17 +26,22 @@ export type EpochStart =
 export type RefusedEpoch = 'unreadable' | 'hidden' | 'current-behind' | 'accepted-behind'
 
 /** The last argument is the directory as the server's messages name it. */
-export function startWith(files: EpochFiles, lastZxid: bigint, rules: EpochRules, directory: string): EpochStart {
-  const ofZxid = signedEpochOf(lastZxid)
+export function simulateEpochCheck(
+  files: EpochFiles,
+  lastZxid: bigint,
+  rules: EpochRules,
+  directory: string,
+): EpochStart {
+  const zxidEpoch = signedEpochOf(lastZxid)
   const notes: string[] = []
   const epochIn = (name: 'currentEpoch' | 'acceptedEpoch', epoch: Exclude<EpochValue, BadEpoch>): bigint => {
     if (epoch.state === 'value') return epoch.value
-    notes.push(`${name} not found! Creating with a reasonable default of ${ofZxid}`)
-    return ofZxid
+    notes.push(`${name} not found! Creating with a reasonable default of ${zxidEpoch}`)
+    return zxidEpoch
   }
   if (files.current.state === 'bad') return unreadable(files.current, `${directory}/currentEpoch`)
   let current = epochIn('currentEpoch', files.current)
-  if (ofZxid > current) {
+  if (zxidEpoch > current) {
     const tmp = rules === 'tmp' ? files.currentTmp : ({ state: 'missing' } as const)
     const file = `${directory}/currentEpoch.tmp`
     if (tmp.state === 'bad') return unreadable(tmp, file)
@@ -44,7 +49,7 @@ export function startWith(files: EpochFiles, lastZxid: bigint, rules: EpochRules
     if (tmp.state === 'value') {
       current = tmp.value
       notes.push(`currentEpoch.tmp found. Setting current epoch to ${current}.`)
-    } else if (rules === 'marker' && files.updating) current = ofZxid
+    } else if (rules === 'marker' && files.updating) current = zxidEpoch
     else {
       const message = `The current epoch, ${javaHex(current)}, is older than the last zxid, ${BigInt.asIntN(64, lastZxid)}`
       return { outcome: 'refuses', why: 'current-behind', message, file: `${directory}/currentEpoch` }

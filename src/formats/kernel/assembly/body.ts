@@ -40,39 +40,39 @@ export function bodyKindAt(type: i32, from: u32, to: u32, limit: u32): u32 {
     case 15:
     case 19:
     case 21:
-      at = sized(at, to, limit)
-      if (at != 0) at = sized(at, to, limit)
+      at = skipSized(at, to, limit)
+      if (at != 0) at = skipSized(at, to, limit)
       if (at != 0) at = acl(at, to, limit)
-      if (at != 0) at = fixed(at, to, type == 1 ? 1 : type == 15 ? 5 : type == 19 ? 4 : 12)
+      if (at != 0) at = skipFixed(at, to, type == 1 ? 1 : type == 15 ? 5 : type == 19 ? 4 : 12)
       break
     case 2:
     case 20:
-      at = sized(at, to, limit)
+      at = skipSized(at, to, limit)
       break
     case 5:
     case 16:
-      at = sized(at, to, limit)
-      if (at != 0) at = sized(at, to, limit)
-      if (at != 0) at = fixed(at, to, 4)
+      at = skipSized(at, to, limit)
+      if (at != 0) at = skipSized(at, to, limit)
+      if (at != 0) at = skipFixed(at, to, 4)
       break
     case 7:
-      at = sized(at, to, limit)
+      at = skipSized(at, to, limit)
       if (at != 0) at = acl(at, to, limit)
-      if (at != 0) at = fixed(at, to, 4)
+      if (at != 0) at = skipFixed(at, to, 4)
       break
     case 13:
-      at = sized(at, to, limit)
-      if (at != 0) at = fixed(at, to, 4)
+      at = skipSized(at, to, limit)
+      if (at != 0) at = skipFixed(at, to, 4)
       break
     case 14:
       at = multi(at, to, limit)
       break
     case -1:
     case -10:
-      at = fixed(at, to, 4)
+      at = skipFixed(at, to, 4)
       break
     case -11:
-      return closed(at, to, limit)
+      return closeSessionKind(at, to, limit)
     default:
       return UNKNOWN_TYPE
   }
@@ -82,11 +82,11 @@ export function bodyKindAt(type: i32, from: u32, to: u32, limit: u32): u32 {
 /**
  * A lone digest (closeSessionTxn.enabled=false) is also parsed as a path list, which is truncated or has a bad length.
  */
-function closed(at: u32, end: u32, limit: u32): u32 {
+function closeSessionKind(at: u32, end: u32, limit: u32): u32 {
   if (end - at < 4) return OK
   let count = <i32>bswap<u32>(load<u32>(at))
   at += 4
-  while (count-- > 0 && at != 0) at = sized(at, end, limit)
+  while (count-- > 0 && at != 0) at = skipSized(at, end, limit)
   return at != 0 || problem == SHORT_BODY ? OK : problem
 }
 
@@ -95,8 +95,8 @@ function multi(at: u32, end: u32, limit: u32): u32 {
   let count = <i32>bswap<u32>(load<u32>(at))
   at += 4
   while (count-- > 0 && at != 0) {
-    at = fixed(at, end, 4)
-    if (at != 0) at = sized(at, end, limit)
+    at = skipFixed(at, end, 4)
+    if (at != 0) at = skipSized(at, end, limit)
   }
   return at
 }
@@ -106,9 +106,9 @@ function acl(at: u32, end: u32, limit: u32): u32 {
   let count = <i32>bswap<u32>(load<u32>(at))
   at += 4
   while (count-- > 0 && at != 0) {
-    at = fixed(at, end, 4)
-    if (at != 0) at = sized(at, end, limit)
-    if (at != 0) at = sized(at, end, limit)
+    at = skipFixed(at, end, 4)
+    if (at != 0) at = skipSized(at, end, limit)
+    if (at != 0) at = skipSized(at, end, limit)
   }
   return at
 }
@@ -116,18 +116,18 @@ function acl(at: u32, end: u32, limit: u32): u32 {
 /** Skips a string or buffer: its length (-1 for null), then its bytes. */
 // @ts-ignore: decorator
 @inline
-function sized(at: u32, end: u32, limit: u32): u32 {
+function skipSized(at: u32, end: u32, limit: u32): u32 {
   if (end - at < 4) return failed(SHORT_BODY)
   const length = bswap<u32>(load<u32>(at))
   if (length == 0xffffffff) return at + 4
   // Read as unsigned, a negative length exceeds any limit.
   if (length > limit) return failed(BAD_INNER_LENGTH)
-  return fixed(at + 4, end, length)
+  return skipFixed(at + 4, end, length)
 }
 
 // @ts-ignore: decorator
 @inline
-function fixed(at: u32, end: u32, bytes: u32): u32 {
+function skipFixed(at: u32, end: u32, bytes: u32): u32 {
   return end - at < bytes ? failed(SHORT_BODY) : at + bytes
 }
 

@@ -75,12 +75,12 @@ export function openHeap(at: u32): bool {
   // Existing memory may be dirty, whereas newly grown memory is zero.
   const end = <u64>memory.size() << 16
   if (end > <u64>heap) memory.fill(heap, 0, <u32>(end - heap))
-  digits = take(1024)
+  digits = allocate(1024)
   return digits != 0
 }
 
 /** Allocates zeroed memory that is never freed. Returns 0 if memory is exhausted. */
-export function take(bytes: u32): u32 {
+export function allocate(bytes: u32): u32 {
   const at = heap
   // Word loads read up to 8 bytes past a key, and vector loads up to 32.
   const end = <u64>at + ((<u64>bytes + 7) & ~7)
@@ -95,22 +95,22 @@ export function take(bytes: u32): u32 {
   return at
 }
 
-/** A `most` of 0 means unbounded. Returns null if memory is exhausted. */
-export function newCounter(most: u32, arenaBytes: u32): Counter | null {
-  const at = take(offsetof<Counter>())
-  const queue = take(QUEUE_ROWS * QUEUE_ROW_BYTES)
+/** A `maxKeys` of 0 means unbounded. Returns null if memory is exhausted. */
+export function newCounter(maxKeys: u32, arenaBytes: u32): Counter | null {
+  const at = allocate(offsetof<Counter>())
+  const queue = allocate(QUEUE_ROWS * QUEUE_ROW_BYTES)
   let slots = FIRST_SLOTS
   // Keep the table at most three quarters full.
-  while (slots * 3 < most * 4) slots <<= 1
-  const slotsAt = take(slots * SLOT_BYTES)
-  const arena = most == 0 ? 1 : take(arenaBytes)
+  while (slots * 3 < maxKeys * 4) slots <<= 1
+  const slotsAt = allocate(slots * SLOT_BYTES)
+  const arena = maxKeys == 0 ? 1 : allocate(arenaBytes)
   if (at == 0 || queue == 0 || slotsAt == 0 || arena == 0) return null
   const counter = changetype<Counter>(at)
   counter.slots = slotsAt
   counter.mask = slots - 1
-  counter.most = most
+  counter.most = maxKeys
   counter.queue = queue
-  if (most == 0) return counter
+  if (maxKeys == 0) return counter
   counter.arena = arena
   counter.arenaAt = arena
   counter.arenaEnd = arena + arenaBytes
@@ -160,7 +160,7 @@ function count(counter: Counter, row: Queued): void {
     if (at == 0) break
     if (load<u32>(slot) == hash) {
       const entry = changetype<Entry>(at)
-      if (entry.length == length && same(at + ENTRY_BYTES, row.key, length)) {
+      if (entry.length == length && keysEqual(at + ENTRY_BYTES, row.key, length)) {
         if (row.stamp != 0) {
           if (entry.stamp == row.stamp) return
           entry.stamp = row.stamp
@@ -177,7 +177,7 @@ function count(counter: Counter, row: Queued): void {
 
 function insert(counter: Counter, row: Queued): void {
   const bytes = (<u64>ENTRY_BYTES + row.length + 7) & ~7
-  if (!makeRoom(counter, bytes)) return
+  if (!ensureCapacity(counter, bytes)) return
   const at = counter.arenaAt
   counter.arenaAt += <u32>bytes
   const entry = changetype<Entry>(at)
@@ -193,7 +193,7 @@ function insert(counter: Counter, row: Queued): void {
 }
 
 /** Ensures space for one more key. Returns false if that is impossible. */
-function makeRoom(counter: Counter, bytes: u64): bool {
+function ensureCapacity(counter: Counter, bytes: u64): bool {
   if (counter.most != 0) {
     if (bytes > <u64>(counter.arenaEnd - counter.arena)) {
       // A key that exceeds the arena is dropped, which raises the error bound.
@@ -205,15 +205,15 @@ function makeRoom(counter: Counter, bytes: u64): bool {
   }
   if (<u64>counter.arenaAt + bytes > <u64>counter.arenaEnd) {
     const chunk = <u32>max<u64>(bytes, CHUNK_BYTES)
-    const at = take(chunk)
-    if (at == 0) return refuse()
+    const at = allocate(chunk)
+    if (at == 0) return markExhausted()
     counter.arenaAt = at
     counter.arenaEnd = at + chunk
   }
-  return (counter.used + 1) * 4 <= (counter.mask + 1) * 3 || grow(counter) || refuse()
+  return (counter.used + 1) * 4 <= (counter.mask + 1) * 3 || grow(counter) || markExhausted()
 }
 
-function refuse(): bool {
+function markExhausted(): bool {
   exhausted = true
   return false
 }
@@ -229,7 +229,7 @@ function grow(counter: Counter): bool {
   const old = counter.slots
   const size = (counter.mask + 1) * SLOT_BYTES
   if (size >= 1 << 30) return false
-  const at = take(size * 2)
+  const at = allocate(size * 2)
   if (at == 0) return false
   counter.slots = at
   counter.mask = counter.mask * 2 + 1
@@ -242,8 +242,8 @@ function grow(counter: Counter): bool {
 
 /** Evicts the keys whose count + missed is at or below the median. */
 function purge(counter: Counter): void {
-  const most = max(counter.missed, median(counter))
-  counter.missed = most
+  const threshold = max(counter.missed, median(counter))
+  counter.missed = threshold
   memory.fill(counter.slots, 0, (counter.mask + 1) * SLOT_BYTES)
   let to = counter.arena
   let used: u32 = 0
@@ -251,7 +251,7 @@ function purge(counter: Counter): void {
   for (let at = counter.arena; at < end; ) {
     const entry = changetype<Entry>(at)
     const bytes = (ENTRY_BYTES + entry.length + 7) & ~7
-    if (entry.count + entry.missed > most) {
+    if (entry.count + entry.missed > threshold) {
       const hash = entry.hash
       if (to != at) memory.copy(to, at, bytes)
       place(counter, hash, to)
@@ -281,9 +281,9 @@ function median(counter: Counter): u64 {
     }
     let digit: u32 = 0
     for (;;) {
-      const here = load<u32>(digits + digit * 4)
-      if (rank < here) break
-      rank -= here
+      const bucketCount = load<u32>(digits + digit * 4)
+      if (rank < bucketCount) break
+      rank -= bucketCount
       digit++
     }
     prefix = (prefix << 8) | digit
@@ -323,7 +323,7 @@ function hashOf(key: u32, length: u32): u32 {
   return <u32>(hash ^ (hash >> 32))
 }
 
-function same(a: u32, b: u32, length: u32): bool {
+function keysEqual(a: u32, b: u32, length: u32): bool {
   let i: u32 = 0
   for (; i + 8 <= length; i += 8) if (load<u64>(a + i) != load<u64>(b + i)) return false
   return i == length || (load<u64>(a + i) ^ load<u64>(b + i)) << (<u64>(8 - (length - i)) << 3) == 0

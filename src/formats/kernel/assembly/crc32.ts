@@ -66,7 +66,7 @@ function before12(word: u32): u32 {
 /** The contribution of dropped bytes to the next 16. `q1` is the most recent vector and `q4` the oldest. */
 // @ts-ignore: decorator
 @inline
-function dropped(q1: v128, q2: v128, q3: v128, q4: v128): v128 {
+function foldedTerms(q1: v128, q2: v128, q3: v128, q4: v128): v128 {
   const at17 = i8x16.shuffle(q2, q1, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30)
   const at21 = i8x16.shuffle(q2, q1, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26)
   const at34 = i8x16.shuffle(q3, q2, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29)
@@ -80,7 +80,7 @@ function dropped(q1: v128, q2: v128, q3: v128, q4: v128): v128 {
 }
 
 /** Writes REMAINDER_BYTES + length % 16 bytes to REMAINDER whose CRC from state 0 equals the input's from `state`. */
-function shorten(state: u32, at: u32, length: u32): void {
+function reduceInput(state: u32, at: u32, length: u32): void {
   const zero = i32x4.splat(0)
   const end = at + (length & ~15) - REMAINDER_BYTES
   let q1 = v128.xor(v128.load(at), i32x4.replace_lane(zero, 0, state))
@@ -88,23 +88,23 @@ function shorten(state: u32, at: u32, length: u32): void {
   let q3 = zero
   let q4 = zero
   for (at += 16; at != end; at += 16) {
-    const next = v128.xor(v128.load(at), dropped(q1, q2, q3, q4))
+    const next = v128.xor(v128.load(at), foldedTerms(q1, q2, q3, q4))
     q4 = q3
     q3 = q2
     q2 = q1
     q1 = next
   }
-  v128.store(REMAINDER, v128.xor(v128.load(at), dropped(q1, q2, q3, q4)))
-  v128.store(REMAINDER, v128.xor(v128.load(at, 16), dropped(zero, q1, q2, q3)), 16)
-  v128.store(REMAINDER, v128.xor(v128.load(at, 32), dropped(zero, zero, q1, q2)), 32)
-  v128.store(REMAINDER, v128.xor(v128.load(at, 48), dropped(zero, zero, zero, q1)), 48)
+  v128.store(REMAINDER, v128.xor(v128.load(at), foldedTerms(q1, q2, q3, q4)))
+  v128.store(REMAINDER, v128.xor(v128.load(at, 16), foldedTerms(zero, q1, q2, q3)), 16)
+  v128.store(REMAINDER, v128.xor(v128.load(at, 32), foldedTerms(zero, zero, q1, q2)), 32)
+  v128.store(REMAINDER, v128.xor(v128.load(at, 48), foldedTerms(zero, zero, zero, q1)), 48)
   v128.store(REMAINDER, v128.load(at, 64), 64)
 }
 
 /** Returns the state after `length` more bytes. Reads up to 16 bytes past them. */
 export function crc32(state: u32, at: u32, length: u32): u32 {
   if (length >= LONG_BYTES) {
-    shorten(state, at, length)
+    reduceInput(state, at, length)
     state = 0
     at = <u32>REMAINDER
     length = REMAINDER_BYTES + (length & 15)
@@ -137,7 +137,7 @@ export function crc32Byte(state: u32, byte: u32): u32 {
  * Advances the `difference` of two states over `length` common bytes. The register is linear, so their values do not
  * matter: this multiplies by x^(8 length) modulo the polynomial.
  */
-export function carried(difference: u32, length: u32): u32 {
+export function advanceDifference(difference: u32, length: u32): u32 {
   // `power` is x^(8 * 2^k), squared at each step. Polynomials are reflected, so x^0 is the highest bit.
   let power: u32 = 1 << 23
   let result = difference

@@ -1,6 +1,6 @@
 /* Writes a record as a CSV row. ../../../render/txn-csv.ts defines the rows, and tests compare the two. */
 import { csvQuoted, csvText, csvValue } from './csv-field'
-import { BAD, fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
+import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, skipAcl, skipValue, readLength, skip } from './fields'
 import { aclArray, digestObject, errorNameAt, filePrefix, opsArray, pathsArray } from './jsonl'
 import { byte, copy, decimal, hex, milliseconds, position, put } from './output'
 import { typeName } from './toolkit'
@@ -35,7 +35,7 @@ export function csvLine(
   byte(0x2c)
   openFields(record + 44, record + 12 + length)
   if (!body(type, data)) return false
-  if (left() >= 12) {
+  if (bytesLeft() >= 12) {
     const start = position()
     digestObject()
     csvQuoted(start)
@@ -54,7 +54,7 @@ function body(type: i32, data: bool): bool {
     case 15:
     case 19:
     case 21:
-      return created(type, data)
+      return createColumns(type, data)
     case 2:
     case 20:
       if (!path()) return false
@@ -62,9 +62,9 @@ function body(type: i32, data: bool): bool {
       return true
     case 5:
     case 16:
-      return changed(data)
+      return setDataColumns(data)
     case 7:
-      return accessChanged()
+      return setAclColumns()
     case 14:
     case -11: {
       put(type == 14 ? ',,,,,,,,,,,,' : ',,,,,,,,,,,')
@@ -87,39 +87,39 @@ function body(type: i32, data: bool): bool {
 }
 
 function number(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   decimal(int())
   return true
 }
 
 function path(): bool {
-  const length = sized()
-  if (length < 0 || !isUtf8(here(), here() + length)) return false
-  csvText(here(), here() + length)
+  const length = readLength()
+  if (length < 0 || !isUtf8(fieldPosition(), fieldPosition() + length)) return false
+  csvText(fieldPosition(), fieldPosition() + length)
   skip(length)
   return true
 }
 
 /** The flags follow the ACL in the record but precede it in the row. */
-function created(type: i32, data: bool): bool {
+function createColumns(type: i32, data: bool): bool {
   if (!path()) return false
-  const value = passValue()
-  const acl = passAcl()
+  const value = skipValue()
+  const acl = skipAcl()
   if (value == 0 || acl == 0) return false
   const end = fieldsEnd()
   if (type == 1 || type == 15) {
-    if (left() < 1) return false
-    put(load<u8>(here()) != 0 ? ',,true,,' : ',,false,,')
+    if (bytesLeft() < 1) return false
+    put(load<u8>(fieldPosition()) != 0 ? ',,true,,' : ',,false,,')
     skip(1)
     // Records written by 3.3 have no parentCversion.
-    if (left() >= 4) decimal(int())
+    if (bytesLeft() >= 4) decimal(int())
     else if (type == 15) return false
   } else {
     put(',,false,')
-    if (left() < 4) return false
+    if (bytesLeft() < 4) return false
     const version = int()
     if (type == 21) {
-      if (left() < 8) return false
+      if (bytesLeft() < 8) return false
       const ttl = long()
       if (ttl < 0 || ttl >> 52 != 0) return false
       decimal(ttl)
@@ -127,7 +127,7 @@ function created(type: i32, data: bool): bool {
     byte(0x2c)
     decimal(version)
   }
-  const behind = here()
+  const resumeAt = fieldPosition()
   put(',,,,')
   openFields(value, end)
   content(data)
@@ -136,31 +136,31 @@ function created(type: i32, data: bool): bool {
   if (!aclArray()) return false
   csvQuoted(start)
   put(',,,,')
-  openFields(behind, end)
+  openFields(resumeAt, end)
   return true
 }
 
-function changed(data: bool): bool {
+function setDataColumns(data: bool): bool {
   if (!path()) return false
   byte(0x2c)
-  const value = passValue()
+  const value = skipValue()
   if (value == 0 || !number()) return false
-  const behind = here()
+  const resumeAt = fieldPosition()
   const end = fieldsEnd()
   put(',,,,,,,')
   openFields(value, end)
   content(data)
   put(',,,,')
-  openFields(behind, end)
+  openFields(resumeAt, end)
   return true
 }
 
-function accessChanged(): bool {
+function setAclColumns(): bool {
   if (!path()) return false
   byte(0x2c)
-  const acl = passAcl()
+  const acl = skipAcl()
   if (acl == 0 || !number()) return false
-  const behind = here()
+  const resumeAt = fieldPosition()
   const end = fieldsEnd()
   put(',,,,,,,,,')
   openFields(acl, end)
@@ -168,19 +168,19 @@ function accessChanged(): bool {
   if (!aclArray()) return false
   csvQuoted(start)
   put(',,,,')
-  openFields(behind, end)
+  openFields(resumeAt, end)
   return true
 }
 
 /** Writes the data and dataBytes columns, and a comma. */
 function content(data: bool): void {
-  const length = sized()
-  csvValue(here(), length, data)
+  const length = readLength()
+  csvValue(fieldPosition(), length, data)
   byte(0x2c)
 }
 
 function error(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const code = int()
   const name = errorNameAt(code)
   if (name == 0) return false

@@ -12,7 +12,7 @@ export function openFields(from: u32, to: u32): void {
 
 // @ts-ignore: decorator
 @inline
-export function here(): u32 {
+export function fieldPosition(): u32 {
   return at
 }
 
@@ -24,7 +24,7 @@ export function fieldsEnd(): u32 {
 
 // @ts-ignore: decorator
 @inline
-export function left(): u32 {
+export function bytesLeft(): u32 {
   return end - at
 }
 
@@ -51,35 +51,35 @@ export function long(): i64 {
 }
 
 /** Marks an invalid length. */
-export const BAD: i32 = -2
+export const BAD_FIELD_LENGTH: i32 = -2
 
 /** Reads the length of a string or buffer, which then starts at here(). Returns -1 for null, or BAD on overrun. */
-export function sized(): i32 {
-  if (left() < 4) return BAD
+export function readLength(): i32 {
+  if (bytesLeft() < 4) return BAD_FIELD_LENGTH
   const length = int()
   if (length == -1) return -1
-  return <u32>length > left() ? BAD : length
+  return <u32>length > bytesLeft() ? BAD_FIELD_LENGTH : length
 }
 
 /** Skips a value and returns the address of its length field, or 0 on overrun. */
-export function passValue(): u32 {
-  const at = here()
-  const length = sized()
-  if (length == BAD) return 0
+export function skipValue(): u32 {
+  const at = fieldPosition()
+  const length = readLength()
+  if (length == BAD_FIELD_LENGTH) return 0
   if (length > 0) skip(length)
   return at
 }
 
-/** Like `passValue`, for an ACL. Also returns 0 for a null or empty one. */
-export function passAcl(): u32 {
-  const at = here()
-  if (left() < 4) return 0
+/** Like `skipValue`, for an ACL. Also returns 0 for a null or empty one. */
+export function skipAcl(): u32 {
+  const at = fieldPosition()
+  if (bytesLeft() < 4) return 0
   const count = int()
   if (count <= 0) return 0
   for (let i = 0; i < count; i++) {
-    if (left() < 4) return 0
+    if (bytesLeft() < 4) return 0
     skip(4)
-    if (passValue() == 0 || passValue() == 0) return 0
+    if (skipValue() == 0 || skipValue() == 0) return 0
   }
   return at
 }

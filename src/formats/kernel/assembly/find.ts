@@ -21,15 +21,15 @@ export function find(from: u32, to: u32, length: u32): u32 {
   const last = i8x16.splat(load<i8>(needle + length - 1))
   const end = to - length
   for (let at = from; at <= end; at += 16) {
-    let places = i8x16.bitmask(
+    let candidates = i8x16.bitmask(
       v128.and(i8x16.eq(v128.load(at + second), probe), i8x16.eq(v128.load(at + length - 1), last)),
     )
-    while (places != 0) {
-      const place = at + ctz(places)
+    while (candidates != 0) {
+      const candidate = at + ctz(candidates)
       // The last vector extends past the end.
-      if (place > end) return to
-      if (memory.compare(place, needle, length) == 0) return place
-      places &= places - 1
+      if (candidate > end) return to
+      if (memory.compare(candidate, needle, length) == 0) return candidate
+      candidates &= candidates - 1
     }
   }
   return to

@@ -4,7 +4,7 @@
  */
 import { permissions } from './acl'
 import { base64 } from './base64'
-import { BAD, fieldsEnd, here, int, left, long, openFields, sized, skip } from './fields'
+import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, readLength, skip } from './fields'
 import { jsonString } from './json-string'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
 
@@ -68,7 +68,7 @@ export function jsonLine(
   openFields(record + 44, record + 12 + length)
   const ok = type == 14 ? multi(data) : type == -11 ? closeSession() : type != 13 && body(type, data)
   if (!ok) return false
-  if (left() >= 12) {
+  if (bytesLeft() >= 12) {
     put(',"digest":')
     digestObject()
   }
@@ -131,17 +131,17 @@ function body(type: i32, data: bool): bool {
 function create(data: bool, type: i32): bool {
   if (!path() || !value(data) || !acl()) return false
   if (type == 1 || type == 15) {
-    if (left() < 1) return false
-    put(load<u8>(here()) != 0 ? ',"ephemeral":true' : ',"ephemeral":false')
+    if (bytesLeft() < 1) return false
+    put(load<u8>(fieldPosition()) != 0 ? ',"ephemeral":true' : ',"ephemeral":false')
     skip(1)
-    if (left() >= 4) return number(',"parentCversion":')
+    if (bytesLeft() >= 4) return number(',"parentCversion":')
     put(',"parentCversion":null')
     return type == 1
   }
   put(',"ephemeral":false')
   if (!number(',"parentCversion":')) return false
   if (type == 19) return true
-  if (left() < 8) return false
+  if (bytesLeft() < 8) return false
   const ttl = long()
   // Larger values may not be exact as JSON numbers.
   if (ttl < 0 || ttl >> 52 != 0) return false
@@ -157,16 +157,16 @@ function path(): bool {
 
 /** Writes a string and its closing quote. Returns false if it is null or malformed. */
 function jsonField(): bool {
-  const length = sized()
-  if (length < 0 || !jsonString(here(), here() + length)) return false
+  const length = readLength()
+  if (length < 0 || !jsonString(fieldPosition(), fieldPosition() + length)) return false
   skip(length)
   byte(0x22)
   return true
 }
 
 function value(data: bool): bool {
-  const length = sized()
-  if (length == BAD) return false
+  const length = readLength()
+  if (length == BAD_FIELD_LENGTH) return false
   if (length < 0) {
     put(data ? ',"data":null' : ',"dataBytes":null')
     return true
@@ -179,10 +179,10 @@ function value(data: bool): bool {
   }
   const start = position()
   put(',"data":{"encoding":"utf8","value":"')
-  if (!jsonString(here(), here() + length)) {
+  if (!jsonString(fieldPosition(), fieldPosition() + length)) {
     moveTo(start)
     put(',"data":{"encoding":"base64","value":"')
-    base64(here(), here() + length)
+    base64(fieldPosition(), fieldPosition() + length)
   }
   skip(length)
   put('"}')
@@ -195,12 +195,12 @@ function acl(): bool {
 }
 
 export function aclArray(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   byte(0x5b)
   for (let i = 0; i < count; i++) {
-    if (left() < 4) return false
+    if (bytesLeft() < 4) return false
     const perms = int()
     if (<u32>perms > 31) return false
     put(i == 0 ? '{"perms":"' : ',{"perms":"')
@@ -216,14 +216,14 @@ export function aclArray(): bool {
 }
 
 function number(name: string): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   put(name)
   decimal(int())
   return true
 }
 
 function error(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const code = int()
   const name = errorNameAt(code)
   if (name == 0) return false
@@ -236,11 +236,11 @@ function error(): bool {
 
 /** Writes `none` if there is no list: in the old format, or if only a digest (12 bytes, version 2) follows. */
 export function pathsArray(none: string): bool {
-  if (left() == 0 || (left() == 12 && bswap<u32>(load<u32>(here())) == 2)) {
+  if (bytesLeft() == 0 || (bytesLeft() == 12 && bswap<u32>(load<u32>(fieldPosition())) == 2)) {
     put(none)
     return true
   }
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   byte(0x5b)
@@ -263,21 +263,21 @@ function multi(data: bool): bool {
 }
 
 export function opsArray(data: bool): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   byte(0x5b)
   const end = fieldsEnd()
   for (let i = 0; i < count; i++) {
-    if (left() < 4) return false
+    if (bytesLeft() < 4) return false
     const type = int()
-    const length = sized()
+    const length = readLength()
     // A failed operation may retain its original body, because ZooKeeper rewrites the type in memory before logging.
     if (length < 0 || type == -10 || (type == -1 && length != 4)) return false
-    const next = here() + length
+    const next = fieldPosition() + length
     if (i > 0) byte(0x2c)
     byte(0x7b)
-    openFields(here(), next)
+    openFields(fieldPosition(), next)
     if (!body(type, data)) return false
     byte(0x7d)
     openFields(next, end)

@@ -16,7 +16,7 @@ import { toolkitLine } from './toolkit'
 const DONE: u32 = 0
 const FULL: u32 = 1
 const NEW_SECOND: u32 = 2
-const ODD: u32 = 3
+const IRREGULAR: u32 = 3
 
 /** ../lines.ts has the same list. */
 const JSONL: u32 = 0
@@ -74,13 +74,13 @@ export function writeLines(
   while (row < count) {
     const record = load<u32>(table + (row << 3))
     const length = load<u32>(table + (row << 3), 4)
-    if (<u64>position() + mostBytes(record, length) > <u64>to) {
+    if (<u64>position() + maxLineBytes(record, length) > <u64>to) {
       lineStop = FULL
       return row
     }
     const time = bswap<i64>(load<i64>(record, 32))
     if (time <= 0 || time > LAST_MS) {
-      lineStop = ODD
+      lineStop = IRREGULAR
       return row
     }
     if (time / 1000 != second) {
@@ -99,7 +99,7 @@ export function writeLines(
             : csvLine(record, length, <i64>base, data != 0, <u32>secondText, secondLength, ms)
     if (!ok) {
       moveTo(start)
-      lineStop = ODD
+      lineStop = IRREGULAR
       return row
     }
     row++
@@ -109,7 +109,7 @@ export function writeLines(
 }
 
 /** Escaping expands a byte to at most six bytes. */
-function mostBytes(record: u32, length: u32): u64 {
+function maxLineBytes(record: u32, length: u32): u64 {
   let pieces: u64 = 1
   if (<i32>bswap<u32>(load<u32>(record, 40)) == MULTI && length >= 36) {
     const count = <i32>bswap<u32>(load<u32>(record, 44))

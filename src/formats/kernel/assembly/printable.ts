@@ -5,7 +5,7 @@ import { codePoint, isUtf8, utf8Length } from './utf8'
 /**
  * Writes a value as text or hexadecimal, then its size. A `width` of 0 omits the value. A negative length means null.
  */
-export function shownValue(from: u32, length: i32, width: u32): void {
+export function writeValue(from: u32, length: i32, width: u32): void {
   if (length < 0) {
     put('null')
     return
@@ -37,7 +37,7 @@ export function printable(from: u32, to: u32, width: u32): bool {
   let units: u32 = 0
   // The position of the ellipsis, and whether it splits a surrogate pair.
   let cut: u32 = at
-  let parted = false
+  let splitsPair = false
   while (from < to && units <= width) {
     const text = v128.load(from)
     const special = v128.or(i8x16.lt_s(text, i8x16.splat(0x20)), i8x16.eq(text, i8x16.splat(0x7f)))
@@ -52,7 +52,7 @@ export function printable(from: u32, to: u32, width: u32): bool {
       if (length == 0) return false
       const code = length == 1 ? <u32>load<u8>(from) : codePoint(from, length)
       if (isUnsafe(code)) {
-        at = escapedForPeople(code, at)
+        at = writeEscape(code, at)
         count = at - start
       } else {
         store<u32>(at, load<u32>(from))
@@ -62,15 +62,15 @@ export function printable(from: u32, to: u32, width: u32): bool {
       from += length
     }
     if (last - units < count) {
-      const whole = count == at - start
-      cut = whole ? start + (last - units) : start
-      parted = !whole && last > units
+      const isSingleByte = count == at - start
+      cut = isSingleByte ? start + (last - units) : start
+      splitsPair = !isSingleByte && last > units
     }
     units += count
   }
   if (units > width) {
     at = cut
-    if (parted) {
+    if (splitsPair) {
       // Half a surrogate pair becomes U+FFFD.
       store<u32>(at, 0xbdbfef)
       at += 3
@@ -96,7 +96,7 @@ function isUnsafe(code: u32): bool {
 }
 
 /** Writes an escape such as `\n`, `\x1b` or `\u202e`, and returns the next output position. */
-function escapedForPeople(code: u32, at: u32): u32 {
+function writeEscape(code: u32, at: u32): u32 {
   store<u8>(at, 0x5c)
   const letter: u32 = code == 10 ? 0x6e : code == 9 ? 0x74 : code == 13 ? 0x72 : code < 0x100 ? 0x78 : 0x75
   store<u8>(at, letter, 1)

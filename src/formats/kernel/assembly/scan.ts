@@ -25,10 +25,10 @@ export function adler32(at: u32, length: u32, start: u32): u32 {
   let b = start >>> 16
   const end = at + length
   // Only the first step is partial, because leading zeros change neither sum.
-  const hidden = (0 - length) & 31
-  let step = at - hidden
-  let x = v128.and(v128.load(step), v128.load(MASK + 32 - hidden))
-  let y = v128.and(v128.load(step, 16), v128.load(MASK + 48 - hidden))
+  const paddingBytes = (0 - length) & 31
+  let step = at - paddingBytes
+  let x = v128.and(v128.load(step), v128.load(MASK + 32 - paddingBytes))
+  let y = v128.and(v128.load(step, 16), v128.load(MASK + 48 - paddingBytes))
   do {
     const stop = min<u32>(step + BLOCK, end)
     // The 16-bit pair sums of x and of y, and the sum of their raw words modulo 2^16.
@@ -50,13 +50,13 @@ export function adler32(at: u32, length: u32, start: u32): u32 {
     const pairs = i16x8.add(pairs0, pairs1)
     const plain = i32x4.dot_i16x8_s(pairs, ONES)
     // words - pairs is 255 times the second byte of each pair, and 255 * -257 = 1 modulo 2^16.
-    const seconds = i16x8.mul(i16x8.sub(words, pairs), i16x8.splat(-257))
+    const secondBytes = i16x8.mul(i16x8.sub(words, pairs), i16x8.splat(-257))
     const weighted = i32x4.sub(
       i32x4.add(
         i32x4.dot_i16x8_s(pairs0, i16x8(32, 30, 28, 26, 24, 22, 20, 18)),
         i32x4.dot_i16x8_s(pairs1, i16x8(16, 14, 12, 10, 8, 6, 4, 2)),
       ),
-      i32x4.dot_i16x8_s(seconds, ONES),
+      i32x4.dot_i16x8_s(secondBytes, ONES),
     )
     // Reduces both sums together, to two lanes each and then to one.
     const all = i32x4.add(i32x4.shl(carried, 5), weighted)

@@ -7,8 +7,8 @@
  * whose body does not match its type is unknown and has no keys.
  */
 import { bodyKindAt } from './body'
-import { Counter, enqueue, exhausted, flush, newCounter, openHeap, take } from './counter'
-import { BAD, fieldsEnd, here, int, left, openFields, sized, skip } from './fields'
+import { Counter, enqueue, exhausted, flush, newCounter, openHeap, allocate } from './counter'
+import { BAD_FIELD_LENGTH, fieldsEnd, fieldPosition, int, bytesLeft, openFields, readLength, skip } from './fields'
 
 export { touched } from './counter'
 
@@ -37,13 +37,13 @@ export function open(at: u32, prefixDepth: u32): bool {
   if (!openHeap(at)) return false
   depth = prefixDepth
   dataBytes = 0
-  types = take(TYPES * TYPE_BYTES)
+  types = allocate(TYPES * TYPE_BYTES)
   return types != 0
 }
 
-/** Creates counter `number` (paths, prefixes, sessions, errors, failed operations). A `most` of 0 means unbounded. */
-export function openCounter(number: u32, most: u32, arenaBytes: u32): bool {
-  const counter = newCounter(most, arenaBytes)
+/** Creates counter `number` (paths, prefixes, sessions, errors, failed operations). A `maxKeys` of 0 means unbounded. */
+export function openCounter(number: u32, maxKeys: u32, arenaBytes: u32): bool {
+  const counter = newCounter(maxKeys, arenaBytes)
   if (number == 0) paths = counter
   else if (number == 1) prefixes = counter
   else if (number == 2) sessions = counter
@@ -67,10 +67,10 @@ export function dataByteCount(): f64 {
   return <f64>dataBytes
 }
 
-/** The first entry from `slot` on with a count of at least `least`, or 0. Sets usedSlot to its slot. */
-export function nextEntry(number: u32, slot: u32, least: f64): u32 {
+/** The first entry from `slot` on with a count of at least `minCount`, or 0. Sets usedSlot to its slot. */
+export function nextEntry(number: u32, slot: u32, minCount: f64): u32 {
   const counter = counterOf(number)
-  const count = <u64>least
+  const count = <u64>minCount
   for (let i = slot; i <= counter.mask; i++) {
     const entry = load<u32>(counter.slots + (i << 3), 4)
     if (entry == 0 || load<u64>(entry) < count) continue
@@ -122,7 +122,7 @@ function body(type: i32, bytes: u32, stamp: u64): bool {
     case 5:
     case 16: {
       path(bytes, stamp)
-      const data = sized()
+      const data = readLength()
       if (data > 0) dataBytes += data
       return true
     }
@@ -135,8 +135,8 @@ function body(type: i32, bytes: u32, stamp: u64): bool {
       // A check writes nothing.
       return true
     case -1:
-      if (stamp == 0) enqueue(errors!, here(), 4, bytes, 0)
-      else enqueue(failedOps!, here(), 4, bytes, 0)
+      if (stamp == 0) enqueue(errors!, fieldPosition(), 4, bytes, 0)
+      else enqueue(failedOps!, fieldPosition(), 4, bytes, 0)
       return true
     case -10:
       return true
@@ -146,9 +146,9 @@ function body(type: i32, bytes: u32, stamp: u64): bool {
 }
 
 function path(bytes: u32, stamp: u64): void {
-  const length = sized()
+  const length = readLength()
   if (length < 0) return
-  const at = here()
+  const at = fieldPosition()
   enqueue(paths!, at, length, bytes, stamp)
   enqueue(prefixes!, at, prefixLength(at, length), bytes, stamp)
   skip(length)
@@ -176,14 +176,14 @@ function multi(bytes: u32): void {
   const end = fieldsEnd()
   for (let count = int(); count > 0; count--) {
     const type = int()
-    const length = max(sized(), 0)
-    const next = here() + length
+    const length = max(readLength(), 0)
+    const next = fieldPosition() + length
     if (type == -1 && length != 4) {
       // A failed operation may retain its original body, because ZooKeeper rewrites the type in memory before logging.
-      enqueue(failedOps!, here(), 0, bytes, 0)
+      enqueue(failedOps!, fieldPosition(), 0, bytes, 0)
       operation(type)
-    } else if (type != 14 && type != -11 && bodyKindAt(type, here(), next, i32.MAX_VALUE) == 0) {
-      openFields(here(), next)
+    } else if (type != 14 && type != -11 && bodyKindAt(type, fieldPosition(), next, i32.MAX_VALUE) == 0) {
+      openFields(fieldPosition(), next)
       body(type, bytes, stamp)
       operation(type)
     } else operation(FIRST_TYPE + UNKNOWN)
@@ -198,12 +198,12 @@ function operation(type: i32): void {
 
 /** The old format, a bare digest (12 bytes, version 2) and a truncated list all have no paths. */
 function closeSession(bytes: u32): void {
-  const start = here()
-  if (left() < 4 || (left() == 12 && bswap<u32>(load<u32>(start)) == 2)) return
+  const start = fieldPosition()
+  if (bytesLeft() < 4 || (bytesLeft() == 12 && bswap<u32>(load<u32>(start)) == 2)) return
   const count = int()
   for (let i = 0; i < count; i++) {
-    const length = sized()
-    if (length == BAD) return
+    const length = readLength()
+    if (length == BAD_FIELD_LENGTH) return
     skip(max(length, 0))
   }
   const stamp = count > 1 ? ++stamps : 0

@@ -3,10 +3,10 @@
  * lines, and tests compare the two.
  */
 import { permissions } from './acl'
-import { fieldsEnd, here, int, left, long, openFields, passAcl, passValue, sized, skip } from './fields'
+import { fieldsEnd, fieldPosition, int, bytesLeft, long, openFields, skipAcl, skipValue, readLength, skip } from './fields'
 import { errorNameAt } from './jsonl'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from './output'
-import { ANY_WIDTH, printable, shownValue } from './printable'
+import { ANY_WIDTH, printable, writeValue } from './printable'
 import { typeName } from './toolkit'
 
 const TYPE_WIDTH: u32 = 15
@@ -66,24 +66,24 @@ function body(type: i32): bool {
     case 15:
     case 19:
     case 21:
-      return created(type)
+      return createFields(type)
     case 2:
     case 20:
       return path()
     case 5:
     case 16:
-      return changed()
+      return setDataFields()
     case 7:
-      return accessChanged()
+      return setAclFields()
     case 13:
-      if (!path() || left() < 4) return false
+      if (!path() || bytesLeft() < 4) return false
       put('  version ')
       decimal(int())
       return true
     case -1:
       return error()
     case -10:
-      if (left() < 4) return false
+      if (bytesLeft() < 4) return false
       put('timeout ')
       decimal(int())
       put(' ms')
@@ -107,38 +107,38 @@ function endLine(): bool {
 }
 
 function path(): bool {
-  const length = sized()
-  if (length <= 0 || !printable(here(), here() + length, ANY_WIDTH)) return false
+  const length = readLength()
+  if (length <= 0 || !printable(fieldPosition(), fieldPosition() + length, ANY_WIDTH)) return false
   skip(length)
   return true
 }
 
 /** Writes path, [ephemeral | ttl], data, acl. In the record, the flags follow the ACL. */
-function created(type: i32): bool {
+function createFields(type: i32): bool {
   if (!path()) return false
-  const value = passValue()
-  const acl = passAcl()
+  const value = skipValue()
+  const acl = skipAcl()
   if (value == 0 || acl == 0) return false
   const end = fieldsEnd()
   if (type == 21) {
-    if (left() < 12) return false
+    if (bytesLeft() < 12) return false
     skip(4)
     put('  ttl ')
     decimal(long())
     put(' ms')
   } else if (type != 19) {
-    if (left() < 1) return false
-    if (load<u8>(here()) != 0) put('  ephemeral')
+    if (bytesLeft() < 1) return false
+    if (load<u8>(fieldPosition()) != 0) put('  ephemeral')
   }
   openFields(value, end)
   data()
-  return isOpen(acl) || list(acl, end)
+  return isOpenAcl(acl) || list(acl, end)
 }
 
-function changed(): bool {
+function setDataFields(): bool {
   if (!path()) return false
-  const value = passValue()
-  if (value == 0 || left() < 4) return false
+  const value = skipValue()
+  if (value == 0 || bytesLeft() < 4) return false
   put('  version ')
   decimal(int())
   openFields(value, fieldsEnd())
@@ -146,19 +146,19 @@ function changed(): bool {
   return true
 }
 
-function accessChanged(): bool {
+function setAclFields(): bool {
   if (!path()) return false
-  const acl = passAcl()
-  if (acl == 0 || left() < 4) return false
+  const acl = skipAcl()
+  if (acl == 0 || bytesLeft() < 4) return false
   put('  aversion ')
   decimal(int())
-  if (!isOpen(acl)) return list(acl, fieldsEnd())
+  if (!isOpenAcl(acl)) return list(acl, fieldsEnd())
   put('  world:anyone:cdrwa')
   return true
 }
 
 /** Whether the ACL at `at` is exactly world:anyone with all permissions. */
-function isOpen(at: u32): bool {
+function isOpenAcl(at: u32): bool {
   return (
     load<u64>(at) == 0x1f00000001000000 &&
     load<u64>(at, 8) == 0x6c726f7705000000 &&
@@ -176,8 +176,8 @@ function list(at: u32, end: u32): bool {
     const perms = int()
     if (<u32>perms > 31) return false
     for (let part = 0; part < 2; part++) {
-      const length = sized()
-      if (length < 0 || !printable(here(), here() + length, ANY_WIDTH)) return false
+      const length = readLength()
+      if (length < 0 || !printable(fieldPosition(), fieldPosition() + length, ANY_WIDTH)) return false
       skip(length)
       byte(0x3a)
     }
@@ -188,13 +188,13 @@ function list(at: u32, end: u32): bool {
 
 /** Writes the value at here() as text or in hexadecimal, followed by its size. */
 function data(): void {
-  const length = sized()
+  const length = readLength()
   put('  ')
-  shownValue(here(), length, width)
+  writeValue(fieldPosition(), length, width)
 }
 
 function error(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const code = int()
   const name = errorNameAt(code)
   if (name == 0) return false
@@ -211,8 +211,8 @@ function error(): bool {
 function closeSession(): bool {
   const start = position()
   put('closeSession')
-  const bare = left() == 0 || (left() == 12 && bswap<u32>(load<u32>(here())) == 2)
-  if (!bare && left() < 4) return false
+  const bare = bytesLeft() == 0 || (bytesLeft() == 12 && bswap<u32>(load<u32>(fieldPosition())) == 2)
+  if (!bare && bytesLeft() < 4) return false
   const count = bare ? 0 : int()
   if (count < 0) return false
   if (count > 0) {
@@ -227,16 +227,16 @@ function closeSession(): bool {
 }
 
 function multi(indent: u32): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
-  const first = here()
+  const first = fieldPosition()
   const end = fieldsEnd()
   let failed = false
   for (let i = 0; i < count; i++) {
-    if (left() < 4) return false
+    if (bytesLeft() < 4) return false
     const type = int()
-    const length = sized()
+    const length = readLength()
     // A failed operation may retain its original body.
     if (length < 0 || type == -10 || (type == -1 && length != 4)) return false
     failed = failed || type == -1
@@ -252,9 +252,9 @@ function multi(indent: u32): bool {
   openFields(first, end)
   for (let i = 0; i < count; i++) {
     const type = int()
-    const next = sized() + here()
+    const next = readLength() + fieldPosition()
     for (let to = position() + indent; position() < to; ) byte(0x20)
-    openFields(here(), next)
+    openFields(fieldPosition(), next)
     if (type == 14 || type == -11 || !line(type)) return false
     openFields(next, end)
   }

@@ -2,7 +2,7 @@
  * A record as TxnLogToolkit of 3.9 prints it (TxnLogToolkit.printTxn, getFormattedTxnStr; generated toString methods).
  * ../../../render/txn-toolkit.ts defines the lines, and tests compare both implementations with the tool.
  */
-import { BAD, here, int, left, long, openFields, sized, skip } from './fields'
+import { BAD_FIELD_LENGTH, fieldPosition, int, bytesLeft, long, openFields, readLength, skip } from './fields'
 import { javaText } from './java-text'
 import { byte, copy, decimal, hex, put } from './output'
 
@@ -78,15 +78,15 @@ function body(type: i32): bool {
   switch (type) {
     case 1:
     case 15:
-      if (!created() || left() < 5) return false
-      put(load<u8>(here()) != 0 ? ',true,' : ',false,')
+      if (!createFields() || bytesLeft() < 5) return false
+      put(load<u8>(fieldPosition()) != 0 ? ',true,' : ',false,')
       skip(1)
       decimal(int())
       return true
     case 19:
-      return created() && number(0x2c)
+      return createFields() && number(0x2c)
     case 21:
-      if (!created() || !number(0x2c) || left() < 8) return false
+      if (!createFields() || !number(0x2c) || bytesLeft() < 8) return false
       byte(0x2c)
       decimal(long())
       return true
@@ -110,14 +110,14 @@ function body(type: i32): bool {
   }
 }
 
-function created(): bool {
+function createFields(): bool {
   return text() && value() && aclList()
 }
 
 function text(): bool {
-  const length = sized()
+  const length = readLength()
   if (length < 0) return false
-  javaText(here(), here() + length)
+  javaText(fieldPosition(), fieldPosition() + length)
   skip(length)
   return true
 }
@@ -129,10 +129,10 @@ function value(): bool {
 }
 
 function bytes(): bool {
-  const length = sized()
-  if (length == BAD) return false
+  const length = readLength()
+  if (length == BAD_FIELD_LENGTH) return false
   if (length <= 0) return true
-  javaText(here(), here() + length)
+  javaText(fieldPosition(), fieldPosition() + length)
   skip(length)
   return true
 }
@@ -140,20 +140,20 @@ function bytes(): bool {
 /** Writes a string as a generated toString prints it. Returns false if it would need escaping. */
 function quoted(): bool {
   byte(0x27)
-  const length = sized()
+  const length = readLength()
   if (length < 0) return false
-  const to = here() + length
-  for (let at = here(); at < to; at++) {
-    const one = load<u8>(at)
-    if (one == 0 || one == 0x0a || one == 0x0d || one == 0x25 || one == 0x2c || one == 0x7d) return false
+  const to = fieldPosition() + length
+  for (let at = fieldPosition(); at < to; at++) {
+    const charCode = load<u8>(at)
+    if (charCode == 0 || charCode == 0x0a || charCode == 0x0d || charCode == 0x25 || charCode == 0x2c || charCode == 0x7d) return false
   }
-  javaText(here(), to)
+  javaText(fieldPosition(), to)
   skip(length)
   return true
 }
 
 function number(before: u32): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   if (before != 0) byte(before)
   decimal(int())
   return true
@@ -161,7 +161,7 @@ function number(before: u32): bool {
 
 /** Matches java.util.List.toString for data.ACL entries, each of which ends with a line feed. */
 function aclList(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   put(',[')
@@ -175,7 +175,7 @@ function aclList(): bool {
 }
 
 function aclVector(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   put(',v{')
@@ -199,8 +199,8 @@ function acl(): bool {
 }
 
 function closeSession(): bool {
-  if (left() == 0 || (left() == 12 && bswap<u32>(load<u32>(here())) == 2)) return true
-  if (left() < 4) return false
+  if (bytesLeft() == 0 || (bytesLeft() == 12 && bswap<u32>(load<u32>(fieldPosition())) == 2)) return true
+  if (bytesLeft() < 4) return false
   const count = int()
   if (count < 0) return false
   put('v{')
@@ -214,11 +214,11 @@ function closeSession(): bool {
 
 /** The bodies of the operations are printed as if they were text. */
 function multi(): bool {
-  if (left() < 4) return false
+  if (bytesLeft() < 4) return false
   const count = int()
   for (let i = 0; i < count; i++) {
     if (i > 0) byte(0x3b)
-    if (left() < 4 || !typeName(int())) return false
+    if (bytesLeft() < 4 || !typeName(int())) return false
     byte(0x3a)
     if (!bytes()) return false
   }

@@ -9,9 +9,9 @@ export function utf8Length(at: u32, to: u32): u32 {
   if (to - at < length) return 0
   const second = <u32>load<u8>(at, 1)
   // Reject overlong forms, surrogates and code points above U+10FFFF.
-  const least: u32 = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80
-  const most: u32 = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf
-  if (second < least || second > most) return 0
+  const minSecond: u32 = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80
+  const maxSecond: u32 = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf
+  if (second < minSecond || second > maxSecond) return 0
   for (let i: u32 = 2; i < length; i++) if ((load<u8>(at + i) & 0xc0) != 0x80) return 0
   return length
 }

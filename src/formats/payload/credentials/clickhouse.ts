@@ -47,13 +47,13 @@ function statementVerdict(query: string): Verdict {
 }
 
 /** ClickHouse writes `[HIDDEN]` where it has masked a value itself. */
-function isFilledString(token: string | undefined): boolean {
+function isNonEmptyString(token: string | undefined): boolean {
   return token !== undefined && token.length > 2 && token.startsWith("'") && token !== "'[HIDDEN]'"
 }
 
 /** Such as `IDENTIFIED BY 'x'`, `PASSWORD 'x'`, `kafka_sasl_password = 'x'` and a URL with a password. */
 function isNamedSecret(tokens: readonly string[], at: number): boolean {
-  if (!isFilledString(tokens[at])) return false
+  if (!isNonEmptyString(tokens[at])) return false
   const name = tokens[tokens[at - 1] === '=' ? at - 2 : at - 1] ?? ''
   if (/^BY$/i.test(name)) return tokens.lastIndexOf('IDENTIFIED', at) >= 0 || tokens.lastIndexOf('identified', at) >= 0
   if (/^key$|_token$/i.test(name)) return true
@@ -76,7 +76,7 @@ function hasSecretArgument(tokens: readonly string[], at: number, isDatabase: bo
 
 /** A named argument is classified by its name instead. */
 function isExpression(argument: readonly string[] | undefined): boolean {
-  return argument !== undefined && argument[1] !== '=' && argument.some(isFilledString)
+  return argument !== undefined && argument[1] !== '=' && argument.some(isNonEmptyString)
 }
 
 /** Credentials always occur within this many tokens of the start of an argument list. */

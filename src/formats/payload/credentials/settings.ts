@@ -7,7 +7,7 @@ import { parseJson } from '../json.ts'
 export type Verdict = boolean | 'unparsable'
 
 /** False for blank text and for a reference to a variable without a default, such as `${db.password}`. */
-export function isFilled(text: string): boolean {
+export function hasLiteralValue(text: string): boolean {
   return !/^\s*(\$\{[^:}]*:?\}\s*)?$/.test(text)
 }
 
@@ -16,7 +16,9 @@ const PARAMETER = new RegExp(String.raw`${SECRET_PARAMETER}=["']?([^\s;&"'<]*)`,
 
 /** Such as `mysql://user:PASSWORD@host` and `…;password=PASSWORD`. */
 export function hasInlineCredential(text: string): boolean {
-  return [USER_INFO, PARAMETER].some((pattern) => [...text.matchAll(pattern)].some((match) => isFilled(match[1]!)))
+  return [USER_INFO, PARAMETER].some((pattern) =>
+    [...text.matchAll(pattern)].some((match) => hasLiteralValue(match[1]!)),
+  )
 }
 
 /** Returns null unless the text is a JSON object. */
@@ -27,7 +29,7 @@ export function parseSettings(text: string): Readonly<Record<string, unknown>> |
 
 /** Whether a JSON value contains a string that is not blank. */
 export function hasText(value: unknown): boolean {
-  if (typeof value === 'string') return isFilled(value)
+  if (typeof value === 'string') return hasLiteralValue(value)
   return typeof value === 'object' && value !== null && Object.values(value).some(hasText)
 }
 

@@ -3,8 +3,8 @@ import { isCredentialName } from '../../../support/secrets.ts'
 import {
   hasCredential,
   hasInlineCredential,
+  hasLiteralValue,
   hasText,
-  isFilled,
   jsonVerdict,
   parseSettings,
   type SettingRule,
@@ -55,6 +55,6 @@ const managedResource: SettingRule = (name) => (name === 'managedMap' ? false : 
 
 function hasSetting(text: string, patterns: readonly RegExp[]): boolean {
   const isSecret = ([, name, value, other]: RegExpMatchArray): boolean =>
-    isCredentialName(name!) && isFilled(value ?? other ?? '')
+    isCredentialName(name!) && hasLiteralValue(value ?? other ?? '')
   return patterns.some((pattern) => [...text.matchAll(pattern)].some(isSecret)) || hasInlineCredential(text)
 }

@@ -44,15 +44,15 @@ export function plainSnapshotKernel(): SnapshotKernel {
       stat.subarray(16, 44),
       stat.subarray(44, 52),
     ])
-    const of = (name: Uint8Array) => BigInt(crc32(ordered, crc32(data, crc32(name))))
+    const checksumWith = (name: Uint8Array) => BigInt(crc32(ordered, crc32(data, crc32(name))))
     const ascii = Uint8Array.from(path, (byte) => (byte < 0x80 ? byte : 0x3f)).filter(
       (_, i) => (path[i]! & 0xc0) !== 0x80,
     )
-    digest = BigInt.asUintN(64, digest + of(path))
-    asciiDigest = BigInt.asUintN(64, asciiDigest + of(ascii))
+    digest = BigInt.asUintN(64, digest + checksumWith(path))
+    asciiDigest = BigInt.asUintN(64, asciiDigest + checksumWith(ascii))
   }
 
-  const note = (statAt: number): void => {
+  const updateMaxima = (statAt: number): void => {
     const { view } = memory
     maxZxid = highest(maxZxid, view.getBigInt64(statAt), view.getBigInt64(statAt + 8), view.getBigInt64(statAt + 52))
     maxTimeMs = highest(maxTimeMs, view.getBigInt64(statAt + 16), view.getBigInt64(statAt + 24))
@@ -67,7 +67,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
       digest = 0n
       asciiDigest = 0n
     },
-    frame(from, to, previousStart, { limit, maxLength, digest: wanted }) {
+    frame(from, to, previousStart, { limit, maxLength, digest: computeDigest }) {
       const { bytes, view } = memory
       let at = from
       let before = previousStart
@@ -88,7 +88,7 @@ export function plainSnapshotKernel(): SnapshotKernel {
         const aclAt = dataAt + 4 + dataLength
         if (aclAt + 68 > to) return NODE_STOP.needMore
         const parentLength = parentLengthOf(path, pathLength)
-        if (!isConfig(bytes, path, dataAt)) note(aclAt + 8)
+        if (!isConfig(bytes, path, dataAt)) updateMaxima(aclAt + 8)
         let flags: number = NODE_FLAG.firstUse
         if (parentLength < 0) flags |= pathLength > 0 ? NODE_FLAG.noSlash : 0
         else if (!isOpen(path, parentLength, before)) flags |= NODE_FLAG.parentNotOpen
@@ -96,7 +96,8 @@ export function plainSnapshotKernel(): SnapshotKernel {
         if (isSystem) flags |= NODE_FLAG.system
         if (view.getBigInt64(aclAt + 52) !== 0n) flags |= NODE_FLAG.owned
         if (pathLength > limit || dataLength > limit) flags |= NODE_FLAG.overLimit
-        if (wanted && !isSystem) addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
+        if (computeDigest && !isSystem)
+          addToDigest(bytes.subarray(path, dataAt), bytes.subarray(dataAt + 4, aclAt), aclAt + 8)
         const [hash1, hash2, depth] = pathHash(bytes, path, dataAt)
         const row = rows * ROW_WORDS
         table[row + ROW.at] = at

@@ -6,7 +6,7 @@ const idle: SnapshotKernel[] = []
 const MAX_IDLE = 3
 
 /** A pooled kernel keeps its old state until `begin` is called. */
-export function takeKernel(): SnapshotKernel {
+export function acquireKernel(): SnapshotKernel {
   return idle.pop() ?? createSnapshotKernel()
 }
 

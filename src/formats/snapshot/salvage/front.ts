@@ -188,12 +188,12 @@ class FrontReader {
   async recoverBeforeRoot(end: number, header: Front['header']): Promise<Front> {
     await this.has(end)
     const storedCount = await this.intAt(SNAPSHOT_HEADER_BYTES)
-    const counted =
+    const sessionsEnd =
       storedCount !== undefined && storedCount >= 0 && storedCount <= MAX_ENTRIES
         ? SESSIONS_AT + storedCount * SESSION_BYTES
         : end
-    if (counted <= end - 4) {
-      const lists = await this.chain(counted + 4, end)
+    if (sessionsEnd <= end - 4) {
+      const lists = await this.chain(sessionsEnd + 4, end)
       if (lists !== undefined) return this.done(header, { sessions: storedCount!, lists, end }, 'whole', 'mended')
     }
     for (let at = SESSIONS_AT, sessions = 0; at <= end - 4; at += SESSION_BYTES, sessions++) {
@@ -214,7 +214,7 @@ class FrontReader {
         if (!lists.has(entry.ref)) lists.set(entry.ref, entry.list)
       }
     }
-    const sessions = counted <= (first ?? end) - 4 ? storedCount! : 0
+    const sessions = sessionsEnd <= (first ?? end) - 4 ? storedCount! : 0
     const state = sessions === storedCount ? 'whole' : 'lost'
     return this.done(header, { sessions, lists: [...lists], end }, state, lists.size === 0 ? 'lost' : 'partial')
   }
@@ -257,8 +257,8 @@ class FrontReader {
         if (ref < 1n || ref > 1n << 40n) return undefined
         const list = readAcls(reader)
         if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
-        const kept = list.map((acl) => ({ ...acl, scheme: acl.scheme!.slice(), id: acl.id!.slice() }))
-        return { ref, list: kept, end: offset + reader.at - at }
+        const copied = list.map((acl) => ({ ...acl, scheme: acl.scheme!.slice(), id: acl.id!.slice() }))
+        return { ref, list: copied, end: offset + reader.at - at }
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         // Retry with more bytes only if the input has more and the size is still plausible.

@@ -9,7 +9,7 @@ import { pathLength, peekNode, plausibleEnd } from '../large-node.ts'
 import { type NodeBounds, plausiblePath } from '../plausible.ts'
 import { SNAPSHOT_CHECKSUM_BYTES, TRAILER_BYTES } from '../trailer.ts'
 
-export type Found = 'node' | 'end'
+export type MatchKind = 'node' | 'end'
 
 export interface NodeSearchOptions extends NodeBounds {
   /** Every byte is verified, so plausibility checks are skipped. */
@@ -33,7 +33,7 @@ export class NodeSearch {
   }
 
   /** Advances to the next match, trying the damaged znode's declared size first. Returns undefined at the end. */
-  async findNext(frameBytes: number | undefined): Promise<Found | undefined> {
+  async findNext(frameBytes: number | undefined): Promise<MatchKind | undefined> {
     const { input, kernel } = this
     if (frameBytes !== undefined) {
       const found = await this.foundAt(frameBytes)
@@ -61,7 +61,7 @@ export class NodeSearch {
   }
 
   /** Classifies the bytes that are `skip` bytes ahead. */
-  async foundAt(skip: number): Promise<Found | undefined> {
+  async foundAt(skip: number): Promise<MatchKind | undefined> {
     const { input, options } = this
     const start = await input.peek(skip, END_BYTES)
     if (start === undefined) return undefined

@@ -18,7 +18,7 @@ import { frameBytes, isPlausibleNode, UNCHECKED_BYTES } from '../large-node.ts'
 import { AFTER_DATA_BYTES } from '../node.ts'
 import { plausiblePath, plausibleStat } from '../plausible.ts'
 import { Siblings } from '../siblings.ts'
-import { END_BYTES, type Found, NodeSearch, type NodeSearchOptions } from './node-search.ts'
+import { END_BYTES, type MatchKind, NodeSearch, type NodeSearchOptions } from './node-search.ts'
 
 /** Consecutive intact znodes. Offsets refer to the decompressed data. */
 export interface NodeRun {
@@ -94,11 +94,11 @@ export class NodeSurvey {
       })
       const stop = kernel.stopKind()
       const to = kernel.stopAt()
-      const taken = this.takeRows(count)
-      if (taken < count) {
+      const accepted = this.takeRows(count)
+      if (accepted < count) {
         large = false
-        const { at, end } = this.rangeOf(taken)
-        input.walked(at, taken)
+        const { at, end } = this.rangeOf(accepted)
+        input.walked(at, accepted)
         if (!(await this.gap(end - at))) return false
         continue
       }
@@ -217,11 +217,11 @@ export class NodeSurvey {
     const { input } = this
     const overlap = await this.overlapping()
     const keepsLast = overlap === undefined || this.isLastIntact()
-    const taken = keepsLast ? undefined : this.discardLast()
+    const discarded = keepsLast ? undefined : this.discardLast()
     if (overlap !== undefined) input.at -= overlap.bytes
-    const from = taken?.from ?? input.offset
+    const from = discarded?.from ?? input.offset
     const after = this.lastPath()
-    const claimedPath = taken?.path ?? (overlap === undefined ? await this.search.claimedPath() : null)
+    const claimedPath = discarded?.path ?? (overlap === undefined ? await this.search.claimedPath() : null)
     input.before = 0
     const found = overlap?.found ?? (await this.search.findNext(frameBytes))
     const before = found === 'node' ? await this.search.claimedPath() : null
@@ -234,7 +234,7 @@ export class NodeSurvey {
   }
 
   /** Detects bytes removed from the end of a znode, whose stat then overlaps the start of the next one. */
-  private async overlapping(): Promise<{ readonly found: Found; readonly bytes: number } | undefined> {
+  private async overlapping(): Promise<{ readonly found: MatchKind; readonly bytes: number } | undefined> {
     const { input, options } = this
     if (this.previous === 'none' || input.before === 0 || options.trusted) return undefined
     for (let bytes = Math.min(AFTER_DATA_BYTES, input.at - input.before) - 1; bytes > 0; bytes--) {

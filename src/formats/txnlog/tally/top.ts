@@ -15,22 +15,22 @@ interface Row {
 }
 
 /** The top `limit` keys, ordered by count, then bytes, then key. Memory use is proportional to `limit`. */
-export function topOf(counts: KeyCounts, limit: number): KeyCount[] {
+export function topKeys(counts: KeyCounts, limit: number): KeyCount[] {
   const order = (a: Row, b: Row): number =>
     b.count - a.count || b.bytes - a.bytes || Buffer.compare(counts.keyAt(a.ref), counts.keyAt(b.ref))
   let rows: Row[] = []
   let last: Row | undefined
-  const cut = () => {
+  const trim = () => {
     rows = rows.sort(order).slice(0, limit)
     last = rows[limit - 1]
   }
   counts.each((count, bytes, ref) => {
     const row = { count, bytes, ref }
     if (last === undefined || order(row, last) < 0) rows.push(row)
-    if (rows.length >= 2 * limit + 256) cut()
+    if (rows.length >= 2 * limit + 256) trim()
     return last?.count ?? 0
   })
-  cut()
+  trim()
   return rows.map(({ count, bytes, ref }) => ({
     key: counts.keyAt(ref).slice(),
     count,

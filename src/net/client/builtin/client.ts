@@ -95,10 +95,10 @@ export class Client {
   async close(): Promise<void> {
     const connection = this.#connection
     const waitMs = this.queue.stalled ? CLOSE_MS.stalled : CLOSE_MS.responsive
-    const closing = new ZkopsError('server.closing', `the session with ${this.#options.connect} is closed`)
+    const closedError = new ZkopsError('server.closing', `the session with ${this.#options.connect} is closed`)
     this.#options.signal?.removeEventListener('abort', this.#abort)
     this.#over.abort()
-    this.queue.end(closing, false)
+    this.queue.end(closedError, false)
     if (connection === undefined) return
     attached.delete(connection)
     clearInterval(this.#heartbeat)
@@ -109,7 +109,7 @@ export class Client {
       connection.send(CLOSE_FRAME)
     })
     clearTimeout(timer)
-    connection.end(closing)
+    connection.end(closedError)
   }
 
   #attach({ connection, granted }: GrantedSession): void {

@@ -35,10 +35,10 @@ export async function connectTo(address: Address, options: ConnectOptions): Prom
   const { tls, replyLimit } = options
   const { host, port, name } = address
   // The certificate must match the name that the user gave, not its resolved address.
-  const named = tls === null || isIP(name) !== 0 ? tls : { ...tls, servername: tls.servername ?? name }
+  const tlsSettings = tls === null || isIP(name) !== 0 ? tls : { ...tls, servername: tls.servername ?? name }
   try {
     return new Connection(
-      await openSocket({ host, port, tls: named }, 'stream', options),
+      await openSocket({ host, port, tls: tlsSettings }, 'stream', options),
       address,
       tls !== null,
       replyLimit,

@@ -26,7 +26,7 @@ export interface GrantedSession {
 const HEDGE_MS = 1000
 
 const NOT_READ_ONLY = -119
-const FINAL = ['server.refused', 'server.tls', 'server.answer', 'server.closed']
+const FINAL_ERROR_CODES = ['server.refused', 'server.tls', 'server.answer', 'server.closed']
 
 export const CLOSE_XID = 2 ** 31 - 1
 export const CLOSE_FRAME = requestFrame(CLOSE_XID, CLOSE_SESSION)
@@ -93,13 +93,13 @@ function noLocalSessions({ where }: Connection): ZkopsError {
 /** Tries the servers until one grants a session. Throws as withSession does. */
 export async function dialNew(addresses: readonly Address[], options: DialOptions): Promise<GrantedSession> {
   const { timeoutMs, tls } = options
-  const over = new AbortController()
-  const signal = options.signal === undefined ? over.signal : AbortSignal.any([over.signal, options.signal])
+  const controller = new AbortController()
+  const signal = options.signal === undefined ? controller.signal : AbortSignal.any([controller.signal, options.signal])
   let why: string | undefined
-  const timer = setTimeout(() => over.abort(noSession(options, why)), timeoutMs)
+  const timer = setTimeout(() => controller.abort(noSession(options, why)), timeoutMs)
   if (tls == null) {
     missingTls(addresses, options, signal).then(
-      (error) => error !== null && over.abort(error),
+      (error) => error !== null && controller.abort(error),
       () => {},
     )
   }
@@ -114,7 +114,7 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
       if ('granted' in outcome) return outcome
       signal.throwIfAborted()
       // A server that only closes the connection may be in an election, so it is tried again.
-      if (outcome.length === addresses.length && outcome.every((error) => isCode(error, ...FINAL))) {
+      if (outcome.length === addresses.length && outcome.every((error) => isCode(error, ...FINAL_ERROR_CODES))) {
         throw await finalError(outcome, addresses, options, signal)
       }
       why = outcome.find(({ code }) => code === 'server.not-read-only')?.message ?? why
@@ -122,7 +122,7 @@ export async function dialNew(addresses: readonly Address[], options: DialOption
     }
   } finally {
     clearTimeout(timer)
-    over.abort()
+    controller.abort()
   }
 }
 
@@ -156,16 +156,16 @@ function firstToGrant(
   signal: AbortSignal,
   attempt: (address: Address, signal: AbortSignal) => Promise<GrantedSession>,
 ): Promise<GrantedSession | readonly ZkopsError[]> {
-  const over = new AbortController()
-  const combined = AbortSignal.any([signal, over.signal])
+  const controller = new AbortController()
+  const combined = AbortSignal.any([signal, controller.signal])
   const errors: ZkopsError[] = []
   let started = 0
   let hedge: NodeJS.Timeout | undefined
   let graceTimer: NodeJS.Timeout | undefined
   return new Promise<GrantedSession | readonly ZkopsError[]>((resolve, reject) => {
     const onSuccess = (handshake: GrantedSession): void => {
-      if (!over.signal.aborted) {
-        over.abort()
+      if (!controller.signal.aborted) {
+        controller.abort()
         return resolve(handshake)
       }
       handshake.connection.send(CLOSE_FRAME)
@@ -191,6 +191,6 @@ function firstToGrant(
   }).finally(() => {
     clearTimeout(hedge)
     clearTimeout(graceTimer)
-    over.abort()
+    controller.abort()
   })
 }

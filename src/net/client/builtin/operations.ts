@@ -45,7 +45,7 @@ function operationsOf(client: Client): Session {
   const sendBatch = <T>(request: wire.Request<T>, first: string, count: number): Promise<T> =>
     queue.submit({ request, what: 'read', path: subjectOf(first, count), batch: true })
   /** `missing` is the kind of watch that the server sets if the znode does not exist. */
-  const watching = (path: string, onEvent: OnEvent | undefined, kind: wire.WatchKind, missing?: wire.WatchKind) =>
+  const watchRegistrar = (path: string, onEvent: OnEvent | undefined, kind: wire.WatchKind, missing?: wire.WatchKind) =>
     onEvent &&
     ((error: number): void => {
       const set = error === 0 ? kind : error === NO_NODE ? missing : undefined
@@ -72,13 +72,16 @@ function operationsOf(client: Client): Session {
     },
     get: async (path) => (await session.read(path)).data,
     read: (path, onEvent) =>
-      send('get', path, wire.getData(path, onEvent !== undefined), watching(path, onEvent, 'data')),
+      send('get', path, wire.getData(path, onEvent !== undefined), watchRegistrar(path, onEvent, 'data')),
     exists: (path, onEvent) =>
-      send('stat', path, wire.exists(path, onEvent !== undefined), watching(path, onEvent, 'data', 'exist')).catch(
-        (error) => (isCode(error, 'server.no-node') ? null : Promise.reject(error)),
-      ),
+      send(
+        'stat',
+        path,
+        wire.exists(path, onEvent !== undefined),
+        watchRegistrar(path, onEvent, 'data', 'exist'),
+      ).catch((error) => (isCode(error, 'server.no-node') ? null : Promise.reject(error))),
     children: (path, onEvent) =>
-      send('list', path, wire.getChildren(path, onEvent !== undefined), watching(path, onEvent, 'child')),
+      send('list', path, wire.getChildren(path, onEvent !== undefined), watchRegistrar(path, onEvent, 'child')),
     acl: (path) => send('read the ACL of', path, wire.getAcl(path)),
     whoAmI: () => queue.submit({ request: wire.WHO_AM_I, what: 'query', path: 'the session identity' }),
     set: (path, data, version = -1) => send('set', path, wire.setData(path, data, version)),
@@ -91,7 +94,7 @@ function operationsOf(client: Client): Session {
     async multi(ops) {
       if (ops.length === 0) return []
       ops.forEach(checkOp)
-      return committed(
+      return requireCommitted(
         ops,
         await queue.submit({ request: multi(ops), what: 'change', path: subjectOf(ops[0]!.path, ops.length) }),
       )
@@ -167,7 +170,10 @@ function checkOp(op: MultiOp, index: number): void {
 }
 
 /** Throws a MultiError for the first operation that has an error code. */
-function committed(ops: readonly MultiOp[], results: readonly (MultiResult | Failure)[]): readonly MultiResult[] {
+function requireCommitted(
+  ops: readonly MultiOp[],
+  results: readonly (MultiResult | Failure)[],
+): readonly MultiResult[] {
   if (results.every((result) => result.type !== 'failure')) return results
   const errors = results.map((result) => (result.type === 'failure' ? result.error : 0))
   const index = Math.max(0, errors.findIndex(Boolean))

@@ -148,13 +148,13 @@ export class RequestQueue {
   detach(error: ZkopsError): boolean {
     const sent = [...this.#sent.values()]
     const waiting = this.#waiting.slice(this.#next)
-    const unknown = sent.some(({ request }) => isWrite(request))
+    const isOutcomeUnknown = sent.some(({ request }) => isWrite(request))
     const [first] = sent
     const lost = isCode(error, 'server.connection-loss')
     const losses = first === undefined ? 0 : ++first.losses
     const isUnconfirmedType = this.#probing && (first === undefined || !this.#everSupported.has(first.request.type))
     // ClickHouse Keeper closes the connection without a reply if it does not know a request.
-    const isUnsupported = isUnconfirmedType && lost && losses >= MAX_LOSSES_WITH_FALLBACK && !unknown
+    const isUnsupported = isUnconfirmedType && lost && losses >= MAX_LOSSES_WITH_FALLBACK && !isOutcomeUnknown
     if (isUnsupported) this.#unsupported.add(first!.request.type)
     const isExhausted = !isUnsupported && (!lost || losses >= (first?.batch ? MAX_LOSSES_WITH_FALLBACK : MAX_LOSSES))
     this.#connection = undefined
@@ -172,7 +172,7 @@ export class RequestQueue {
     }
     for (const call of waiting) {
       // A later write may depend on the one whose outcome is unknown.
-      if (unknown && isWrite(call.request)) call.reject(failedTo(call.what, call.path, error))
+      if (isOutcomeUnknown && isWrite(call.request)) call.reject(failedTo(call.what, call.path, error))
       else this.#waiting.push(call)
     }
     return isUnconfirmedType || isCode(error, 'server.reply-too-large')
@@ -184,8 +184,8 @@ export class RequestQueue {
     clearTimeout(this.#timer)
     this.#window.end()
     for (const { request, what, path, reject } of this.#sent.values()) {
-      const unknown = !certain && isWrite(request) && error instanceof ZkopsError
-      reject(unknown ? outcomeUnknown(failedTo(what, path, error)) : error)
+      const isOutcomeUnknown = !certain && isWrite(request) && error instanceof ZkopsError
+      reject(isOutcomeUnknown ? outcomeUnknown(failedTo(what, path, error)) : error)
     }
     for (const { reject } of this.#waiting.slice(this.#next)) reject(error)
     this.#sent.clear()

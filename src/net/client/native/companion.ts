@@ -27,22 +27,22 @@ export function companionOf(options: SessionOptions, syncNative: () => Promise<u
   }
   const sync = { native: syncNative, builtin: async () => (await open()).sync('/') }
   const ready: Record<Side, Promise<unknown>> = { native: Promise.resolve(), builtin: Promise.resolve() }
-  let unseen: { readonly side: Side; readonly write: Promise<unknown> } | undefined
+  let unsyncedWrite: { readonly side: Side; readonly write: Promise<unknown> } | undefined
   const run = <T>(side: Side, kind: 'read' | 'write', request: () => Promise<T>): Promise<T> => {
-    if (unseen !== undefined && unseen.side !== side) {
+    if (unsyncedWrite !== undefined && unsyncedWrite.side !== side) {
       // If the sync fails, the request that follows reports why.
-      ready[side] = unseen.write.then(sync[side]).catch(() => {})
-      unseen = undefined
+      ready[side] = unsyncedWrite.write.then(sync[side]).catch(() => {})
+      unsyncedWrite = undefined
     }
     const result = ready[side].then(request)
-    if (kind === 'write') unseen = { side, write: result.catch(() => {}) }
+    if (kind === 'write') unsyncedWrite = { side, write: result.catch(() => {}) }
     return result
   }
   return {
     native: (kind, request) => run('native', kind, request),
     builtin: (kind, request) => run('builtin', kind, async () => request(await open())),
     synced() {
-      unseen ??= { side: 'native', write: Promise.resolve() }
+      unsyncedWrite ??= { side: 'native', write: Promise.resolve() }
     },
     close: async () => opening?.then(({ close }) => close()).catch(() => {}),
   }

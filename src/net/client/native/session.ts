@@ -13,7 +13,7 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { onAbort } from '../../../support/on-abort.ts'
 import { missingTls, noSession, refused } from '../connect-errors.ts'
 import { errorCodeOf, noAnswer, serverError } from '../errors.ts'
-import { parseEndpoints, reachable, resolveEndpoints, type ServerEndpoint } from '../resolve.ts'
+import { parseEndpoints, probeConnectFailure, resolveEndpoints, type ServerEndpoint } from '../resolve.ts'
 import type { OpenSession, SessionOptions } from '../types.ts'
 import { companionOf } from './companion.ts'
 import { loadNativeClient, type NativeClient } from './load.ts'
@@ -35,7 +35,7 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
     response_counter_limit: 2 ** 31 - 1,
     // debug_level stays unset, because any level makes the addon print to stdout.
   })
-  const lost = lossOf(client, options)
+  const lost = waitForSessionLoss(client, options)
   const { run, end } = runner(client, lost, options)
   const companion = companionOf(options, () => run('sync', '/', (native) => native.sync('/')))
   const close = async (): Promise<void> => {
@@ -45,11 +45,13 @@ export async function openNative(options: SessionOptions): Promise<OpenSession> 
     await turn()
     client.close()
   }
-  const over = new AbortController()
+  const controller = new AbortController()
   try {
-    await opened(client, Promise.race([lost, refusal(addresses, options, over.signal)]), options).finally(() =>
-      over.abort(),
-    )
+    await waitUntilConnected(
+      client,
+      Promise.race([lost, detectRefusal(addresses, options, controller.signal)]),
+      options,
+    ).finally(() => controller.abort())
     if (options.auth != null) await authenticate(run, options.auth)
     reportConnection(client, options)
     return { session: operationsOf({ client, run, lost, companion }), close }
@@ -75,13 +77,13 @@ function reportConnection(client: NativeClient, { connect, onConnection }: Sessi
 const PROBE_AFTER_MS = 250
 
 /** Resolves if no address accepts connections, in which case the addon would retry indefinitely. */
-async function refusal(
+async function detectRefusal(
   addresses: readonly ServerEndpoint[],
   { connect, timeoutMs }: SessionOptions,
   signal: AbortSignal,
 ): Promise<ZkopsError> {
   const why = await sleep(PROBE_AFTER_MS, undefined, { signal }).then(
-    () => reachable(addresses, timeoutMs),
+    () => probeConnectFailure(addresses, timeoutMs),
     () => undefined,
   )
   if (why === undefined)
@@ -90,33 +92,37 @@ async function refusal(
 }
 
 /** Resolves with the cause if the session ends without being closed by the caller. */
-function lossOf(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
+function waitForSessionLoss(client: NativeClient, { connect }: SessionOptions): Promise<ZkopsError> {
   return new Promise((resolve) => {
     client.on('close', (_client, code) => {
       // These are the addon's own states: -112 is expired, and -113 is authentication failed.
       if (code === 0) return
-      const known = errorCodeOf(code === -113 ? -115 : Number(code))
+      const errorCode = errorCodeOf(code === -113 ? -115 : Number(code))
       const description = code === -113 ? 'rejected the credentials' : 'closed the session'
-      resolve(new ZkopsError(known, `${connect} ${description} (code ${code})`))
+      resolve(new ZkopsError(errorCode, `${connect} ${description} (code ${code})`))
     })
   })
 }
 
-async function opened(client: NativeClient, failure: Promise<ZkopsError>, options: SessionOptions): Promise<void> {
+async function waitUntilConnected(
+  client: NativeClient,
+  failure: Promise<ZkopsError>,
+  options: SessionOptions,
+): Promise<void> {
   const { connect, timeoutMs, signal } = options
   const connected = new Promise<void>((resolve) => client.on('connect', () => resolve()))
   client.init({})
   if (client.state === 0) throw new ZkopsError('server.unresolvable', `cannot connect to ${connect}`)
-  const over = new AbortController()
-  const late = sleep(timeoutMs, undefined, {
-    signal: signal === undefined ? over.signal : AbortSignal.any([over.signal, signal]),
+  const controller = new AbortController()
+  const timedOut = sleep(timeoutMs, undefined, {
+    signal: signal === undefined ? controller.signal : AbortSignal.any([controller.signal, signal]),
   }).then(() => noSession(options))
-  late.catch(() => {})
+  timedOut.catch(() => {})
   try {
-    const error = await Promise.race([connected, failure, late])
+    const error = await Promise.race([connected, failure, timedOut])
     if (error !== undefined) throw error
   } finally {
-    over.abort()
+    controller.abort()
   }
 }
 
@@ -136,18 +142,18 @@ function runner(client: NativeClient, lost: Promise<ZkopsError>, options: Sessio
     new Promise((resolve, reject) => {
       if (ended !== undefined) return reject(ended.error)
       const timer = setTimeout(() => stop(noAnswer(what, path, options)), timeoutMs)
-      const over = () => {
+      const cleanUp = () => {
         clearTimeout(timer)
         running.delete(stop)
       }
       const stop = (error: unknown) => {
-        over()
+        cleanUp()
         reject(error)
       }
       running.add(stop)
       operation(client).then(
         (value) => {
-          over()
+          cleanUp()
           resolve(value)
         },
         (thrown) => {

@@ -36,9 +36,9 @@ export function gssapi(login: KerberosLogin, timeoutMs: number): SaslMechanism {
   let previous: Promise<unknown> = Promise.resolve()
   return {
     name: NAME,
-    async start(host, reached) {
+    async start(host, address) {
       const begin = (): Promise<GssReply> =>
-        firstToken(gss, login, serviceHosts(login, unbracketed(host), reached, timeoutMs))
+        firstToken(gss, login, serviceHosts(login, unbracketed(host), address, timeoutMs))
       // Concurrent logins would reinitialize the ticket cache while others read it.
       const first = previous.then(begin)
       previous = first
@@ -88,14 +88,14 @@ async function firstToken(gss: Gss, login: KerberosLogin, names: AsyncIterable<s
 async function* serviceHosts(
   login: KerberosLogin,
   host: string,
-  reached: Address | undefined,
+  address: Address | undefined,
   timeoutMs: number,
 ): AsyncGenerator<string> {
   if (login.serviceHost !== null) return yield login.serviceHost
   const canonical = (): Promise<string> =>
-    Promise.race([canonicalName(reached?.host ?? host).catch(() => host), sleep(timeoutMs / 3, host, { ref: false })])
+    Promise.race([canonicalName(address?.host ?? host).catch(() => host), sleep(timeoutMs / 3, host, { ref: false })])
   // The library would resolve a shared name to its first address, which may belong to another server.
-  const canonicalFirst = isIP(host) !== 0 || (login.canonicalize && reached?.shared === true)
+  const canonicalFirst = isIP(host) !== 0 || (login.canonicalize && address?.shared === true)
   if (canonicalFirst) yield await canonical()
   yield host
   if (!canonicalFirst && login.canonicalize) yield await canonical()
@@ -120,7 +120,7 @@ function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
       const call = state === 'established' ? 'finish' : 'step'
       const token = challenge?.toString('base64') ?? ''
       const reply =
-        state === 'new' ? first : await gss({ call, context, token }).catch((error) => unverified(error, host))
+        state === 'new' ? first : await gss({ call, context, token }).catch((error) => throwUnverified(error, host))
       state = call === 'finish' ? 'finished' : reply.established ? 'established' : 'requested'
       return Buffer.from(reply.token ?? '', 'base64')
     },
@@ -128,7 +128,7 @@ function gssExchange(gss: Gss, first: GssReply, host: string): SaslExchange {
   return exchange
 }
 
-function unverified(error: unknown, host: string): never {
+function throwUnverified(error: unknown, host: string): never {
   if (!(error instanceof GssError)) throw error
   const hint = 'Check that the server uses Krb5LoginModule in the Server section of its JAAS file.'
   throw loginFailed(NAME, host, `the server did not prove its identity (${error.message})`, hint)

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Catalog, timelineKey } from '../../../backup/catalog.ts'
 import { encodeDocument, type Succession, type TimelineDocument } from '../../../backup/format.ts'
-import { mixtureIn } from '../../../backup/legacy/branches.ts'
+import { findMixedBranches } from '../../../backup/legacy/branches.ts'
 import { isBlank } from '../../../backup/links.ts'
 import { liveTimelines } from '../../../backup/live-timelines.ts'
 import type { RestoreMarker } from '../../../backup/restore-marker.ts'
@@ -63,11 +63,11 @@ export async function identify(
     const isUnused =
       last !== undefined && !catalog.state(last.id).closed && catalog.history(last.id).headZxid === undefined
     if (isUnused && (['parent', 'restore', 'reason'] as const).every((field) => last[field] === wanted[field])) {
-      const own = (id: number): number => (id === wanted.id ? last.id : id)
+      const remapId = (id: number): number => (id === wanted.id ? last.id : id)
       return {
         ...found,
         timeline: last,
-        successions: found.successions.map((one) => ({ ...one, timeline: own(one.timeline), by: own(one.by) })),
+        successions: found.successions.map((one) => ({ ...one, timeline: remapId(one.timeline), by: remapId(one.by) })),
       }
     }
     const isOurs = await catalog.repository.store.putIfAbsent(timelineKey(wanted.id), encodeDocument(wanted))
@@ -160,7 +160,9 @@ class TimelineMatcher {
     )
     const chosen = specified === undefined ? this.#continued(candidates) : this.#specified(candidates, specified)
     const timeline = chosen?.timeline ?? this.#branch(candidates, subject)
-    const rollbacks = candidates.flatMap(({ timeline: { id } }) => mixtureIn(catalog, id, subject.chain.marks) ?? [])
+    const rollbacks = candidates.flatMap(
+      ({ timeline: { id } }) => findMixedBranches(catalog, id, subject.chain.marks) ?? [],
+    )
     if (rollbacks.length > 0) await catalog.commit('create', { rollbacks })
     return {
       timeline,

@@ -2,7 +2,7 @@
 import type { Catalog } from '../../../backup/catalog.ts'
 import type { Position, SnapshotEntry } from '../../../backup/format.ts'
 import { contains } from '../../../backup/history.ts'
-import { isBlank, linkName } from '../../../backup/links.ts'
+import { isBlank, linkKey } from '../../../backup/links.ts'
 import { liveTimelines } from '../../../backup/live-timelines.ts'
 import { StoredMarks } from '../../../backup/marks.ts'
 import { epochOf } from '../../../formats/zxid.ts'
@@ -146,7 +146,7 @@ export class Permit {
 
   /** Reads other writers' new manifests. Sets `isStale` unless they only extend a shared epoch or a known timeline. */
   async refresh(): Promise<void> {
-    const links = new Set(this.#catalog.content(this.#timeline).links.map(linkName))
+    const links = new Set(this.#catalog.content(this.#timeline).links.map(linkKey))
     const { manifests } = await this.#catalog.refresh(true)
     const isShared = (timeline: number, zxid: bigint): boolean =>
       timeline === this.#timeline ? this.#terms.has(epochOf(zxid)) : this.#others.includes(timeline)
@@ -156,7 +156,7 @@ export class Permit {
       const isHarmless =
         manifest.logs.every(({ timeline, last }) => isShared(timeline, last.zxid)) &&
         manifest.snapshots.every(({ timeline, zxid }) => isShared(timeline, zxid)) &&
-        manifest.links.every((link) => link.timeline !== this.#timeline || links.has(linkName(link))) &&
+        manifest.links.every((link) => link.timeline !== this.#timeline || links.has(linkKey(link))) &&
         !key.endsWith('.expire.json')
       this.isStale ||= !isHarmless
     }

@@ -9,9 +9,9 @@ import type { Position } from '../../../backup/format.ts'
 import { contains, type History, historyOf } from '../../../backup/history.ts'
 import {
   confirmationsOf,
-  isInside,
+  discardsZxid,
   type Link,
-  linkName,
+  linkKey,
   linkOf,
   loggedByMajority,
   memberOf,
@@ -87,7 +87,7 @@ export function prove(subject: Subject, content: TimelineContent): Proof {
   const isBehind = isStandalone ? head < newest : epochOf(reached) < epochOf(newest)
   if (position !== undefined && isBehind && isNew) {
     // A former leader may have uncommitted proposals. A member that regressed or keeps adding them has diverged.
-    const cut = history.links.find((link) => isInside(link, head))
+    const cut = history.links.find((link) => discardsZxid(link, head))
     const own = content.positions.filter((other) => memberOf(other) === memberOf(position))
     const hasRegressed = own.some((other) => progressOf(other) > reached) && (isStandalone || cut !== undefined)
     const hasGrown = own.some((other) => other.behind && other.zxid < head && epochOf(other.zxid) === epochOf(head))
@@ -121,7 +121,7 @@ function hasUnprovenJoin(
   isCovered: boolean,
 ): boolean {
   if (chain.runs.length === 0) return false
-  const isOpen = (zxid: bigint): boolean => stored.logsAt(zxid).length > 0 && !isProven(zxid)
+  const isUnprovenStored = (zxid: bigint): boolean => stored.logsAt(zxid).length > 0 && !isProven(zxid)
   // A log that ends at the chain's own snapshot is not joined to it, because a replay starts from that snapshot.
   const start = contains(chain.runs, chain.fromZxid) ? chain.fromZxid - 1n : chain.fromZxid + 1n
   const ends = chain.runs.flatMap(({ toZxid }) => (toZxid === chain.toZxid && isCovered ? [] : [toZxid + 1n]))
@@ -132,7 +132,7 @@ function hasUnprovenJoin(
     !isProven(zxid) &&
     !snapshots.some((own) => own.zxid === zxid) &&
     !chain.marks.some((mark) => mark.tree === tree && (mark.zxid === zxid || counterOf(zxid) === 0n))
-  return (isOpen(start) && !isCovered) || ends.some(isOpen) || content.snapshots.some(isForeign)
+  return (isUnprovenStored(start) && !isCovered) || ends.some(isUnprovenStored) || content.snapshots.some(isForeign)
 }
 
 /** The zxids at which a snapshot on one side contradicts the tree on the other. */
@@ -147,16 +147,19 @@ function treeConflicts(
     exact && (other ?? tree) !== tree
   const lacks = (later: SnapshotFacts, earlier: SnapshotFacts): boolean =>
     earlier.endZxid <= later.zxid && lastChangeOf(later) < lastChangeOf(earlier) && !terms.has(epochOf(later.zxid))
-  const open = content.snapshots.filter(({ endZxid }) => endZxid > matched)
-  const ofOwn = snapshots.flatMap((own) => {
-    const others = own.endZxid > matched ? content.snapshots : open
+  const unmatchedSnapshots = content.snapshots.filter(({ endZxid }) => endZxid > matched)
+  const ownSnapshotConflicts = snapshots.flatMap((own) => {
+    const others = own.endZxid > matched ? content.snapshots : unmatchedSnapshots
     const matchingSnapshot = others.find(({ exact, endZxid }) => exact && endZxid === own.endZxid)
-    const isOther = own.endZxid > matched && differs(own, stored.at(own.endZxid)?.tree ?? matchingSnapshot?.tree)
+    const treeDiffers = own.endZxid > matched && differs(own, stored.at(own.endZxid)?.tree ?? matchingSnapshot?.tree)
     const lacking = others.flatMap((other) => (lacks(own, other) ? [own] : lacks(other, own) ? [other] : []))
-    return [...(isOther ? [own.endZxid] : []), ...lacking.map((one) => lastChangeOf(one) + 1n)]
+    return [...(treeDiffers ? [own.endZxid] : []), ...lacking.map((one) => lastChangeOf(one) + 1n)]
   })
   const treeAt = (zxid: bigint): string | undefined => chain.marks.find((mark) => mark.zxid === zxid)?.tree
-  return [...ofOwn, ...open.filter((other) => differs(other, treeAt(other.endZxid))).map(({ endZxid }) => endZxid)]
+  return [
+    ...ownSnapshotConflicts,
+    ...unmatchedSnapshots.filter((other) => differs(other, treeAt(other.endZxid))).map(({ endZxid }) => endZxid),
+  ]
 }
 
 /** A link on one side that discards a commit on the other shows a rollback. Returns the first zxid of each. */
@@ -171,13 +174,13 @@ function lostCommits(subject: Subject, content: TimelineContent, history: Histor
       isIn(chain, zxid),
     ),
   ]
-  const known = new Set(content.links.map(linkName))
-  const links = chain.links.filter((claim) => !known.has(linkName(claim))).map(linkOf)
+  const known = new Set(content.links.map(linkKey))
+  const links = chain.links.filter((claim) => !known.has(linkKey(claim))).map(linkOf)
   const confirmed = links.length === 0 ? [] : confirmationsOf(content)
   // A member that has joined an epoch has no transactions that the leader of that epoch discarded.
   const kept = (link: Link): bigint[] => (link.start <= BigInt(position?.epoch ?? 0) << 32n ? [chain.toZxid] : [])
   return [
-    ...links.filter((link) => confirmed.some((zxid) => isInside(link, zxid))),
-    ...history.links.filter((link) => link.firm && [...own, ...kept(link)].some((zxid) => isInside(link, zxid))),
+    ...links.filter((link) => confirmed.some((zxid) => discardsZxid(link, zxid))),
+    ...history.links.filter((link) => link.firm && [...own, ...kept(link)].some((zxid) => discardsZxid(link, zxid))),
   ].map(({ after }) => after + 1n)
 }

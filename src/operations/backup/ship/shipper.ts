@@ -5,8 +5,8 @@ import type { Catalog } from '../../../backup/catalog.ts'
 import type { Compressor } from '../../../backup/compressor.ts'
 import { backupFinding } from '../../../backup/findings.ts'
 import type { EpochLink, LogEntry, SnapshotEntry, Succession, TimelineDocument } from '../../../backup/format.ts'
-import { missing, spanOf, union } from '../../../backup/history.ts'
-import { linkName } from '../../../backup/links.ts'
+import { spanOf, subtractSpans, union } from '../../../backup/history.ts'
+import { linkKey } from '../../../backup/links.ts'
 import { requirePresent } from '../../../backup/repository.ts'
 import { ORPHAN_GRACE_MS } from '../../../backup/retention.ts'
 import { Upload, type UploadTarget } from '../../../backup/upload.ts'
@@ -74,12 +74,12 @@ export class Shipper {
     this.#options = options
     this.#target = { repository: catalog.repository, timeline: timeline.id, compressor: options.compressor }
     this.#snapshots = snapshots.filter(isIntact)
-    this.#links = new Set(links.map(linkName))
+    this.#links = new Set(links.map(linkKey))
     this.#successions = identified.successions
     const present = union([{ fromZxid: 0n, toZxid: floorZxid - 1n }, ...logs.filter(isIntact).map(spanOf)])
     const addLink = (claim: Omit<EpochLink, 'timeline'>): void => {
-      if (!this.#links.has(linkName(claim))) this.#pending.links.push({ timeline: timeline.id, ...claim })
-      this.#links.add(linkName(claim))
+      if (!this.#links.has(linkKey(claim))) this.#pending.links.push({ timeline: timeline.id, ...claim })
+      this.#links.add(linkKey(claim))
     }
     this.logs = new LogShipper(source, options, {
       fromZxid: outline?.fromZxid ?? 0n,
@@ -88,7 +88,7 @@ export class Shipper {
       onRecords: (records, files) => {
         if (!this.permit.admit(records, files)) return []
         if (records.link !== undefined) addLink(records.link)
-        return missing(records, present)
+        return subtractSpans(records, present)
       },
       store: {
         ...this.#target,
@@ -212,6 +212,6 @@ function startFindings({ label }: Source, { timeline, successions }: Identified)
       : `which branches from timeline ${parent} after ${fork}`
   const started = backupFinding('backup.new-timeline', 'info', `${label} starts timeline ${id}, ${why}`)
   if (reason !== 'diverged' || !successions.some((one) => one.source === label)) return [started]
-  const lost = `${label} does not have the transactions after ${fork} of timeline ${parent}: the ensemble went back to older data. They stay restorable with --timeline ${parent}`
-  return [started, backupFinding('backup.rolled-back', 'warning', lost)]
+  const rollbackMessage = `${label} does not have the transactions after ${fork} of timeline ${parent}: the ensemble went back to older data. They stay restorable with --timeline ${parent}`
+  return [started, backupFinding('backup.rolled-back', 'warning', rollbackMessage)]
 }

@@ -6,7 +6,7 @@ import type { Listing, SourceFile } from '../source/source.ts'
 import type { Shipper } from './shipper.ts'
 
 /** A snapshot that is still incomplete after this time is treated as damaged. */
-const WRITING_MS = 120_000
+const WRITE_TIMEOUT_MS = 120_000
 
 export class SnapshotQueue {
   readonly #shipper: Shipper
@@ -57,7 +57,7 @@ export class SnapshotQueue {
       if (stored === undefined) continue
       if (!('code' in stored)) this.#entries.push(stored)
       else if (!this.#failedMs.has(file.name)) this.#failedMs.set(file.name, Date.now())
-      else if (Date.now() - this.#failedMs.get(file.name)! > WRITING_MS) {
+      else if (Date.now() - this.#failedMs.get(file.name)! > WRITE_TIMEOUT_MS) {
         this.#abandoned.add(file.name)
         this.#findings.push(stored)
       }

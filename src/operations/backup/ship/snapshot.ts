@@ -3,7 +3,7 @@ import { statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { type Mark, type SnapshotEntry, type StoredObject, treeTag } from '../../../backup/format.ts'
 import type { FetchContext } from '../../../backup/materialize.ts'
-import { notACandidate } from '../../../datadir/candidate-snapshot.ts'
+import { snapshotSkipReason } from '../../../datadir/candidate-snapshot.ts'
 import { readSnapshot, type SnapshotDone } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { isIntactSnapshot, snapshotEndFindings } from '../../../formats/snapshot/end-findings.ts'
@@ -64,7 +64,8 @@ export async function examine(
   if (file === undefined) return 'purged'
   const named = snapshotFile(file)
   // This check reads five bytes, and avoids a full read of a snapshot that is still being written.
-  if (named.namedForm === 'none' && notACandidate(named)?.how === 'skips') return { problem: 'the file is incomplete' }
+  if (named.namedForm === 'none' && snapshotSkipReason(named)?.how === 'skips')
+    return { problem: 'the file is incomplete' }
   const input = await openSource(file, context.signal).catch((error) =>
     isCode(error, 'input.missing') ? undefined : Promise.reject(error),
   )

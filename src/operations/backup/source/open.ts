@@ -56,10 +56,10 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
   if (reachable.length > 0) return firstReachable(reachable, context.signal)
-  const served = wanted.find(({ ports }) => typeof ports.admin === 'number')
-  if (served === undefined)
+  const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
+  if (adminServer === undefined)
     throw noSource(`cannot reach the data of ${target.ensemble}: its servers have no exec and no ports.admin`)
-  return fromAdmin({ host: served.clientHost, port: served.ports.admin! }, target, options, context)
+  return fromAdmin({ host: adminServer.clientHost, port: adminServer.ports.admin! }, target, options, context)
 }
 
 function noSource(message: string): ZkopsError {

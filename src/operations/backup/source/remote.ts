@@ -13,7 +13,7 @@ import { type Listing, type Source, type SourceFile, sourceFiles } from './sourc
 
 const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 const SURVEY_TIMEOUT_MS = 60_000
-const MISSING = 3
+const MISSING_FILE_EXIT_CODE = 3
 
 /** Throws `usage`, `input.*`, `stopped.command` and `refused.executor`. */
 export async function remoteSource(server: InventoryServer, signal: AbortSignal): Promise<Source> {
@@ -58,12 +58,12 @@ export async function remoteSource(server: InventoryServer, signal: AbortSignal)
       // Compression shrinks the preallocated zeros of a log. Readers detect compression from the content.
       const reader = isPlain ? 'if command -v gzip >/dev/null 2>&1; then gzip -1 -c; else cat; fi' : 'cat'
       const file = quoted(`${directories[kind]}/${name}`)
-      const script = `[ -e ${file} ] || exit ${MISSING}; { ${reader}; } < ${file}`
+      const script = `[ -e ${file} ] || exit ${MISSING_FILE_EXIT_CODE}; { ${reader}; } < ${file}`
       let exitCode = 0
       const copy = await scratch.write(name, async (write) => {
         exitCode = await transfer(server, script, write, signal)
       })
-      if (exitCode === MISSING) return undefined
+      if (exitCode === MISSING_FILE_EXIT_CODE) return undefined
       if (exitCode !== 0) throw new ZkopsError('input.unreadable', `cannot read ${file} of server ${server.id}`)
       // A snapshot is identified by its last bytes, so its copy must equal the member's file.
       const isCompressed = kind === 'log' || isPlain
@@ -93,14 +93,14 @@ async function listMember(
   dataDir: string,
   directories: Readonly<Record<SourceFile['kind'], string>>,
 ): Promise<Listing> {
-  const texts = [
+  const textFiles = [
     `${dataDir}/myid`,
     `${directories.snapshot}/currentEpoch`,
     `${directories.snapshot}/acceptedEpoch`,
     `${dataDir}/${MARKER_NAME}`,
   ]
   const script = [
-    ...texts.map((file) => `printf '%s\\n' "$(head -n 1 ${quoted(file)} 2>/dev/null)"`),
+    ...textFiles.map((file) => `printf '%s\\n' "$(head -n 1 ${quoted(file)} 2>/dev/null)"`),
     `printf '%s\\n' "$(date -r ${quoted(`${directories.snapshot}/currentEpoch`)} +%s 2>/dev/null)"`,
     `ls ${quoted(directories.snapshot)} && echo / && ls ${quoted(directories.log)}`,
   ]

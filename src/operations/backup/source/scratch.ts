@@ -3,7 +3,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryError } from '../../../backup/materialize.ts'
 import { openSource } from '../../../io/byte-source.ts'
-import { piecesOf } from '../../../io/pieces.ts'
+import { readChunks } from '../../../io/pieces.ts'
 import { type TemporaryDirectory, temporaryDirectory } from '../../../io/temporary-directory.ts'
 
 export class Scratch {
@@ -27,7 +27,7 @@ export class Scratch {
   async decompress(file: string, name: string, signal: AbortSignal): Promise<string> {
     const source = await openSource(file, signal)
     return this.write(name, async (write) => {
-      for await (const piece of piecesOf(source.read)) write(piece)
+      for await (const piece of readChunks(source.read)) write(piece)
     }).finally(source.close)
   }
 

@@ -141,7 +141,7 @@ function findJava(): DetectResult['java'] {
 
 const SLOW_MS = 20
 const VERY_SLOW_MS = 100
-const FEW_FILES = 8192
+const MIN_OPEN_FILES = 8192
 
 function* detectFindings(detected: Omit<DetectResult, 'findings'>): Generator<Finding> {
   const { swapBytes, swappiness, hugePages, openFiles, fsync } = detected
@@ -151,7 +151,7 @@ function* detectFindings(detected: Omit<DetectResult, 'findings'>): Generator<Fi
     })
   if (hugePages === 'always')
     yield finding('detect.huge-pages', 'info', 'transparent huge pages are always on', { evidence: { hugePages } })
-  if (openFiles !== null && openFiles < FEW_FILES)
+  if (openFiles !== null && openFiles < MIN_OPEN_FILES)
     yield finding('detect.open-files', 'info', `the open file limit is ${openFiles}`, { evidence: { openFiles } })
   if (fsync !== null && fsync.p99Ms > SLOW_MS) {
     const severity = fsync.p99Ms > VERY_SLOW_MS ? 'error' : 'warning'

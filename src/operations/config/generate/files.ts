@@ -42,25 +42,28 @@ export function confFileNames(release: Release, zookeeperHome?: string): readonl
 
 /** Renders the files that a server reads at startup. */
 export function confFiles({ release, profile, label, values, zookeeperHome }: ConfInputs): readonly NewFile[] {
-  const of = (destination: GeneratedValue['place']) => values.filter((value) => value.place === destination)
+  const valuesIn = (destination: GeneratedValue['place']) => values.filter((value) => value.place === destination)
   // ZooKeeper 3.4 has no dynamic file, so its groups and weights belong in zoo.cfg.
-  const lines = commented([...of('zoo.cfg'), ...(release.minor > 4 ? [] : of('dynamic'))], propertyLine)
+  const lines = formatWithComments(
+    [...valuesIn('zoo.cfg'), ...(release.minor > 4 ? [] : valuesIn('dynamic'))],
+    propertyLine,
+  )
   const needsSuperuser =
     values.some(({ key }) => key === SUPER_DIGEST_KEY) &&
     values.some(({ key, value }) => key === 'reconfigEnabled' && value === 'true')
   const settings = needsSuperuser ? `${lines}\n\n# zkops-ignore: config.super-digest -- Reconfig requires it.` : lines
-  const texts: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  const templateValues: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'zoo.cfg': { id: label, profile, zookeeper: release.line, settings },
     'zoo.cfg.dynamic': {
-      members: of('dynamic')
+      members: valuesIn('dynamic')
         .map(({ key, value }) => formatEntry(key, value))
         .join('\n'),
     },
-    'java.env': { flags: commented(of('java.env'), flagLine) },
+    'java.env': { flags: formatWithComments(valuesIn('java.env'), flagLine) },
   }
   return confFileNames(release, zookeeperHome).map((name) => ({
     name,
-    text: rendered(`config/${name}`, texts[name] ?? {}),
+    text: rendered(`config/${name}`, templateValues[name] ?? {}),
   }))
 }
 
@@ -73,9 +76,9 @@ export function memberFiles(inputs: FileInputs): readonly NewFile[] {
   const id = String(member.id)
   const { confDir, dataDir } = paths
   const logDir = paths.logDir ?? dataDir
-  const file = (name: string, texts: Readonly<Record<string, string>>): NewFile => ({
+  const file = (name: string, templateValues: Readonly<Record<string, string>>): NewFile => ({
     name,
-    text: rendered(`config/${name}`, texts),
+    text: rendered(`config/${name}`, templateValues),
   })
   const values = { id, confDir, dataDir, logDir }
   const names = confFileNames(release, zookeeperHome).join(' ')
@@ -91,7 +94,10 @@ export function memberFiles(inputs: FileInputs): readonly NewFile[] {
   return files.map(({ name, text }) => ({ name: `${id}/${name}`, text }))
 }
 
-function commented(values: readonly GeneratedValue[], line: (value: GeneratedValue, i: number) => string): string {
+function formatWithComments(
+  values: readonly GeneratedValue[],
+  line: (value: GeneratedValue, i: number) => string,
+): string {
   return values.map((value, i) => `# ${value.why}\n${line(value, i)}`).join('\n\n')
 }
 

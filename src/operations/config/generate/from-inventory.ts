@@ -2,13 +2,13 @@
 import { basename, dirname } from 'node:path'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { serverLineOf } from '../../../config/inventory/server-line.ts'
-import type { GivenMember } from '../../../config/profiles/members.ts'
+import type { MemberSpec } from '../../../config/profiles/members.ts'
 import { readInventory } from '../../../ensemble/inventory/read.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 
 export interface InventoryMembers {
-  readonly members: readonly GivenMember[]
+  readonly members: readonly MemberSpec[]
   /** `group.N=…`, `weight.N=…`. */
   readonly settings: readonly string[]
   readonly zookeeper: string | null
@@ -28,7 +28,7 @@ export function inventoryMembers(file: string, name: string | undefined): Invent
   return { members: servers.map(memberOf), settings: groupsOf(servers), zookeeper, findings: inventory.findings }
 }
 
-function memberOf(server: InventoryServer): GivenMember {
+function memberOf(server: InventoryServer): MemberSpec {
   const { id, ports, dataDir, dataLogDir, config } = server
   return {
     server: `${id}=${serverLineOf(server)}`,

@@ -13,15 +13,15 @@
 
 import { join } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { diffOf, draftOf, writingChange } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
 import { DEBIAN_HOME } from '../../../config/jvm-env.ts'
-import { shownValue } from '../../../config/member.ts'
+import { displaySettingValue } from '../../../config/member.ts'
 import { NO_FACTS, type SizingFacts } from '../../../config/profiles/facts.ts'
 import { finding, generateFindings } from '../../../config/profiles/findings.ts'
-import { givenServers, membership, newMembers } from '../../../config/profiles/members.ts'
+import { membership, newMembers, parseServerFlags } from '../../../config/profiles/members.ts'
 import { openFiles } from '../../../config/profiles/sizing.ts'
 import { type GeneratedValue, valuesFor } from '../../../config/profiles/values.ts'
-import { shownLines } from '../../../config/shown-lines.ts'
+import { redactConfigLines } from '../../../config/shown-lines.ts'
 import { type Change, type ChangeResult, type PlanResult, refusedChange } from '../../../support/change.ts'
 import { releaseFor } from '../lint.ts'
 import { planDeployment } from './deployment/plan.ts'
@@ -115,12 +115,12 @@ export async function generateConfig(
   // Load the tree code only if there is a data directory to read.
   const { factsFromData } = await import('./from-data.ts')
   const { facts, findings } = await factsFromData({ location, ...reading })
-  const planned = planGenerate({ ...options, facts: { ...facts, ...given(options.facts) } })
+  const planned = planGenerate({ ...options, facts: { ...facts, ...definedFacts(options.facts) } })
   return { ...planned, change: { ...planned.change, findings: [...findings, ...planned.change.findings] } }
 }
 
 /** Omits the facts that are null or undefined. */
-function given(facts: GivenFacts): Partial<SizingFacts> {
+function definedFacts(facts: GivenFacts): Partial<SizingFacts> {
   return Object.fromEntries(Object.entries(facts).filter(([, value]) => value != null))
 }
 
@@ -134,7 +134,7 @@ export function planGenerate(options: GenerateOptions): Generated {
   const members = newMembers(wanted.members)
   const logDir = options.logDir ?? (profile.logDevice === 'none' ? null : DEFAULT_LOG_DIR)
   const paths = checkedMemberPaths({ confDir: options.confDir, dataDir: options.dataDir, logDir }, profile)
-  const known = { ...NO_FACTS, ...given(options.facts) }
+  const known = { ...NO_FACTS, ...definedFacts(options.facts) }
   checkCapacities(known)
   const facts = options.detect ? detectedFacts(known, paths.dataDir, paths.logDir) : known
   const dedicated = options.detect ? detectDedicated(paths.dataDir, paths.logDir ?? paths.dataDir) : undefined
@@ -183,7 +183,7 @@ export function planGenerate(options: GenerateOptions): Generated {
     const draft = draftOf(join(options.output, name), text)
     return draft === undefined ? [] : { ...draft, secret: secret.has(name) }
   })
-  const change = writingChange('config generate', drafts, base, options.output, findings)
+  const change = createWriteChange('config generate', drafts, base, options.output, findings)
   return {
     change: refusal === undefined ? change : refusedChange(change.plan, refusal, findings),
     diffs: refusal === undefined ? drafts.flatMap(diffOf) : [],
@@ -195,14 +195,14 @@ export function planGenerate(options: GenerateOptions): Generated {
 }
 
 function hasSecret(text: string): boolean {
-  return shownLines(text.split('\n')).join('\n') !== text
+  return redactConfigLines(text.split('\n')).join('\n') !== text
 }
 
 function redacted(one: GeneratedValue): GeneratedValue {
-  return { ...one, value: shownValue(one.key.replace(/=$/, ''), one.value) }
+  return { ...one, value: displaySettingValue(one.key.replace(/=$/, ''), one.value) }
 }
 
 function givenMembers({ servers, inventory, ensemble }: GenerateOptions): InventoryMembers {
   if (inventory !== undefined) return inventoryMembers(inventory, ensemble)
-  return { members: givenServers(servers), settings: [], zookeeper: null, findings: [] }
+  return { members: parseServerFlags(servers), settings: [], zookeeper: null, findings: [] }
 }

@@ -33,8 +33,8 @@ export function lintOutput(
   output: string,
   { members, release, profile }: ValueInputs,
 ): readonly Finding[] {
-  const texts = new Map(files.map(({ name, text }) => [join(output, name), text]))
-  const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), texts, release)))
+  const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
+  const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
   const accepted = new Set(profile.accepts.map(({ code }) => code))
   const findings = ruleFindings(verdicts, release).filter(
     ({ code, severity }) => severity !== 'info' && !accepted.has(code),
@@ -56,20 +56,20 @@ export function startRefusal(findings: readonly Finding[]): Refusal | undefined 
 function memberVerdict(
   id: bigint,
   directory: string,
-  texts: ReadonlyMap<string, string>,
+  contents: ReadonlyMap<string, string>,
   release: Release,
 ): readonly [Member, Verdict] {
   const file = join(directory, 'zoo.cfg')
   const dynamicFile = `${file}.dynamic`
   const envFile = join(directory, 'java.env')
-  const zooCfg = Buffer.from(texts.get(file)!)
-  const bytes = Buffer.from(texts.get(dynamicFile) ?? '')
+  const zooCfg = Buffer.from(contents.get(file)!)
+  const bytes = Buffer.from(contents.get(dynamicFile) ?? '')
   const properties = parseProperties(zooCfg)
   const settings = new Map(settingsOf(file, properties).map((setting) => [setting.key, setting]))
   const path = settings.get('dynamicConfigFile')?.value
   const dynamic =
     path === undefined ? null : { file: dynamicFile, settings: settingsOf(dynamicFile, parseProperties(bytes)) }
-  const jvm = parseJvmEnv(envFile, texts.get(envFile)!)
+  const jvm = parseJvmEnv(envFile, contents.get(envFile)!)
   const member: Member = {
     file,
     properties,
@@ -83,12 +83,12 @@ function memberVerdict(
     writable: true,
   }
   const flags = new Map([...jvm.properties].map(([name, { value }]) => [name, value]))
-  const unwritten = {
+  const inMemoryFiles = {
     path: file,
     zooCfg,
     dynamic: path === undefined ? null : { path, bytes },
     myid: String(id),
     flags,
   }
-  return [member, verdictInMemory(unwritten, release)]
+  return [member, verdictInMemory(inMemoryFiles, release)]
 }

@@ -21,23 +21,23 @@ export interface FsyncLatency {
 const APPEND_BYTES = 4096
 const MAX_SAMPLES = 5000
 const MAX_DURATION_MS = 5000
-const FINEST_MS = 0.125
+const SMALLEST_BUCKET_MS = 0.125
 
 /** Throws `input.*` if the directory is not writable. */
 export async function probeFsync(directory: string, signal: AbortSignal): Promise<FsyncLatency> {
   const file = join(directory, `.zkops-fsync-probe-${process.pid}`)
-  const taken: number[] = []
+  const durationsMs: number[] = []
   try {
     const handle = await open(file, 'wx', 0o600)
     try {
       const bytes = Buffer.alloc(APPEND_BYTES, 1)
       const end = performance.now() + MAX_DURATION_MS
-      while (taken.length < MAX_SAMPLES && performance.now() < end) {
+      while (durationsMs.length < MAX_SAMPLES && performance.now() < end) {
         signal.throwIfAborted()
         await handle.write(bytes)
         const from = performance.now()
         await handle.datasync()
-        taken.push(performance.now() - from)
+        durationsMs.push(performance.now() - from)
       }
     } finally {
       await handle.close()
@@ -46,24 +46,25 @@ export async function probeFsync(directory: string, signal: AbortSignal): Promis
   } catch (error) {
     throw fileError(error, directory)
   }
-  return latencyOf(directory, taken)
+  return latencyOf(directory, durationsMs)
 }
 
 /** Requires at least one sample. */
-export function latencyOf(directory: string, taken: readonly number[]): FsyncLatency {
-  const sorted = [...taken].sort((a, b) => a - b)
-  const at = (share: number) => rounded(sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]!)
-  const steps = Math.max(0, Math.ceil(Math.log2(sorted.at(-1)! / FINEST_MS)))
-  const histogram = Array.from({ length: steps + 1 }, (_, i) => ({ upToMs: FINEST_MS * 2 ** i, count: 0 }))
-  for (const ms of taken) histogram[Math.max(0, Math.ceil(Math.log2(ms / FINEST_MS)))]!.count++
+export function latencyOf(directory: string, durationsMs: readonly number[]): FsyncLatency {
+  const sorted = [...durationsMs].sort((a, b) => a - b)
+  const percentile = (share: number) =>
+    rounded(sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]!)
+  const steps = Math.max(0, Math.ceil(Math.log2(sorted.at(-1)! / SMALLEST_BUCKET_MS)))
+  const histogram = Array.from({ length: steps + 1 }, (_, i) => ({ upToMs: SMALLEST_BUCKET_MS * 2 ** i, count: 0 }))
+  for (const ms of durationsMs) histogram[Math.max(0, Math.ceil(Math.log2(ms / SMALLEST_BUCKET_MS)))]!.count++
   const first = histogram.findIndex(({ count }) => count > 0)
   return {
     directory,
     samples: sorted.length,
-    p50Ms: at(0.5),
-    p90Ms: at(0.9),
-    p99Ms: at(0.99),
-    maxMs: at(1),
+    p50Ms: percentile(0.5),
+    p90Ms: percentile(0.9),
+    p99Ms: percentile(0.99),
+    maxMs: percentile(1),
     histogram: histogram.slice(first),
   }
 }

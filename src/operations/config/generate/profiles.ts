@@ -45,13 +45,13 @@ function mergedPart(file: string, descendants: readonly string[]): ProfilePart {
       file,
     })
   }
-  const part = checkProfilePart(parsed(file), file)
+  const part = checkProfilePart(parseProfileFile(file), file)
   const base = part.extends as string | undefined
   const inherited = base === undefined ? {} : mergedPart(profileFile(base), [...descendants, file])
   return mergeProfileParts(inherited, part)
 }
 
-function parsed(file: string): unknown {
+function parseProfileFile(file: string): unknown {
   const read = readYaml(readText(file, LIMITS.profile))
   if (!('error' in read)) return read.value
   throw new ZkopsError('input.malformed', `cannot parse ${file} as YAML: ${read.error}`, { file })

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { diffOf, draftOf, writingChange } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
 import type { Change } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { LIMITS, type SizeLimit } from '../../../support/limits.ts'
@@ -49,7 +49,7 @@ export function planEject(output: string): { readonly change: Change; readonly d
   const { templates } = listTemplates()
   const drafts = templates.flatMap(({ name, file }) => draftOf(join(output, name), readText(file)) ?? [])
   const base = { templates: templates.map(({ name }) => name) }
-  return { change: writingChange('config templates', drafts, base, output, []), diffs: drafts.flatMap(diffOf) }
+  return { change: createWriteChange('config templates', drafts, base, output, []), diffs: drafts.flatMap(diffOf) }
 }
 
 const templateRoots = () => [userTemplates(), join(packageRoot(), 'templates')]
@@ -91,7 +91,7 @@ function withUnitInstalled(template: string): string {
   return template.replace(LOST_UNIT, "install -m 644 '{{unit}}' /etc/systemd/system\n")
 }
 
-function prepared(name: string, template: string, values: Readonly<Record<string, string | number>>): string {
+function prepareTemplate(name: string, template: string, values: Readonly<Record<string, string | number>>): string {
   if (name === 'config/install.sh') return withUnitInstalled(template)
   return /\.ya?ml$/.test(name) ? quoteScalars(template, values) : template
 }
@@ -102,7 +102,7 @@ export function rendered(name: string, values: Readonly<Record<string, string | 
   const text = readText(file)
   try {
     const allowUnused = file.startsWith(userTemplates())
-    return renderTemplate(prepared(name, text, values), values, allowUnused)
+    return renderTemplate(prepareTemplate(name, text, values), values, allowUnused)
   } catch (error) {
     throw new ZkopsError('input.malformed', `${file}: ${(error as Error).message}`, {
       file,

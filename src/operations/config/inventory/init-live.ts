@@ -5,7 +5,7 @@ import { parseConnect } from '../../../config/inventory/connect.ts'
 import { INVENTORY_FINDINGS } from '../../../config/inventory/findings.ts'
 import { serversOf } from '../../../config/inventory/from-config.ts'
 import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
-import type { KnownEnsemble } from '../../../config/inventory/merge.ts'
+import type { DiscoveredEnsemble } from '../../../config/inventory/merge.ts'
 import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { type RunningConfig, type RunningMember, runningConfig } from '../../../ensemble/running-config.ts'
@@ -14,19 +14,23 @@ import type { Finding } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { withLiveHosts } from './live-hosts.ts'
 
-export interface KnownLive {
-  readonly known: KnownEnsemble
+export interface LiveInventory {
+  readonly known: DiscoveredEnsemble
   readonly findings: readonly Finding[]
 }
 
 /** Throws `usage.*`, `server.refused`. */
-export async function knownLive(live: LiveOptions, name: string, signal: AbortSignal): Promise<KnownLive> {
+export async function discoverLiveInventory(
+  live: LiveOptions,
+  name: string,
+  signal: AbortSignal,
+): Promise<LiveInventory> {
   const running = await runningConfig(live, signal)
   const { members, zookeeper } = running
   const { target } = await findTarget(live)
   const membership = await withLiveHosts(running, target, signal)
-  const reported = membership === null ? oldServers(members) : serversFrom(membership, members)
-  const servers = await Promise.all(reported.map((server) => reachable(server, members, target)))
+  const reported = membership === null ? legacyServers(members) : serversFrom(membership, members)
+  const servers = await Promise.all(reported.map((server) => withReachableAddress(server, members, target)))
   const connect = servers.length > 0 ? null : parseConnect(live.connect!).addresses.map(hostPort).join(',')
   const standalone = members.every(({ state }) => state === 'standalone')
   const fields = members.some(({ isRelayed }) => isRelayed) ? { via: 'exec' } : {}
@@ -44,7 +48,7 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
   const noDefaults = { clientPort: null, secure: null, admin: undefined, dataDir: null, dataLogDir: null }
   return serversOf(membership, { ...noDefaults, clientHost: null, ownId: null }).map((server) => {
     const member = members.find(({ id }) => id === server.id)
-    if (member !== undefined) return withOwn(server, member)
+    if (member !== undefined) return withReportedSettings(server, member)
     // An unreachable member on a separate host most likely uses the same port as all the others.
     const commonPort = otherPorts.length === 0 && members.every(({ host }) => host !== server.host) ? clientPort : null
     return { ...server, ports: { ...server.ports, client: server.ports.client ?? commonPort } }
@@ -52,7 +56,7 @@ function serversFrom(membership: Ensemble, members: readonly RunningMember[]): r
 }
 
 /** Falls back to the address at which a member responded if its configured one is unreachable from this machine. */
-async function reachable(
+async function withReachableAddress(
   server: InventoryServer,
   members: readonly RunningMember[],
   target: Target,
@@ -66,7 +70,10 @@ async function reachable(
   return { ...server, clientHost: endpoint.host, ports: { ...ports, client: endpoint.clientPort } }
 }
 
-function withOwn(server: InventoryServer, { settings, adminPort, address: endpoint }: RunningMember): InventoryServer {
+function withReportedSettings(
+  server: InventoryServer,
+  { settings, adminPort, address: endpoint }: RunningMember,
+): InventoryServer {
   const { ports } = server
   return {
     ...server,
@@ -82,7 +89,7 @@ function withOwn(server: InventoryServer, { settings, adminPort, address: endpoi
 }
 
 /** 3.4 does not report its membership, so only the servers that the user specified are listed. */
-function oldServers(members: readonly RunningMember[]): readonly InventoryServer[] {
+function legacyServers(members: readonly RunningMember[]): readonly InventoryServer[] {
   return members.flatMap((member): InventoryServer[] => {
     const { id, host, settings } = member
     const [quorum, election] = [portOf(settings.get('quorumPort')), portOf(settings.get('electionPort'))]
@@ -106,7 +113,7 @@ function oldServers(members: readonly RunningMember[]): readonly InventoryServer
       start: null,
       disable: null,
     }
-    return [withOwn(server, member)]
+    return [withReportedSettings(server, member)]
   })
 }
 
@@ -124,17 +131,19 @@ function otherThan(text: string | null, other: string | null): string | null {
 }
 
 function* missingDetailFindings({ votersOnly, silent, members }: RunningConfig): Generator<Finding> {
-  const one = (message: string, evidence: Readonly<Record<string, unknown>>): Finding => {
+  const detailFinding = (message: string, evidence: Readonly<Record<string, unknown>>): Finding => {
     const code = 'inventory.not-seen'
     return { code, severity: 'info', message, evidence, remedy: INVENTORY_FINDINGS[code].remedy }
   }
-  if (votersOnly) yield one('the observers of the ensemble are unknown', {})
+  if (votersOnly) yield detailFinding('the observers of the ensemble are unknown', {})
   if (silent.length > 0)
-    yield one(`${silent.join(', ')} did not respond: directories are missing and ports are not verified`, { silent })
+    yield detailFinding(`${silent.join(', ')} did not respond: directories are missing and ports are not verified`, {
+      silent,
+    })
   const withoutSettings = members.filter((member) => member.requiredSetting !== null)
   if (withoutSettings.length === 0) return
   const names = withoutSettings.map(({ name }) => name).join(', ')
-  yield one(`the data directories of ${names} are unknown: conf is not whitelisted`, {
+  yield detailFinding(`the data directories of ${names} are unknown: conf is not whitelisted`, {
     setting: withoutSettings[0]!.requiredSetting,
   })
 }

@@ -9,15 +9,15 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { diffOf, draftOf, writingChange } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
 import { configsAt } from '../../../config/files/find-configs.ts'
 import { loadMember } from '../../../config/files/load.ts'
-import { readable } from '../../../config/files/read-member.ts'
+import { requireReadable } from '../../../config/files/read-member.ts'
 import { parseConnect } from '../../../config/inventory/connect.ts'
 import type { CredentialOptions } from '../../../config/inventory/credentials.ts'
 import { memberDefaults, serversOf, standaloneAddress } from '../../../config/inventory/from-config.ts'
 import { type InventoryServer, inventoryEnsemble } from '../../../config/inventory/inventory.ts'
-import { type KnownEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
+import { type DiscoveredEnsemble, mergedInventory, newInventory } from '../../../config/inventory/merge.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import { withPeerHosts } from '../../../config/peer-hosts.ts'
 import { hostKind } from '../../../config/topology.ts'
@@ -25,7 +25,7 @@ import { findInventory, INVENTORY_NAME, readInventory } from '../../../ensemble/
 import { type SearchContext, searchContext } from '../../../ensemble/inventory/search-context.ts'
 import type { LiveOptions } from '../../../ensemble/inventory/target.ts'
 import { CONTAINER_TOOL, entersContainer } from '../../../ensemble/verify-executors.ts'
-import { refuseWrittenSecret } from '../../../net/remote/written-secret.ts'
+import { refuseLiteralSecret } from '../../../net/remote/written-secret.ts'
 import { type Change, emptyPlan, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
@@ -67,8 +67,8 @@ export async function planInit(
   const fields = executorFields(options.executor)
   const { known: found, findings } =
     config !== undefined
-      ? { known: knownFrom(config, name, listed), findings: [] }
-      : await (await import('./init-live.ts')).knownLive(live!, name, signal)
+      ? { known: ensembleFromConfig(config, name, listed), findings: [] }
+      : await (await import('./init-live.ts')).discoverLiveInventory(live!, name, signal)
   const wildcard = found.servers.find(({ host }) => hostKind(host) === 'wildcard')
   if (wildcard !== undefined) {
     const why = `the host of server ${wildcard.id} is unknown: its entry has the wildcard ${wildcard.host}. Pass --config with a directory of several members' files, or --connect with the host name of that server`
@@ -79,7 +79,7 @@ export async function planInit(
     }
   }
   const known = withCredentials(withExecutor(found, fields), options.credentials ?? {})
-  const text = existsSync(file) ? merged(file, known) : newInventory(known)
+  const text = existsSync(file) ? mergeIntoFile(file, known) : newInventory(known)
   const draft = draftOf(file, text)
   const drafts = draft === undefined ? [] : [draft]
   const base = {
@@ -89,7 +89,7 @@ export async function planInit(
     servers: known.servers.map(({ id }) => id),
   }
   return {
-    change: writingChange('config inventory init', drafts, base, dirname(file), findings),
+    change: createWriteChange('config inventory init', drafts, base, dirname(file), findings),
     diffs: drafts.map((one) => diffOf(one)[0] ?? { file, before: [], after: text.trimEnd().split('\n') }),
   }
 }
@@ -111,7 +111,7 @@ function listedIn(file: string, name: string): readonly InventoryServer[] {
   return inventory?.names.includes(name) ? inventory.ensemble(name).servers : []
 }
 
-function merged(file: string, known: KnownEnsemble): string {
+function mergeIntoFile(file: string, known: DiscoveredEnsemble): string {
   return mergedInventory(readTextFile(file, LIMITS.inventory), readInventory(file).yaml, known)
 }
 
@@ -122,7 +122,7 @@ function executorFields(executor: InitOptions['executor']): Readonly<Record<stri
     if (value === undefined) continue
     if (value.trim() === '' || /[\r\n]/.test(value))
       throw new ZkopsError('usage', `invalid ${key}: expected one non-empty line`)
-    refuseWrittenSecret(value)
+    refuseLiteralSecret(value)
     fields[key] = value
   }
   const { exec = '', restart = '' } = fields
@@ -132,7 +132,7 @@ function executorFields(executor: InitOptions['executor']): Readonly<Record<stri
 }
 
 /** An executor applies to listed servers, so a standalone server is listed as server 1. Throws `usage`. */
-function withExecutor(known: KnownEnsemble, executor: Readonly<Record<string, unknown>>): KnownEnsemble {
+function withExecutor(known: DiscoveredEnsemble, executor: Readonly<Record<string, unknown>>): DiscoveredEnsemble {
   if (Object.keys(executor).length === 0) return known
   const fields = { ...executor, ...known.fields }
   if (known.connect === null) return { ...known, fields }
@@ -148,23 +148,23 @@ function withExecutor(known: KnownEnsemble, executor: Readonly<Record<string, un
   return { ...known, connect: null, servers, fields }
 }
 
-function withCredentials(known: KnownEnsemble, options: CredentialOptions): KnownEnsemble {
+function withCredentials(known: DiscoveredEnsemble, options: CredentialOptions): DiscoveredEnsemble {
   const path = (file: string | undefined): string | undefined => file && resolve(file)
-  const given = (fields: object): object =>
+  const omitUndefined = (fields: object): object =>
     Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
   const { jaas, clientConfig, tlsCa, tlsCert, tlsKey, tlsServername } = options
-  const tls = given({ ca: path(tlsCa), cert: path(tlsCert), key: path(tlsKey), servername: tlsServername })
+  const tls = omitUndefined({ ca: path(tlsCa), cert: path(tlsCert), key: path(tlsKey), servername: tlsServername })
   const files = {
     jaas: path(jaas),
     clientConfig: path(clientConfig),
     tls: Object.keys(tls).length > 0 ? tls : undefined,
   }
-  return { ...known, fields: { ...known.fields, ...given(files) } }
+  return { ...known, fields: { ...known.fields, ...omitUndefined(files) } }
 }
 
 /** Combines the server lists in the files with each member's own settings. */
-function knownFrom(config: string, name: string, listed: readonly InventoryServer[]): KnownEnsemble {
-  const loaded = configsAt(config).map(({ file }) => readable(loadMember(file)).member)
+function ensembleFromConfig(config: string, name: string, listed: readonly InventoryServer[]): DiscoveredEnsemble {
+  const loaded = configsAt(config).map(({ file }) => requireReadable(loadMember(file)).member)
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists, listed) }))
   const servers = members.reduce(withMember, [] as readonly InventoryServer[])

@@ -9,16 +9,16 @@
  */
 import { dirname, join } from 'node:path'
 import type { FileDiff } from '../../../change/files/file-diff.ts'
-import { diffOf, draftOf, writingChange } from '../../../change/files/write.ts'
+import { createWriteChange, diffOf, draftOf } from '../../../change/files/write.ts'
 import { memberDefaults, serversOf } from '../../../config/inventory/from-config.ts'
 import { clientAddresses } from '../../../config/inventory/target.ts'
 import { JOINER_FINDINGS } from '../../../config/joiner/findings.ts'
 import { hostFindings } from '../../../config/joiner/host-settings.ts'
 import {
+  completeJoiner,
   type Joiner,
   type JoinerInputs,
   joinerFiles,
-  joinerLike,
   membershipLines,
 } from '../../../config/joiner/joiner.ts'
 import { refuseJoiners } from '../../../config/joiner/refuse.ts'
@@ -122,7 +122,7 @@ export async function planJoiner(options: JoinerOptions, signal: AbortSignal): P
     ...serviceFindings(service),
   ]
   // If the inventory is changed too, removing the output directory is not a complete undo.
-  const change = writingChange(
+  const change = createWriteChange(
     'config joiner',
     drafts,
     baseOf(inputs),
@@ -159,7 +159,7 @@ function joinersOf({ ids, servers }: JoinerOptions, base: Member): readonly Join
     if (named !== undefined && Number(named) !== ids[i]) {
       throw new ZkopsError('usage', `--server ${text} does not match --id ${ids[i]}`)
     }
-    const joiner = joinerLike(BigInt(ids[i]!), own!.trim(), base)
+    const joiner = completeJoiner(BigInt(ids[i]!), own!.trim(), base)
     if (joiner !== undefined) return joiner
     throw new ZkopsError('usage', `invalid --server "${text}": expected a server entry`, {
       hint: "For example --server 'zk4:2888:3888:participant;2181'.",

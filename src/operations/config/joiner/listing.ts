@@ -37,7 +37,7 @@ export function listingOf({ source, ensemble: name, servers }: Target, given: st
   const rawOf = (value: unknown): RawEnsemble => (value as { ensembles: Record<string, RawEnsemble> }).ensembles[name]!
   const raw = rawOf(yaml.value)
   const matching = (listed: readonly InventoryServer[], joiners: readonly GeneratedJoiner[]): readonly bigint[] =>
-    joiners.flatMap(({ own }) => (listed.some((server) => yields(server, own.line)) ? [own.id] : []))
+    joiners.flatMap(({ own }) => (listed.some((server) => matchesServerLine(server, own.line)) ? [own.id] : []))
   return {
     serverAt: (id, host) =>
       servers.find((server) => server.id === id) ??
@@ -77,12 +77,12 @@ function entryOf(
     ports: { ...derived.ports, client: (forwarded ?? derived).ports.client },
     config: listed.some(({ config }) => config !== null) ? `${paths.confDir}/zoo.cfg` : null,
   }
-  return line.client === null || (yields(server, line) && old?.clientAddress === undefined)
+  return line.client === null || (matchesServerLine(server, line) && old?.clientAddress === undefined)
     ? server
     : { ...server, clientAddress: hostPort(line.client) }
 }
 
-function yields(server: InventoryServer, line: ServerLine): boolean {
+function matchesServerLine(server: InventoryServer, line: ServerLine): boolean {
   const derived = readEnsemble([{ ...line.setting, value: serverLineOf(server) }]).servers.get(BigInt(server.id))
   return derived !== undefined && canonicalServer(derived) === canonicalServer(line)
 }

@@ -55,7 +55,7 @@ export function serviceFiles(joiner: GeneratedJoiner, inputs: ServiceInputs): re
   const text =
     copied === undefined
       ? serviceUnit({ id, ...paths(quoteForUnit), openFiles: OPEN_FILES, zookeeperHome: zookeeperHome ?? DEFAULT_HOME })
-      : adapted(copied, base, id, { confDir, dataDir, logDir })
+      : adaptUnit(copied, base, id, { confDir, dataDir, logDir })
   const script = installScript('config/install-joiner.sh', {
     id,
     ...paths(quoted),
@@ -104,7 +104,7 @@ function quoteForUnit(path: string): string {
 }
 
 /** Replaces the member's id and paths with the joiner's. */
-function adapted(
+function adaptUnit(
   { text, config }: MemberUnit,
   base: Member,
   id: string,

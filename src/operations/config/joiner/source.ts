@@ -4,8 +4,8 @@ import { readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { configsAt } from '../../../config/files/find-configs.ts'
 import { loadMember } from '../../../config/files/load.ts'
-import { modeLike } from '../../../config/files/read-by-others.ts'
-import { readable } from '../../../config/files/read-member.ts'
+import { modeForCopies } from '../../../config/files/read-by-others.ts'
+import { requireReadable } from '../../../config/files/read-member.ts'
 import { readBytes } from '../../../config/files/server-view.ts'
 import { COMPANION_NAMES, type JoinerFile } from '../../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../../config/member.ts'
@@ -30,11 +30,11 @@ export interface Source {
 
 /** Throws `input.*`. */
 export function localSource(path: string): Source {
-  const loaded = configsAt(path).map(({ file }) => readable(loadMember(file)).member)
+  const loaded = configsAt(path).map(({ file }) => requireReadable(loadMember(file)).member)
   const lists = loaded.map(({ ensemble }) => ensemble)
   const members = loaded.map((member) => ({ ...member, ensemble: withPeerHosts(member.ensemble, lists) }))
   const base = members[0]!
-  return { members, companions: companionsOf(base), mode: modeLike(base), unit: unitBeside(base) }
+  return { members, companions: companionsOf(base), mode: modeForCopies(base), unit: unitBeside(base) }
 }
 
 /** `config generate` puts the unit next to zoo.cfg. */
@@ -83,8 +83,8 @@ export async function inventorySource(
         const bytes = await read(join(dirname(config), name))
         if (bytes !== null) companions.push({ name, bytes })
       }
-      const shown = await host().run(`systemctl cat ${quoted(unitOf(server) ?? DEFAULT_UNIT)}`)
-      const unit = shown.exitCode === 0 ? { text: shown.stdout.toString(), config } : undefined
+      const unitOutput = await host().run(`systemctl cat ${quoted(unitOf(server) ?? DEFAULT_UNIT)}`)
+      const unit = unitOutput.exitCode === 0 ? { text: unitOutput.stdout.toString(), config } : undefined
       // The files may contain secrets, and their original mode is unknown.
       return { members: [memberOf(id, config, zooCfg, companions)], companions, mode: 0o600, unit }
     } catch (error) {
@@ -96,7 +96,7 @@ export async function inventorySource(
 }
 
 function memberOf(id: number, file: string, zooCfg: Buffer, companions: readonly JoinerFile[]): Member {
-  const { member } = readable(loadMember(file, zooCfg))
+  const { member } = requireReadable(loadMember(file, zooCfg))
   const jvm = launcherOf(companions)
   const flags = [...(jvm?.properties ?? [])].map(([key, { value, line }]): [string, Setting] => [
     key,

@@ -8,13 +8,13 @@ import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.t
 
 const LAST_STANDALONE_ZXID = 0xffff_ffffn
 
-interface Judged {
+interface MemberAssessment {
   readonly wouldWin: ComparedDirectory | undefined
   readonly directories: readonly ComparedDirectory[]
   readonly findings: readonly Finding[]
 }
 
-export function judgeMembers(members: readonly ComparedMember[], pairs: readonly MemberPair[]): Judged {
+export function judgeMembers(members: readonly ComparedMember[], pairs: readonly MemberPair[]): MemberAssessment {
   const voters = votersAmong(members)
   const majority = Math.floor(voters.length / 2) + 1
   const majorityOf = (reached: readonly bigint[]): bigint =>
@@ -31,7 +31,7 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
     const agreedTo = majorityOf(agreed)
     const sharedTo = majorityOf([
       ...(voters.includes(member) ? [reach.lastZxid] : []),
-      ...others.map((other) => mayShare(member, other, pairWith(other))),
+      ...others.map((other) => maxSharedZxid(member, other, pairWith(other))),
     ])
     // A standalone server commits everything that it logs, in epoch 0.
     const committedTo =
@@ -58,11 +58,17 @@ export function judgeMembers(members: readonly ComparedMember[], pairs: readonly
           : null,
     }
   })
-  const wouldWin = best(rows.filter((_, i) => voters.includes(members[i]!) && members[i]!.start !== 'refuses'))
+  const wouldWin = electionWinner(
+    rows.filter((_, i) => voters.includes(members[i]!) && members[i]!.start !== 'refuses'),
+  )
   return {
     wouldWin,
     directories: rows,
-    findings: [...sameIds(rows), ...tails(rows, majority, voters.length), ...discardedFindings(members, voters, pairs)],
+    findings: [
+      ...duplicateIdFindings(rows),
+      ...tailFindings(rows, majority, voters.length),
+      ...discardedFindings(members, voters, pairs),
+    ],
   }
 }
 
@@ -72,7 +78,7 @@ function votersAmong(members: readonly ComparedMember[]): readonly ComparedMembe
   return voters.length === 0 ? members : voters
 }
 
-function sameIds(rows: readonly ComparedDirectory[]): readonly Finding[] {
+function duplicateIdFindings(rows: readonly ComparedDirectory[]): readonly Finding[] {
   return rows.flatMap(({ myid, directory }, i): readonly Finding[] => {
     const first = rows.slice(0, i).find((other) => myid !== null && other.myid === myid)
     if (first === undefined) return []
@@ -96,7 +102,7 @@ function divergencePoints({ firstDifference, only, compared }: MemberPair['logs'
  * The zxid up to which `other` may have had the transactions of `member`. A transaction is ruled out only by logs of
  * the same history that begin before it, because an empty or purged directory may have contained it earlier.
  */
-function mayShare(member: ComparedMember, other: ComparedMember, pair: MemberPair | undefined): bigint {
+function maxSharedZxid(member: ComparedMember, other: ComparedMember, pair: MemberPair | undefined): bigint {
   if (pair === undefined || pair.logs.common === null || pair.logs.compared.different > 0) return member.reach.lastZxid
   const last = minOf(member.reach.lastZxid, other.reach.lastZxid)
   const bySnapshot = [member, other].some(({ reach }) => reach.snapshot?.nameZxid === reach.lastZxid)
@@ -104,7 +110,7 @@ function mayShare(member: ComparedMember, other: ComparedMember, pair: MemberPai
 }
 
 /** Applies FastLeaderElection.totalOrderPredicate. Returns undefined if the top two candidates are tied. */
-function best(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined {
+function electionWinner(rows: readonly ComparedDirectory[]): ComparedDirectory | undefined {
   const sorted = [...rows].sort((a, b) => electionOrder(b, a))
   if (sorted.length > 1 && electionOrder(sorted[0]!, sorted[1]!) === 0) return undefined
   return sorted[0]
@@ -118,7 +124,7 @@ export function electionOrder(a: ComparedDirectory, b: ComparedDirectory): numbe
   return (a.myid ?? -1) - (b.myid ?? -1)
 }
 
-function tails(rows: readonly ComparedDirectory[], majority: number, voters: number): Finding[] {
+function tailFindings(rows: readonly ComparedDirectory[], majority: number, voters: number): Finding[] {
   const all = voters === rows.length ? 'directories' : 'voter directories'
   return rows.flatMap(({ directory, role, tail }) => {
     if (tail === null) return []

@@ -2,7 +2,7 @@
 
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
-import { type HistoryComparison, historyTally, type LackingWrite } from '../../../tree/verdict/history.ts'
+import { type HistoryComparison, historyTally, type MissingWrite } from '../../../tree/verdict/history.ts'
 import { type DataVerdict, type EqualityVerdict, judgeData } from '../../../tree/verdict/verdict.ts'
 import type { TreeEvidence } from '../../../tree/verdict/znodes.ts'
 import type { ComparedMember } from '../compare.ts'
@@ -158,7 +158,7 @@ async function compareHistory(
   other: Side,
   diverged: boolean,
   options: ReadOptions,
-): Promise<HistoryComparison & { readonly undeleted: readonly LackingWrite[] }> {
+): Promise<HistoryComparison & { readonly undeleted: readonly MissingWrite[] }> {
   const tally = tallyOf(
     own.znodes,
     other.znodes,

@@ -237,10 +237,11 @@ export function messageOf(
   if (refusal !== null) return refusal.message
   const mismatch = replayed?.digests.firstMismatch ?? null
   if (mismatch !== null) return `First digest mismatch on txn: ${mismatch.header}`
-  const ofSnapshot = replayed?.snapshotDigest === 'wrong' ? picked?.snapshot?.digest : undefined
-  if (ofSnapshot) return `Digests are not matching. Value is Zxid. Value:${ofSnapshot.zxid}`
-  const passed = picked?.unloaded ?? []
-  const reported = passed.find(({ how }) => how === 'fails') ?? passed.find(({ message }) => message !== null)
+  const mismatchedSnapshotDigest = replayed?.snapshotDigest === 'wrong' ? picked?.snapshot?.digest : undefined
+  if (mismatchedSnapshotDigest) return `Digests are not matching. Value is Zxid. Value:${mismatchedSnapshotDigest.zxid}`
+  const skippedSnapshots = picked?.unloaded ?? []
+  const reported =
+    skippedSnapshots.find(({ how }) => how === 'fails') ?? skippedSnapshots.find(({ message }) => message !== null)
   if (reported?.message) return reported.message
   const note = epochs?.outcome === 'serves' ? epochs.notes[0] : undefined
   if (note !== undefined) return note

@@ -8,14 +8,14 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { type ByteFix, wrongByte } from '../../../formats/txnlog/wrong-byte.ts'
+import { type ByteFix, findByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { openSource } from '../../../io/byte-source.ts'
 
 /** Limits the corrected bytes, because each one needs another simulated start. */
 const MAX_FIXES = 8
 
 /** Returns the corrections, by file, after which the server starts without loss; null if that cannot be verified. */
-export async function provenFixes(
+export async function verifiedFixes(
   start: Start,
   serverPaths: ServerPaths,
   options: JudgeOptions,
@@ -43,7 +43,7 @@ async function fixAt(file: string, offset: number, { signal, settings }: JudgeOp
     const head = await source.readAt!(offset, 12)
     const length = new DataView(head.buffer).getInt32(8)
     const record = await source.readAt!(offset, 12 + Math.min(length, settings.limit))
-    const fix = wrongByte(record)
+    const fix = findByteFix(record)
     return fix && { offset: offset + fix.offset, value: fix.value }
   } finally {
     await source.close()

@@ -3,7 +3,7 @@
 import { nameFindings, strayFindings } from '../../../datadir/read/file-findings.ts'
 import { uncheckedFindings } from '../../../datadir/startup/directory-checks.ts'
 import { type DATA_FINDINGS, dataFinding } from '../../../datadir/startup/findings.ts'
-import { limitFindings, oversizedFindings, raiseLimit } from '../../../datadir/startup/length-limit.ts'
+import { limitFindings, oversizedFindings, raiseLimitRemedy } from '../../../datadir/startup/length-limit.ts'
 import type { DirectoryListing } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import type { UnloadedSnapshot } from '../../../datadir/startup/pick-snapshot.ts'
@@ -55,7 +55,9 @@ const isRefusal = ({ code, file }: Finding, { refusal }: Start): boolean =>
 /** The reader of a log sees only the first oversized record, but the advised limit must cover all of them. */
 function logFindings({ end, findings }: ReadLog, { oversized }: Start): readonly Finding[] {
   if (oversized === null || end.kind !== 'records' || !end.rest.oversized) return findings
-  return findings.map((one) => (one.code === 'log.length' ? { ...one, remedy: raiseLimit(oversized.longest) } : one))
+  return findings.map((one) =>
+    one.code === 'log.length' ? { ...one, remedy: raiseLimitRemedy(oversized.longest) } : one,
+  )
 }
 
 /** Reports why the server does not start, unless a log finding already does. */

@@ -18,11 +18,16 @@ import { quoted } from '../../../support/shell-words.ts'
 import { type RemedyContext, repairProposal, shellProposal } from './proposals.ts'
 import { doctorCommand, type Move, NOTHING, type Proposal } from './remedy.ts'
 
-/** `wrong` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
-export async function misplacedFilesProposal(one: RemedyContext, code: string, wrong: string): Promise<Proposal> {
+/** `wrongDirectory` is the directory with the misplaced files. Empty or identical files with a name clash are quarantined. */
+export async function misplacedFilesProposal(
+  one: RemedyContext,
+  code: string,
+  wrongDirectory: string,
+): Promise<Proposal> {
   const { snapshots, logs } = one.serverPaths
   const { listings } = one.start
-  const [kind, from, to] = wrong === logs ? ['snapshot', listings.logs, snapshots] : ['log', listings.snapshots, logs]
+  const [kind, from, to] =
+    wrongDirectory === logs ? ['snapshot', listings.logs, snapshots] : ['log', listings.snapshots, logs]
   if (!existsSync(to)) {
     return shellProposal(`mkdir -p ${quoted(to)}`, NOTHING, 'the configured directory must exist first')
   }

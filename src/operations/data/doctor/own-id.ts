@@ -51,7 +51,7 @@ export async function myidFindings(serverPaths: ServerPaths, peers: readonly str
 }
 
 /** Rewrites an invalid myid if its text or this host's address shows the id. */
-export function rewrittenId(serverPaths: ServerPaths): readonly Proposal[] {
+export function myidProposals(serverPaths: ServerPaths): readonly Proposal[] {
   const id = resolveMyid(serverPaths.layout).value ?? memberOnThisHost(serverPaths)
   if (id === undefined) return []
   const why = 'myid must contain only the server id, without spaces or a byte order mark'

@@ -79,7 +79,7 @@ async function spansIn(
       }
     }
   }
-  return spans.map(joined)
+  return spans.map(mergeSpans)
 }
 
 /** Records arrive in zxid order, except where two logs overlap. */
@@ -91,7 +91,7 @@ function add(spans: Span[], zxid: bigint): void {
   }
 }
 
-function joined(spans: readonly Span[]): readonly Span[] {
+function mergeSpans(spans: readonly Span[]): readonly Span[] {
   const sorted = [...spans].sort((a, b) => (a.firstZxid < b.firstZxid ? -1 : 1))
   return sorted.reduce<Span[]>((all, span) => {
     const last = all.at(-1)

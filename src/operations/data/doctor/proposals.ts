@@ -8,7 +8,7 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import { hasAccess, isReadOnlyMount, type NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
-import { epochObjection } from '../../../datadir/startup/member-start.ts'
+import { untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
@@ -68,7 +68,7 @@ export function permissionProposal(files: readonly string[]): Proposal {
 }
 
 /** Proposes a remount if the directory is on a read-only file system. */
-export function remounted(dirPath: string): Proposal | undefined {
+export function remountProposal(dirPath: string): Proposal | undefined {
   if (!isReadOnlyMount(dirPath)) return undefined
   if (isReadOnlyView(dirPath)) {
     const why =
@@ -97,7 +97,7 @@ export function quarantineShortLogs(one: RemedyContext, code: string, short: rea
 }
 
 /** Proposes quarantining a damaged log if the snapshot has all of its transactions. */
-export function covered(one: RemedyContext, file: string): readonly Proposal[] {
+export function coveredLogProposals(one: RemedyContext, file: string): readonly Proposal[] {
   if (!isCovered(file, one.start)) return []
   const why = 'quarantines the log: the loaded snapshot contains all of its transactions'
   return [repairProposal(one, 'log.covered', { kind: 'quarantine', files: [file] }, NOTHING, why)]
@@ -120,7 +120,7 @@ export function quarantineDirectories(one: RemedyContext, code: string, files: r
 }
 
 /** Proposes a higher jute.maxbuffer for an intact record that is too long for this server. */
-export function oversized(one: RemedyContext, file: string | undefined): readonly Proposal[] {
+export function oversizedRecordProposals(one: RemedyContext, file: string | undefined): readonly Proposal[] {
   const { start } = one
   const end = start.replayed?.logs.find(({ log }) => log.file === file)?.end
   if (end?.kind !== 'records' || !end.rest.oversized) return []
@@ -147,7 +147,7 @@ export function raiseHeapProposal({ given, start }: RemedyContext): Proposal {
   return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or more`)
 }
 
-export async function epochs({
+export async function epochProposals({
   start,
   serverPaths,
   members,
@@ -155,7 +155,7 @@ export async function epochs({
   options,
 }: RemedyContext): Promise<readonly Proposal[]> {
   // An earlier remedy quarantines a damaged snapshot.
-  if (![undefined, 'data.snapshot-failed'].includes(epochObjection(start)?.code)) return []
+  if (![undefined, 'data.snapshot-failed'].includes(untrustedEpochReason(start)?.code)) return []
   const { snapshots, logs } = serverPaths
   const others = (await membersAt(members, options)).map(({ location }) => location)
   const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
@@ -166,7 +166,7 @@ export async function epochs({
   return [{ code: 'epoch.repair', command, loses: NOTHING, why, treatment: { kind: 'epochs', directories, logDirs } }]
 }
 
-export function resync(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
+export function resyncProposals(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
   if (one.serverPaths.role !== 'quorum' || one.serverPaths.config?.member.ensemble.servers.size === 1) return []
   const loses =
     'nothing, if a quorum without this member has its writes; otherwise, transactions that only this member has'
@@ -175,7 +175,7 @@ export function resync(one: Pick<RemedyContext, 'serverPaths' | 'given'>): reado
   return [repairProposal(one, 'data.resync', { kind: 'resync' }, loses, why)]
 }
 
-export function truncated(one: RemedyContext): readonly Proposal[] {
+export function truncateProposals(one: RemedyContext): readonly Proposal[] {
   const { picked } = one.start
   // Without a snapshot or a verified record, nothing would remain.
   if (picked?.snapshot == null && lastVerifiedZxid(one.start) === 0n) return []
@@ -185,7 +185,7 @@ export function truncated(one: RemedyContext): readonly Proposal[] {
   return [repairProposal(one, 'log.truncate', { kind: 'truncate' }, loses, why)]
 }
 
-export function rebuilt(one: RemedyContext): readonly Proposal[] {
+export function rebuildProposals(one: RemedyContext): readonly Proposal[] {
   // A replay does not reach the records after damage in a log, so an earlier state without gaps is better.
   if (one.start.picked?.snapshot == null || damagedLogs(one.start).length > 0) return []
   const spans = one.losses.map(({ firstZxid, lastZxid }) =>
@@ -197,7 +197,7 @@ export function rebuilt(one: RemedyContext): readonly Proposal[] {
   return [repairProposal(one, 'snapshot.rebuild', { kind: 'rebuild' }, loses, why)]
 }
 
-export function save({ dataDir, snapshots, logs }: ServerPaths): Proposal {
+export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Proposal {
   const sources = snapshots === logs ? [snapshots] : [snapshots, logs]
   let file = `${resolve(dataDir)}-before-start.tar`
   while (existsSync(file)) file += '.1'

@@ -13,16 +13,17 @@ import { DAMAGED_LOGS, type Refusal, SHORT_LOGS } from '../../../datadir/startup
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { decompressProposals } from './compressed-logs.ts'
-import { provenFixes } from './heal.ts'
+import { verifiedFixes } from './heal.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
-import { rewrittenId } from './own-id.ts'
+import { myidProposals } from './own-id.ts'
 import {
-  covered,
-  epochs,
+  backupProposal,
+  coveredLogProposals,
+  epochProposals,
   lowerLimitProposal,
-  oversized,
+  oversizedRecordProposals,
   permissionProposal,
   quarantineDirectories,
   quarantineShortLogs,
@@ -30,13 +31,12 @@ import {
   type RemedyContext,
   raiseHeapProposal,
   raiseLimitProposal,
-  rebuilt,
-  remounted,
+  rebuildProposals,
+  remountProposal,
   repairProposal,
-  resync,
-  save,
+  resyncProposals,
   shellProposal,
-  truncated,
+  truncateProposals,
 } from './proposals.ts'
 import { damagedLogs, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
@@ -48,15 +48,15 @@ import { withoutSnapshot } from './without-snapshot.ts'
 /** Throws `input.*` for an unreadable peer. */
 export async function proposalsFor(one: RemedyContext): Promise<readonly Proposal[]> {
   const { refusal } = one.start
-  const passed = one.start.picked?.unloaded ?? []
-  const hidden = passed.filter(({ why }) => why === DENIED).map(({ file }) => file)
+  const skippedSnapshots = one.start.picked?.unloaded ?? []
+  const hidden = skippedSnapshots.filter(({ why }) => why === DENIED).map(({ file }) => file)
   // These snapshots are intact and their data is not lost, so making them loadable precedes any other repair.
   if (hidden.length > 0) return [permissionProposal(hidden)]
   if (one.options.settings.limitOverflows) return [lowerLimitProposal(one)]
-  if (passed.some(({ requiredLength }) => requiredLength !== undefined))
+  if (skippedSnapshots.some(({ requiredLength }) => requiredLength !== undefined))
     return [raiseLimitProposal(one, one.start.oversized!.longest, 'snapshot')]
   const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(one) : []
-  if (swapped.length > 0) return [...swapped, ...resync(one)]
+  if (swapped.length > 0) return [...swapped, ...resyncProposals(one)]
   if (refusal === null) return forStart(one)
   const proposals = await forRefusal(refusal, one)
   // Log repairs need a snapshot to start from, so a missing snapshot is fixed first.
@@ -70,11 +70,17 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
   if (code.startsWith('data.epoch-')) {
     const damaged = damagedLogs(start)
     if (damaged.length === 0 && (start.replayed?.gaps.length ?? 0) === 0) {
-      const passed = (start.picked?.unloaded ?? []).map(({ file }) => file)
-      const move = passed.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', passed)]
-      return [...move, ...(await renameProposals(one)), ...(await epochs(one)), ...resync(one)]
+      const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
+      const move =
+        skippedSnapshots.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots)]
+      return [...move, ...(await renameProposals(one)), ...(await epochProposals(one)), ...resyncProposals(one)]
     }
-    return [...(await framingRepairs(one, damaged)), ...(await gapRepairs(one)), ...resync(one), ...truncated(one)]
+    return [
+      ...(await framingRepairs(one, damaged)),
+      ...(await gapRepairs(one)),
+      ...resyncProposals(one),
+      ...truncateProposals(one),
+    ]
   }
   if (SHORT_LOGS.has(code)) {
     const short = trailingShortLogs(start.logs)
@@ -83,7 +89,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
       const damaged = damagedLogs(start).filter((one) => !short.some((log) => log.file === one))
       return [...(await framingRepairs(one, damaged)), quarantineShortLogs(one, code, short)]
     }
-    return withoutLog(one, file!)
+    return badLogProposals(one, file!)
   }
   if (code === 'log.gap') {
     // A log that ends early may contain the records that seem to be missing.
@@ -91,35 +97,35 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     return [
       ...(await framingRepairs(one, damagedLogFiles)),
       ...(await gapRepairs(one)),
-      ...resync(one),
-      ...rebuilt(one),
-      ...truncated(one),
+      ...resyncProposals(one),
+      ...rebuildProposals(one),
+      ...truncateProposals(one),
     ]
   }
   if (DAMAGED_LOGS.has(code)) {
-    const larger = oversized(one, file)
+    const limitProposals = oversizedRecordProposals(one, file)
     // An undecodable record has a valid checksum, so there is no framing to repair.
     const framing = code === 'log.undecodable' ? [] : await framingRepairs(one, [file!])
-    return [...larger, ...framing, ...(await byteRepairs(one)), ...(await withoutLog(one, file!))]
+    return [...limitProposals, ...framing, ...(await byteRepairs(one)), ...(await badLogProposals(one, file!))]
   }
   if (code === 'log.unknown-type' && isSince(options.settings.release, '3.5.3')) {
     // This release supports every transaction type, so the record is corrupt despite its valid checksum.
-    return withoutLog(one, file!)
+    return badLogProposals(one, file!)
   }
   if (code === 'log.unknown-type') {
     const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${DEFAULT_RELEASE_LINE}`
     return [
       shellProposal(command, NOTHING, 'a newer release wrote the record: start the server with that release'),
-      ...resync(one),
+      ...resyncProposals(one),
     ]
   }
   // The other members have the same transaction, so a resync does not help.
-  if (code === 'data.root-quota') return truncated(one)
+  if (code === 'data.root-quota') return truncateProposals(one)
   if (code === 'data.snapshot-blocked') return [quarantineDirectories(one, 'snapshot.directory', [file!])]
-  if (code === 'data.snapshot-refused') return [quarantineSnapshots(one, code, [file!]), ...resync(one)]
+  if (code === 'data.snapshot-refused') return [quarantineSnapshots(one, code, [file!]), ...resyncProposals(one)]
   if (code === 'data.acl-missing') {
     const used = start.picked?.snapshot?.file
-    return [...(used === undefined ? [] : [quarantineSnapshots(one, code, [used])]), ...resync(one)]
+    return [...(used === undefined ? [] : [quarantineSnapshots(one, code, [used])]), ...resyncProposals(one)]
   }
   if (code === 'data.no-snapshot' || code === 'data.no-valid-snapshot') return withoutSnapshot(one)
   // A directory with the name of a log is also reported as unreadable.
@@ -127,8 +133,8 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     return [quarantineDirectories(one, 'log.directory', [file])]
   }
   if (code === 'data.mixed' || code === 'data.config') {
-    const exchange = directorySwapProposals(one)
-    if (exchange.length > 0) return exchange
+    const swapProposals = directorySwapProposals(one)
+    if (swapProposals.length > 0) return swapProposals
   }
   if (code === 'data.mixed') return [await misplacedFilesProposal(one, code, file!)]
   if (code === 'data.missing') {
@@ -141,15 +147,15 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
     ]
   }
   // The file is a dangling symbolic link.
-  if (code === 'data.unreadable' && !existsSync(file!)) return withoutLog(one, file!)
+  if (code === 'data.unreadable' && !existsSync(file!)) return badLogProposals(one, file!)
   if (code === 'data.not-writable' || code === 'data.unreadable')
-    return [remounted(file!) ?? permissionProposal([file!])]
-  if (code === 'data.config' && file === myidFile(serverPaths.dataDir)) return rewrittenId(serverPaths)
+    return [remountProposal(file!) ?? permissionProposal([file!])]
+  if (code === 'data.config' && file === myidFile(serverPaths.dataDir)) return myidProposals(serverPaths)
   if (code === 'data.config') {
     const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`
     return [shellProposal(command, NOTHING, 'the fault is in the configuration, not in the data')]
   }
-  return resync(one)
+  return resyncProposals(one)
 }
 
 /** Returns the remedies for a server that starts, but drops transactions or will fail later. */
@@ -158,11 +164,11 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
   if (start.empty && start.logs.length > 0) return withoutSnapshot(one)
   const [mixed] = losses.length === 0 ? [] : mixedDirectories(start.listings)
   if (mixed !== undefined) {
-    const exchange = directorySwapProposals(one)
-    return exchange.length > 0 ? exchange : [await misplacedFilesProposal(one, 'data.mixed', mixed.path)]
+    const swapProposals = directorySwapProposals(one)
+    return swapProposals.length > 0 ? swapProposals : [await misplacedFilesProposal(one, 'data.mixed', mixed.path)]
   }
   // The member's epoch would win an election, although it has no data or the others have newer data.
-  if (harmfulCodes.has('epoch.without-data') || harmfulCodes.has('epoch.current-ahead')) return resync(one)
+  if (harmfulCodes.has('epoch.without-data') || harmfulCodes.has('epoch.current-ahead')) return resyncProposals(one)
   const relocations = relocationProposals(one)
   if (relocations.length > 0) return relocations
   const failed = (start.picked?.unloaded ?? []).filter(({ how }) => how === 'fails').map(({ file }) => file)
@@ -179,11 +185,11 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
     ...decompressProposals(one),
     ...(await framingRepairs(one, hidden)),
     ...(losses.length === 0 ? [] : await gapRepairs(one)),
-    ...(harmfulCodes.has('epoch.tmp-too-low') ? await epochs(one) : []),
+    ...(harmfulCodes.has('epoch.tmp-too-low') ? await epochProposals(one) : []),
   ]
   if (losses.length === 0) {
     const repairs = [...lossless, ...(await forRisks(one))]
-    if (harmfulCodes.has('data.no-logs')) return [...repairs, save(one.serverPaths)]
+    if (harmfulCodes.has('data.no-logs')) return [...repairs, backupProposal(one.serverPaths)]
     return repairs.length > 0 ? repairs : forDigestMismatch(one)
   }
   if (unlistable.length > 0) return lossless
@@ -193,10 +199,10 @@ async function forStart(one: RemedyContext): Promise<readonly Proposal[]> {
   }
   return [
     ...lossless,
-    ...resync(one),
-    ...rebuilt(one),
-    ...((start.replayed?.gaps.length ?? 0) > 0 || hidden.length > 0 ? truncated(one) : []),
-    ...(lossless.length === 0 ? [save(one.serverPaths)] : []),
+    ...resyncProposals(one),
+    ...rebuildProposals(one),
+    ...((start.replayed?.gaps.length ?? 0) > 0 || hidden.length > 0 ? truncateProposals(one) : []),
+    ...(lossless.length === 0 ? [backupProposal(one.serverPaths)] : []),
   ]
 }
 
@@ -213,7 +219,7 @@ async function framingRepairs(one: RemedyContext, files: readonly string[]): Pro
 }
 
 async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
-  const fixes = await provenFixes(one.start, one.serverPaths, one.options)
+  const fixes = await verifiedFixes(one.start, one.serverPaths, one.options)
   if (fixes === null) return []
   const count = [...fixes.values()].flat().length
   const what = count === 1 ? 'one byte is wrong' : `${count} bytes are wrong`
@@ -222,20 +228,20 @@ async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
 }
 
 /** Returns the remedies for a log that makes the start fail. */
-async function withoutLog(one: RemedyContext, file: string): Promise<readonly Proposal[]> {
+async function badLogProposals(one: RemedyContext, file: string): Promise<readonly Proposal[]> {
   const patch = await gapRepairs(one)
-  const quarantineProposals = covered(one, file)
+  const quarantineProposals = coveredLogProposals(one, file)
   return quarantineProposals.length > 0
     ? [...patch, ...quarantineProposals]
-    : [...patch, ...resync(one), ...truncated(one)]
+    : [...patch, ...resyncProposals(one), ...truncateProposals(one)]
 }
 
 /** Proposes filling missing records from a peer, or skipping them if the snapshot covers them. */
 async function gapRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
-  return [...(await patched(one)), ...(await trimProposals(one))]
+  return [...(await patchProposals(one)), ...(await trimProposals(one))]
 }
 
-async function patched(one: RemedyContext): Promise<readonly Proposal[]> {
+async function patchProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const { start, serverPaths, given, options } = one
   const { settings, signal, progress } = options
   const from = start.picked?.snapshot?.nameZxid ?? 0n

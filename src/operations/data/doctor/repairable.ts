@@ -6,7 +6,7 @@ import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { findGaps } from '../../log/repair/gaps.ts'
 import { isTornRecord } from '../../log/repair/open-end.ts'
 import { planPatch } from '../../log/repair/patch.ts'
-import { type Salvaged, salvageAll } from '../../log/repair/salvaged.ts'
+import { type SalvagedLog, salvageAll } from '../../log/repair/salvaged.ts'
 
 type Options = Omit<ReadLogsOptions, 'logPaths'>
 
@@ -19,7 +19,7 @@ export async function isRepairable(files: readonly string[], options: Options): 
 }
 
 async function isFullyRecoverable(
-  { survey, chain, rejected }: Salvaged,
+  { survey, chain, rejected }: SalvagedLog,
   { juteMaxbuffer, signal }: Options,
 ): Promise<boolean> {
   const end = chain.at(-1)?.to

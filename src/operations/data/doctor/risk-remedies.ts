@@ -1,16 +1,16 @@
 /* Remedies for faults that do not prevent the start but break the running server. */
 
-import { unwritable } from '../../../datadir/startup/directory-checks.ts'
+import { unwritableDirectories } from '../../../datadir/startup/directory-checks.ts'
 import { lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart } from '../../../datadir/startup/predict.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import {
+  backupProposal,
   permissionProposal,
   quarantineSnapshots,
   type RemedyContext,
   raiseLimitProposal,
-  resync,
-  save,
+  resyncProposals,
   shellProposal,
 } from './proposals.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
@@ -18,11 +18,13 @@ import { NOTHING, type Proposal } from './remedy.ts'
 export async function forRisks(one: RemedyContext): Promise<readonly Proposal[]> {
   const { risks, listings } = one.start
   const bytes = risks.largeSessions[0]?.bytes ?? 0
-  const directories = unwritable(listings)
+  const directories = unwritableDirectories(listings)
   return [
     ...(directories.length === 0 ? [] : [permissionProposal(directories)]),
     ...(bytes > one.options.settings.limit ? [raiseLimitProposal(one, bytes, 'closeSession record')] : []),
-    ...(risks.danglingCount === 0 ? [] : [...(await fromOlderSnapshot(one, 'data.acl-missing')), ...resync(one)]),
+    ...(risks.danglingCount === 0
+      ? []
+      : [...(await fromOlderSnapshot(one, 'data.acl-missing')), ...resyncProposals(one)]),
   ]
 }
 
@@ -33,7 +35,7 @@ export function forDigestMismatch(one: RemedyContext): readonly Proposal[] {
   if (replayed === null || (replayed.digests.firstMismatch === null && replayed.snapshotDigest !== 'wrong')) return []
   const compare = ['zkops data compare', ...[serverPaths.dir, ...members].map(quoted), '--trees'].join(' ')
   const comparison = members.length === 0 ? [] : [shellProposal(compare, NOTHING, 'shows which member has other data')]
-  return [save(serverPaths), ...comparison, ...resync(one)]
+  return [backupProposal(serverPaths), ...comparison, ...resyncProposals(one)]
 }
 
 /** Proposed only if the older files lead to the same zxid without loss and with every ACL defined. */

@@ -12,7 +12,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { readOnlyDirectory } from './access.ts'
 import type { Trial, Trials } from './alternatives.ts'
-import { remounted, shellProposal } from './proposals.ts'
+import { remountProposal, shellProposal } from './proposals.ts'
 import { type DoctorArguments, doctorCommand, NOTHING, type Proposal } from './remedy.ts'
 
 export interface Qualified {
@@ -78,7 +78,7 @@ function withWriteAccess(
   const archive = extractedArchiveOf(serverPaths.dataDir)
   if (archive !== undefined) return [extraction(archive, given)]
   const directory = readOnlyDirectory(serverPaths)
-  const remount = directory === undefined ? undefined : remounted(directory)
+  const remount = directory === undefined ? undefined : remountProposal(directory)
   return remount === undefined || remount.command === proposals[0]?.command ? proposals : [remount, ...proposals]
 }
 

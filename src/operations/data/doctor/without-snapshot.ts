@@ -15,7 +15,7 @@ import {
   quarantineShortLogs,
   quarantineSnapshots,
   type RemedyContext,
-  resync,
+  resyncProposals,
   shellProposal,
 } from './proposals.ts'
 import { isShort, trailingShortLogs } from './reached.ts'
@@ -27,33 +27,33 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const { start, serverPaths, given, options } = one
   const short = trailingShortLogs(start.logs)
   if (short.length === start.logs.length && short.length > 0 && start.refusal?.code === 'data.no-snapshot') {
-    return [...resync(one), quarantineShortLogs(one, 'log.empty', short)]
+    return [...resyncProposals(one), quarantineShortLogs(one, 'log.empty', short)]
   }
   const { digests, lastZxidBlock } = options.settings
   if (lastZxidBlock && !digests && start.refusal?.code === 'data.no-valid-snapshot') {
     const command = `zkops data doctor ${quoted(serverPaths.dir)} --server ${options.settings.release.name}`
     const why =
       'this release cannot read its own snapshots if only digest.enabled=false is set: start it without that property'
-    return [shellProposal(command, NOTHING, why), ...resync(one)]
+    return [shellProposal(command, NOTHING, why), ...resyncProposals(one)]
   }
   // A server tries at most 100 snapshots, even if an older one is intact.
-  const passed = (start.picked?.unloaded ?? []).map(({ file }) => file)
+  const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
   const { snapshots } = start.listings
   const seen = snapshotsIn(snapshots, options.settings.longNames).length
-  if (seen > passed.length && passed.length > 0) {
-    return [quarantineSnapshots(one, 'data.snapshot-failed', passed), ...resync(one)]
+  if (seen > skippedSnapshots.length && skippedSnapshots.length > 0) {
+    return [quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots), ...resyncProposals(one)]
   }
   // A newer release has compressed the snapshots.
-  if (snapshotsIn(snapshots, true).length > seen) return [...(await forOldRelease(one)), ...resync(one)]
+  if (snapshotsIn(snapshots, true).length > seen) return [...(await forOldRelease(one)), ...resyncProposals(one)]
   const directories = start.logs.map(({ file }) => file).filter(isDirectorySync)
   if (directories.length > 0) return [quarantineDirectories(one, 'log.directory', directories)]
   const empty = start.logs.filter(isShort)
-  if (empty.length > 0) return [quarantineShortLogs(one, 'log.empty', empty), ...resync(one)]
+  if (empty.length > 0) return [quarantineShortLogs(one, 'log.empty', empty), ...resyncProposals(one)]
   const first = start.logs[0]?.nameZxid
   const complete = first !== undefined && isInitialZxid(first)
-  if (!complete) return resync(one)
+  if (!complete) return resyncProposals(one)
   const damaged = await fromDamagedLogs(one)
-  if (damaged !== undefined) return [...resync(one), ...damaged]
+  if (damaged !== undefined) return [...resyncProposals(one), ...damaged]
   const { line } = options.settings.release
   const command = seedCommand(given, line)
   const why = 'the logs begin with the first transaction, so a snapshot can be built from them'
@@ -63,7 +63,7 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const isAhead = newest > last && counterOf(newest) !== 0n
   const loses = isAhead ? `${hex64(last + 1n)}..${hex64(newest)}, which exist only in an unusable snapshot` : NOTHING
   const seed = { code: 'data.seed', command, loses, why, treatment: { kind: 'seed', zookeeper: line } } as const
-  return [seed, ...resync(one)]
+  return [seed, ...resyncProposals(one)]
 }
 
 /** Undefined if the logs are intact. Output goes to a new directory: no in-place repair starts without a snapshot. */

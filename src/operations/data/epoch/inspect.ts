@@ -10,7 +10,7 @@ import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { layoutFindings } from '../../../datadir/resolve/layout-findings.ts'
 import { type EpochFiles, numberIn, readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
-import { signedEpochOf, startWith } from '../../../datadir/startup/epoch/start.ts'
+import { signedEpochOf, simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import { maxOf } from '../../../support/bigint.ts'
@@ -82,7 +82,7 @@ export function rowOf(
   others: readonly MemberEpochs[],
 ): { row: EpochRow; findings: readonly Finding[] } {
   const { location, files, reach } = member
-  const start = startWith(files, reach.lastZxid, 'tmp', location.snapshots)
+  const start = simulateEpochCheck(files, reach.lastZxid, 'tmp', location.snapshots)
   const findings = [
     ...reach.findings.filter(({ severity }) => severity === 'error'),
     ...(start.outcome === 'refuses' ? [refusal(member, start.why, start.message)] : suspiciousEpochs(member, others)),
@@ -155,7 +155,7 @@ export function suspiciousEpochs({ location, files, reach }: JudgedEpochs, other
       ...(low ? { remedy: `Write epoch ${own}: zkops epoch repair ${quoted(file)}` } : {}),
     })
   }
-  const known = others.some((other) => highestOf(other) >= (current ?? 0n))
+  const known = others.some((other) => highestKnownEpoch(other) >= (current ?? 0n))
   // If no other member has reached this epoch, they would all discard what this member lacks.
   const newer = known ? undefined : others.find((other) => other.reach.lastZxid > reach.lastZxid)
   if (current != null && current > own + 1n && newer !== undefined && !reach.empty) {
@@ -204,6 +204,6 @@ function leftovers({ location, files, reach }: MemberEpochs): Finding[] {
 }
 
 /** The highest epoch that a member is known to have been in. */
-export function highestOf({ files, reach }: MemberEpochs): bigint {
+export function highestKnownEpoch({ files, reach }: MemberEpochs): bigint {
   return maxOf(numberIn(files.current) ?? 0n, signedEpochOf(reach.lastZxid))
 }

@@ -11,14 +11,14 @@
 import { readFile, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
+import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap } from '../../../change/files/swap-files.ts'
 import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
-import { startWith } from '../../../datadir/startup/epoch/start.ts'
-import { epochObjection, predictMember } from '../../../datadir/startup/member-start.ts'
+import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
+import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import { type Check, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -76,7 +76,8 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
   for (const member of touched) {
     const root = rootOf(member.location.snapshots)
     lockedMembers.push({ member, runLocked: locks[members.indexOf(member)]! })
-    const refused = (await guard(member)) ?? (await unfinishedRefusal(root)) ?? (await unproven(member, options))
+    const refused =
+      (await guard(member)) ?? (await unfinishedRefusal(root)) ?? (await unverifiedZxidRefusal(member, options))
     if (refused !== undefined) return refusedChange(plan, refused)
   }
   const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
@@ -84,14 +85,17 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
 }
 
 function guard({ location }: MemberEpochs): Promise<Refusal | undefined> {
-  return serverOn(location.directory, [location.snapshots, location.logs])
+  return runningServerRefusal(location.directory, [location.snapshots, location.logs])
 }
 
 /** Returns a refusal if the last zxid, and therefore its epoch, cannot be trusted. */
-async function unproven({ location, reach }: MemberEpochs, options: EpochOptions): Promise<Refusal | undefined> {
+async function unverifiedZxidRefusal(
+  { location, reach }: MemberEpochs,
+  options: EpochOptions,
+): Promise<Refusal | undefined> {
   const { start } = await predictMember(location, options)
   const reached = start.replayed?.lastZxid
-  const objection = epochObjection(start)
+  const objection = untrustedEpochReason(start)
   if (objection === undefined && reached === reach.lastZxid) return undefined
   const why = `${location.directory}: ${objection?.message ?? `replaying the logs reaches only ${hex64(reached!)}`}`
   const counterexample = objection?.file === undefined ? null : { finding: objection.code, file: objection.file }
@@ -117,7 +121,12 @@ async function apply(targets: readonly Target[], lockedMembers: readonly LockedM
     verified.push({ check: file, ok: (await readFile(file, 'utf8')) === String(value), detail: `contains ${value}` })
   }
   for (const { location, reach } of lockedMembers.map(({ member }) => member)) {
-    const start = startWith(await readEpochFiles(location.snapshots), reach.lastZxid, 'tmp', location.snapshots)
+    const start = simulateEpochCheck(
+      await readEpochFiles(location.snapshots),
+      reach.lastZxid,
+      'tmp',
+      location.snapshots,
+    )
     const detail = start.outcome === 'serves' ? `a member starts with epoch ${start.current}` : start.message
     verified.push({ check: `rules of a server for ${location.directory}`, ok: start.outcome === 'serves', detail })
   }

@@ -14,7 +14,7 @@
 import { numberIn } from '../../../datadir/startup/epoch/files.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { highestOf, type MemberEpochs } from './inspect.ts'
+import { highestKnownEpoch, type MemberEpochs } from './inspect.ts'
 
 export interface EpochWrite {
   readonly name: 'currentEpoch' | 'acceptedEpoch'
@@ -38,7 +38,7 @@ export function epochWrites({ files, reach }: MemberEpochs, others: readonly Mem
     const why = `the current value ${found} is lower than the epoch of the last zxid`
     write('currentEpoch', current, usesTmp ? `${why}; using the value from currentEpoch.tmp` : why)
   } else if (accepted != null && accepted < current && current > own) {
-    const known = others.some((other) => highestOf(other) >= current)
+    const known = others.some((other) => highestKnownEpoch(other) >= current)
     if (!known) {
       current = own
       write('currentEpoch', own, `the current value ${found} exceeds acceptedEpoch and is not a known epoch`)

@@ -4,8 +4,8 @@
  */
 import { rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { Unchanged } from '../../../change/files/change-lock.ts'
-import { serverOn } from '../../../change/files/guard.ts'
+import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
+import { runningServerRefusal } from '../../../change/files/guard.ts'
 import { applySwap, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { type Bundle, UNDO_DIRECTORY, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { removeBundle } from '../../../change/files/undo-files.ts'
@@ -17,7 +17,7 @@ import { hex64 } from '../../../support/hex.ts'
 import { type DoctorOptions, type Examination, examine } from '../doctor/doctor.ts'
 import { highestIntactZxid } from '../doctor/reached.ts'
 import { simulate } from './simulate.ts'
-import type { Treated, Work } from './treated.ts'
+import type { RepairContext, TreatmentPlan } from './treated.ts'
 
 /** The staging directory for new files. */
 export function stagingDirectory(root: string): string {
@@ -26,10 +26,10 @@ export function stagingDirectory(root: string): string {
 
 /** Throws `stopped.*` or `refused.*`. Either nothing has changed, or the error explains how to resume or undo. */
 export async function applyTreatment(
-  treated: Treated,
+  treated: TreatmentPlan,
   examination: Examination,
   options: DoctorOptions,
-  { unchanged, ...work }: Work & { readonly unchanged: Unchanged },
+  { unchanged, ...work }: RepairContext & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { serverPaths } = examination
   await requireNoServer(serverPaths)
@@ -88,14 +88,14 @@ export async function applyTreatment(
 
 /** Throws `refused.running-server`. */
 export async function requireNoServer({ dir, snapshots, logs }: ServerPaths): Promise<void> {
-  const server = await serverOn(dir, [snapshots, logs])
+  const server = await runningServerRefusal(dir, [snapshots, logs])
   if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
 }
 
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(
   bundle: Bundle,
-  expectedOutcome: Pick<Treated, 'reaches' | 'mustStartCleanly'>,
+  expectedOutcome: Pick<TreatmentPlan, 'reaches' | 'mustStartCleanly'>,
   options: DoctorOptions,
 ): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
@@ -110,7 +110,7 @@ export async function finishBundle(
 
 function checksOf(
   { prediction, loss, remedies }: Examination['result'],
-  { reaches, mustStartCleanly }: Pick<Treated, 'reaches' | 'mustStartCleanly'>,
+  { reaches, mustStartCleanly }: Pick<TreatmentPlan, 'reaches' | 'mustStartCleanly'>,
 ): readonly Check[] {
   const { server, role, outcome, message, lastZxid, nodes } = prediction
   const serves = outcome === 'serves'

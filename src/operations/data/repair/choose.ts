@@ -1,7 +1,7 @@
 /* Selects the remedy that data repair applies. */
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import { resync } from '../doctor/proposals.ts'
+import { resyncProposals } from '../doctor/proposals.ts'
 import { NOTHING, type Proposal, type Treatment } from '../doctor/remedy.ts'
 import type { RepairOptions } from './repair.ts'
 
@@ -26,7 +26,7 @@ export function choose({ proposals, serverPaths }: Examination, options: RepairO
     const found =
       proposals.find(({ code }) => code === remedy) ??
       // A resync can always be requested, because some faults show only in a comparison with other members.
-      resync({ serverPaths, given: options }).find(({ code }) => code === remedy)
+      resyncProposals({ serverPaths, given: options }).find(({ code }) => code === remedy)
     if (found === undefined && proposals.length > 0) {
       throw new ZkopsError('usage', `invalid --remedy "${remedy}": not proposed for this directory`, { hint })
     }

@@ -16,7 +16,7 @@ import type { Examination } from '../doctor/doctor.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
 import { ownMembership } from './own-membership.ts'
-import type { Work } from './treated.ts'
+import type { RepairContext } from './treated.ts'
 
 /** Checks whether the rest of the ensemble has all of a member's writes. */
 export type EnsembleProof = (member: {
@@ -30,7 +30,7 @@ export interface EnsembleEvidence extends Objection {
 }
 
 /** Each check queries the running members again. It throws `usage.*` or `input.*` for an invalid inventory. */
-export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
+export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleProof {
   return async ({ lastZxid, examination }) => {
     const { dataDir, dir } = examination.serverPaths
     const { myid } = await readMemberFiles(dataDir)
@@ -61,7 +61,7 @@ export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
     )
     if (!isQuorum(voters, new Set(idsOf(current)))) {
       return unsafeResult(
-        `${name} has ${votersOf(voters).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${listed(current)} (no quorum)`,
+        `${name} has ${votersOf(voters).length} voters; leading or following at or past ${hex64(lastZxid)}, excluding server ${myid}: ${serverListText(current)} (no quorum)`,
       )
     }
     try {
@@ -76,7 +76,7 @@ export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
       }
       return {
         safe: true,
-        evidence: `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}: ${listed(holders)}`,
+        evidence: `a quorum of ${name} has the writes of server ${myid} up to ${hex64(lastZxid)}: ${serverListText(holders)}`,
       }
     } catch (error) {
       if (!isKind(error, 'input') && !isKind(error, 'server')) throw error
@@ -88,7 +88,7 @@ export function ensembleProof(live: LiveOptions, work: Work): EnsembleProof {
 const idsOf = (members: readonly ObservedMember[]): bigint[] =>
   members.map((member) => BigInt(idOf(member) ?? -1)).sort(ascending)
 
-const listed = (members: readonly ObservedMember[]): string =>
+const serverListText = (members: readonly ObservedMember[]): string =>
   members.length === 0 ? 'none' : `server ${idsOf(members).join(', ')}`
 
 /**

@@ -16,14 +16,14 @@ import { childPath, parentPath } from '../../../support/znode-path.ts'
 import {
   type HistoryComparison,
   historyTally,
-  type LackingWrite,
+  type MissingWrite,
   type ZnodeState,
 } from '../../../tree/verdict/history.ts'
 import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
 import { aclFingerprint, isShared, type MemberTree, type ReadOptions, valueFingerprint } from '../member-tree.ts'
-import type { Work } from './treated.ts'
+import type { RepairContext } from './treated.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>
 
@@ -54,7 +54,7 @@ export interface StoppedMember {
 export interface Objection {
   readonly evidence: string
   /** Set if the server is verified to have every write except these. */
-  readonly lacking?: readonly LackingWrite[] | undefined
+  readonly lacking?: readonly MissingWrite[] | undefined
 }
 
 /** Returns a reason for each server that is not known to have the member's writes. Throws `server.*`, `input.*`. */
@@ -62,7 +62,7 @@ export async function objectionsTo(
   servers: readonly ObservedMember[],
   { tree, myid, lastZxid }: StoppedMember,
   target: Target,
-  work: Work,
+  work: RepairContext,
 ): Promise<ReadonlyMap<ObservedMember, Objection>> {
   // The command cannot prompt for a password. Znodes that need one count as unreadable.
   const login = target.auth?.password.kind === 'prompt' ? { ...target, auth: null } : target
@@ -101,7 +101,7 @@ function historyOnServer(
   tree: MemberTree,
   { address, answer }: ObservedMember,
   access: SessionAccess,
-  work: Work,
+  work: RepairContext,
 ): Promise<HistoryComparison> {
   const connect = clientAddress(address, access.tls !== null)
   if (connect === null) throw new ZkopsError('server.no-port', `the client port of ${address.host} is unknown`)
@@ -109,7 +109,7 @@ function historyOnServer(
     await session.sync('/')
     const server: ServerTree = {
       zxid: answer?.zxid ?? 0n,
-      stat: (path) => session.exists(path).catch(whyUnread),
+      stat: (path) => session.exists(path).catch(handleReadError),
       read: (path) => readZnode(session, path),
       children: (path) =>
         session.children(path).then(
@@ -121,17 +121,20 @@ function historyOnServer(
   })
 }
 
-function whyUnread(error: unknown): null | undefined {
+function handleReadError(error: unknown): null | undefined {
   if (isCode(error, 'server.no-node')) return null
   if (isCode(error, 'server.no-auth')) return undefined
   throw error
 }
 
 async function readZnode(session: Session, path: string): Promise<ServerZnode | null | undefined> {
-  const [value, access] = await Promise.all([session.read(path).catch(whyUnread), session.acl(path).catch(whyUnread)])
+  const [value, access] = await Promise.all([
+    session.read(path).catch(handleReadError),
+    session.acl(path).catch(handleReadError),
+  ])
   if (value === null) return null
   // Older releases return the stat of a znode even if read access to its value is denied.
-  const stat = value?.stat ?? (await session.exists(path).catch(whyUnread))
+  const stat = value?.stat ?? (await session.exists(path).catch(handleReadError))
   if (stat == null) return stat
   const isCurrent = access?.stat.czxid === stat.czxid && access.stat.aversion === stat.aversion
   return { stat, data: value?.data, acl: isCurrent && !isMasked(access.acl) ? access.acl : undefined }

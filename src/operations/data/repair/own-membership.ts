@@ -6,10 +6,13 @@ import type { Ensemble } from '../../../config/ensemble.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { configIn } from '../config-znode.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import type { Work } from './treated.ts'
+import type { RepairContext } from './treated.ts'
 
 /** Returns null if no file has the membership. Throws `input.*` if a snapshot cannot be read. */
-export async function ownMembership({ serverPaths, start }: Examination, work: Work): Promise<Ensemble | null> {
+export async function ownMembership(
+  { serverPaths, start }: Examination,
+  work: RepairContext,
+): Promise<Ensemble | null> {
   const configured = serverPaths.config?.member.ensemble
   if (configured !== undefined && configured.servers.size > 0) return configured
   for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {

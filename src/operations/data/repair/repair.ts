@@ -8,7 +8,7 @@
  *    the new ones are swapped in (apply.ts), and the doctor runs again.
  */
 import { changeLockFor, type RunLocked } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
+import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import { staleOutsideTarget, staleTargetReason, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { bundleState } from '../../../change/files/undo-state.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
@@ -41,7 +41,7 @@ import { treatRebuild, treatResync } from './treat-all.ts'
 import { treatByteFixes, treatFraming, treatPatch, treatTrim } from './treat-logs.ts'
 import { treatNames } from './treat-names.ts'
 import { treatTruncate } from './treat-truncate.ts'
-import { recheckProof, type Treated, type Work } from './treated.ts'
+import { type RepairContext, recheckProof, type TreatmentPlan } from './treated.ts'
 
 export interface RepairOptions extends DoctorOptions {
   /** Selects a remedy by its rank, starting at 1. */
@@ -73,11 +73,11 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   const unknown = unknownRefusal(examination.unknowns)
   if (unknown !== undefined) return { change: refusedChange(noRepair(examination), unknown), typed: null }
   const chosen = choose(examination, options)
-  if (chosen === undefined) return { change: nothing(examination), typed: null }
-  if (chosen.treatment === null) return { change: elsewhere(chosen, examination), typed: null }
+  if (chosen === undefined) return { change: noOpChange(examination), typed: null }
+  if (chosen.treatment === null) return { change: externalCommandRefusal(chosen, examination), typed: null }
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
-  const work: Work = { juteMaxbuffer, signal: options.signal, progress: options.progress }
+  const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
   if (chosen.treatment.kind === 'epochs') {
     const { directories, logDirs } = chosen.treatment
     return { change: await planEpochRepair({ ...work, directories, logDirs, firstOnly: true }), typed: null }
@@ -95,9 +95,9 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
 async function treat(
   treatment: Exclude<Treatment, { readonly kind: 'epochs' | 'seed' }>,
   examination: Examination,
-  work: Work,
+  work: RepairContext,
   options: RepairOptions,
-): Promise<Treated> {
+): Promise<TreatmentPlan> {
   const proof = await proofOf(options, work)
   const dirPath = stagingDirectory(examination.serverPaths.dataDir)
   switch (treatment.kind) {
@@ -113,7 +113,7 @@ async function treat(
     case 'patch':
       return treatPatch(treatment.logs, treatment.peers, examination, work, dirPath)
     case 'truncate':
-      return proven(await treatTruncate(examination, work, dirPath), examination, proof)
+      return applyEnsembleCheck(await treatTruncate(examination, work, dirPath), examination, proof)
     case 'rebuild':
       return treatRebuild(examination, work, dirPath)
     case 'resync':
@@ -122,13 +122,17 @@ async function treat(
 }
 
 /** The check is imported only for a live ensemble, because nothing else in a repair needs the network. */
-async function proofOf({ proof, live }: RepairOptions, work: Work): Promise<EnsembleProof | undefined> {
+async function proofOf({ proof, live }: RepairOptions, work: RepairContext): Promise<EnsembleProof | undefined> {
   if (live === undefined) return proof
   return (await import('./ensemble-proof.ts')).ensembleProof(live, work)
 }
 
 /** Discarded transactions do not count as lost if a quorum of the other members has them. */
-async function proven(treated: Treated, examination: Examination, proof: EnsembleProof | undefined): Promise<Treated> {
+async function applyEnsembleCheck(
+  treated: TreatmentPlan,
+  examination: Examination,
+  proof: EnsembleProof | undefined,
+): Promise<TreatmentPlan> {
   const { loses, findings } = treated
   if (proof === undefined || !isLoss(loses) || loses.lastZxid === null) return treated
   const member = { lastZxid: loses.lastZxid, examination }
@@ -142,10 +146,10 @@ async function proven(treated: Treated, examination: Examination, proof: Ensembl
 /** Builds the plan, which is refused if it has a loss that the user has not accepted. */
 async function planWithConsent(
   chosen: Proposal,
-  treated: Treated,
+  treated: TreatmentPlan,
   examination: Examination,
   options: RepairOptions,
-  { runLocked, ...work }: Work & { readonly runLocked: RunLocked },
+  { runLocked, ...work }: RepairContext & { readonly runLocked: RunLocked },
 ): Promise<RepairChange> {
   const { code } = chosen
   const command = chosen.command + (options.live === undefined ? '' : targetFlags(options.live))
@@ -160,7 +164,7 @@ async function planWithConsent(
   })
   const { serverPaths } = examination
   const refused =
-    treated.refused ?? (await serverOn(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ?? null
+    treated.refused ?? (await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ?? null
   if (refused !== null) return { change: refusedChange(plan, refused, findings), typed }
   const provable =
     serverPaths.role === 'quorum' &&
@@ -178,7 +182,11 @@ async function planWithConsent(
   return { change: { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply }, typed }
 }
 
-function baseOf({ serverPaths, result }: Examination, remedy: string | null, { reaches }: Pick<Treated, 'reaches'>) {
+function baseOf(
+  { serverPaths, result }: Examination,
+  remedy: string | null,
+  { reaches }: Pick<TreatmentPlan, 'reaches'>,
+) {
   const { server, role, outcome, reason, lastZxid } = result.prediction
   return {
     directory: serverPaths.dir,
@@ -192,7 +200,7 @@ function baseOf({ serverPaths, result }: Examination, remedy: string | null, { r
   }
 }
 
-function nothing(examination: Examination): Change {
+function noOpChange(examination: Examination): Change {
   return idleChange(noRepair(examination), examination.result.findings)
 }
 
@@ -201,7 +209,7 @@ function noRepair(examination: Examination): Plan {
 }
 
 /** Refuses a remedy that needs another command. */
-function elsewhere({ command, loses, why }: Proposal, examination: Examination): Change {
+function externalCommandRefusal({ command, loses, why }: Proposal, examination: Examination): Change {
   return refusedChange(noRepair(examination), {
     code: 'refused.other-command',
     why: `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`,
@@ -233,11 +241,11 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
     message: `resuming an interrupted ${bundle.kind}; run ${undoCommand(bundle)} to undo it instead`,
     file: bundle.directory,
   }
-  const elsewhere = await staleOutsideTarget(bundle)
+  const staleFile = await staleOutsideTarget(bundle)
   const refused =
-    elsewhere === undefined
-      ? await serverOn(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
-      : { code: 'refused.changed', why: staleTargetReason(bundle, elsewhere), counterexample: { file: elsewhere } }
+    staleFile === undefined
+      ? await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
+      : { code: 'refused.changed', why: staleTargetReason(bundle, staleFile), counterexample: { file: staleFile } }
   if (refused !== undefined) return refusedChange(plan, refused, [finding])
   const apply = async () => {
     await requireNoServer(serverPaths)

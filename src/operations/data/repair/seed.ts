@@ -11,8 +11,8 @@
 
 import { rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { changeLockFor, type Unchanged } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
+import { type AssertUnchanged, changeLockFor } from '../../../change/files/change-lock.ts'
+import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import { applySwap, type FileChange, prepareSwap, removeLeftovers } from '../../../change/files/swap-files.ts'
 import { undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
@@ -45,9 +45,9 @@ import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import { staging } from './simulate.ts'
-import type { Work } from './treated.ts'
+import type { RepairContext } from './treated.ts'
 
-export interface SeedOptions extends Work {
+export interface SeedOptions extends RepairContext {
   readonly location: DataLocation
   /** The release line that will read the snapshot. */
   readonly zookeeper?: string | undefined
@@ -72,7 +72,8 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   const none = emptyPlan('data seed', baseOf(location))
   const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
   const blocked =
-    (await serverOn(location.directory, [location.snapshots, location.logs])) ?? (await unfinishedRefusal(root))
+    (await runningServerRefusal(location.directory, [location.snapshots, location.logs])) ??
+    (await unfinishedRefusal(root))
   if (blocked !== undefined) return refuse(blocked)
   for (const snapshot of snapshots) {
     const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
@@ -85,7 +86,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   const built = await build(options, join(stagingDirectory(root), 'built'))
   if (built.refused !== null) return refuse(built.refused, built.findings)
   const { fromZxid, toZxid } = built.plan.base.proof as BuildProof
-  const incomplete = notComplete(location, fromZxid)
+  const incomplete = incompleteLogsRefusal(location, fromZxid)
   if (incomplete !== undefined) return refuse(incomplete)
   const [step] = built.plan.steps
   const name = basename(step!.target)
@@ -159,7 +160,7 @@ async function build({ location, zookeeper, ...work }: SeedOptions, output: stri
 }
 
 /** Refuses logs that do not begin with the first transaction, because the resulting tree would be incomplete. */
-function notComplete({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
+function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
   if (fromZxid === null) {
     return {
       code: 'refused.no-logs',
@@ -177,11 +178,11 @@ async function apply(
   name: string,
   toQuarantine: readonly string[],
   root: string,
-  { unchanged, ...options }: SeedOptions & { readonly unchanged: Unchanged },
+  { unchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { location, signal } = options
   const noServer = async () => {
-    const server = await serverOn(location.directory, [location.snapshots, location.logs])
+    const server = await runningServerRefusal(location.directory, [location.snapshots, location.logs])
     if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
   }
   await noServer()

@@ -9,9 +9,9 @@ import { predictStart } from '../../../datadir/startup/predict.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { systemErrorCode, ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import type { Work } from './treated.ts'
+import type { RepairContext } from './treated.ts'
 
-export interface Simulated {
+export interface SimulationResult {
   readonly serves: boolean
   /** The finding code and the file that prevent the start. */
   readonly reason: string | null
@@ -26,8 +26,8 @@ export interface Simulated {
 export async function simulate(
   { serverPaths, settings }: Pick<Examination, 'serverPaths' | 'settings'>,
   changes: readonly FileChange[],
-  { signal, progress }: Work,
-): Promise<Simulated> {
+  { signal, progress }: RepairContext,
+): Promise<SimulationResult> {
   const stage = await staging(() => temporaryDirectory('zkops-repair-'))
   try {
     const snapshots = join(stage.directory, 'data/version-2')

@@ -20,14 +20,18 @@ import {
   lossOf,
   lossOfWrites,
   quarantineStep,
+  type RepairContext,
   recheckProof,
   refusedTreatment,
-  type Treated,
-  type Work,
+  type TreatmentPlan,
 } from './treated.ts'
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
-export async function treatRebuild(examination: Examination, work: Work, stagingPath: string): Promise<Treated> {
+export async function treatRebuild(
+  examination: Examination,
+  work: RepairContext,
+  stagingPath: string,
+): Promise<TreatmentPlan> {
   const { start, serverPaths, settings, result } = examination
   const plan = (output: string) =>
     planBuild({
@@ -55,7 +59,7 @@ export async function treatRebuild(examination: Examination, work: Work, staging
       { action: 'write', target: join(serverPaths.snapshots, name), detail: steps[0]!.detail, reversible: true },
       ...toQuarantine.map((file) => quarantineStep(file, `replaced by ${name}`)),
     ],
-    loses: joined(missing, result.loss, zxid < highestKnownZxid ? [zxid + 1n, highestKnownZxid] : []),
+    loses: mergeLosses(missing, result.loss, zxid < highestKnownZxid ? [zxid + 1n, highestKnownZxid] : []),
     findings: [],
     refused: null,
     reaches: zxid,
@@ -88,10 +92,10 @@ function byKindAndZxid(a: string, b: string): number {
 }
 
 /** Merges the transactions that a replay finds missing with those that it does not reach. */
-function joined(missing: Loss, losses: Examination['result']['loss'], short: readonly bigint[]): Loss {
+function mergeLosses(missing: Loss, losses: Examination['result']['loss'], unreachedRange: readonly bigint[]): Loss {
   const zxids = losses.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
   const all = [
-    ...short,
+    ...unreachedRange,
     ...zxids,
     ...(missing.firstZxid === null ? [] : [missing.firstZxid, missing.lastZxid ?? missing.firstZxid]),
   ]
@@ -104,9 +108,9 @@ function joined(missing: Loss, losses: Examination['result']['loss'], short: rea
 /** Quarantines all data, so that the member starts empty. Its myid is kept. */
 export async function treatResync(
   examination: Examination,
-  work: Work,
+  work: RepairContext,
   proof: EnsembleProof | undefined,
-): Promise<Treated> {
+): Promise<TreatmentPlan> {
   const { start, serverPaths, settings } = examination
   const { snapshots, logs } = start.listings
   const files = [...new Set([snapshots, logs].map(({ path }) => path))].flatMap((path) => {
@@ -138,7 +142,7 @@ export async function treatResync(
   const { txns } = lossAfter(first - 1n, [...named, last])
   const proofResult = await proof?.({ lastZxid: last, examination })
   const toQuarantine = [...files, ...marked]
-  const proven = proofResult?.safe ? LOSES_NOTHING : proofResult?.lacking && lossOfWrites(proofResult.lacking)
+  const verifiedLoss = proofResult?.safe ? LOSES_NOTHING : proofResult?.lacking && lossOfWrites(proofResult.lacking)
   return {
     steps: toQuarantine.map((file) =>
       quarantineStep(file, basename(file) === 'initialize' ? 'allows voting without data' : 'resynced from the leader'),
@@ -146,7 +150,7 @@ export async function treatResync(
     loses:
       toQuarantine.length === 0 || last === 0n
         ? LOSES_NOTHING
-        : (proven ?? lossOf(first, last, { txns, znodes, bytes })),
+        : (verifiedLoss ?? lossOf(first, last, { txns, znodes, bytes })),
     findings: [
       {
         code: 'data.resync',
@@ -163,7 +167,7 @@ export async function treatResync(
     reaches: null,
     mustStartCleanly: false,
     writes: false,
-    ...(proven && { stillSafe: recheckProof(proof!, { lastZxid: last, examination }, proofResult?.lacking) }),
+    ...(verifiedLoss && { stillSafe: recheckProof(proof!, { lastZxid: last, examination }, proofResult?.lacking) }),
     stageChanges: () => Promise.resolve(toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))),
   }
 }

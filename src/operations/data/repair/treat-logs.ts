@@ -17,10 +17,10 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { Treatment } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, refusedTreatment, type Treated, type Work } from './treated.ts'
+import { lossOf, quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './treated.ts'
 
 /** Replaces the old logs with the new ones, and removes the old logs whose names are not reused. */
-export function swapped(
+export function replacementChanges(
   logs: readonly string[],
   names: readonly string[],
   from: string,
@@ -43,7 +43,7 @@ export function findNameConflict(
   return names.find((name) => !own.has(name) && existsSync(join(stagingDir, name)))
 }
 
-export function nameTaken(name: string): Treated {
+export function nameTaken(name: string): TreatmentPlan {
   const why = `${name} already exists: two logs begin with the same zxid`
   return refusedTreatment({ code: 'refused.same-name', why, counterexample: { name } }, LOSES_NOTHING)
 }
@@ -52,8 +52,8 @@ export function nameTaken(name: string): Treated {
 export async function treatFraming(
   logs: readonly string[],
   { serverPaths }: Examination,
-  work: Work,
-): Promise<Treated> {
+  work: RepairContext,
+): Promise<TreatmentPlan> {
   const salvaged = await salvageAll(logs.map(logFile), work)
   const drafts = draftsOf(salvaged)
   const names = drafts.map(({ name }) => name)
@@ -70,7 +70,7 @@ export async function treatFraming(
     stageChanges: async (stagingDir) => {
       const output = join(stagingDir, 'logs')
       await writeDrafts(drafts, [], { ...work, output })
-      return swapped(logs, names, output, serverPaths.logs)
+      return replacementChanges(logs, names, output, serverPaths.logs)
     },
   }
 }
@@ -79,8 +79,8 @@ export async function treatFraming(
 export function treatByteFixes(
   fixes: ReadonlyMap<string, readonly ByteFix[]>,
   { serverPaths }: Examination,
-  { signal }: Work,
-): Treated {
+  { signal }: RepairContext,
+): TreatmentPlan {
   const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
   return {
     steps: [...fixes].flatMap(([target, bytes]) =>
@@ -103,8 +103,8 @@ export function treatByteFixes(
 export function treatTrim(
   { file, offset, firstZxid }: Treatment & { readonly kind: 'trim' },
   { serverPaths }: Examination,
-  { signal }: Work,
-): Treated {
+  { signal }: RepairContext,
+): TreatmentPlan {
   const name = makeLogName(firstZxid)
   if (findNameConflict([name], [file], serverPaths.logs) !== undefined) return nameTaken(name)
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
@@ -133,7 +133,7 @@ function copies(
   logs: readonly string[],
   into: string,
   signal: AbortSignal,
-): Treated['stageChanges'] {
+): TreatmentPlan['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
     const directory = await newDirectory(output)
@@ -144,7 +144,7 @@ function copies(
       await directory.dispose()
     }
     const names = drafts.map(({ name }) => name)
-    return swapped(logs, names, output, into)
+    return replacementChanges(logs, names, output, into)
   }
 }
 
@@ -166,14 +166,14 @@ export async function treatPatch(
   logs: readonly string[],
   peers: readonly string[],
   examination: Examination,
-  work: Work,
+  work: RepairContext,
   stagingDir: string,
-): Promise<Treated> {
+): Promise<TreatmentPlan> {
   const { serverPaths } = examination
   const plan = (output: string) => planPatch({ ...work, logPaths: logs, peers, output })
   const change = await plan(join(stagingDir, 'logs'))
-  const written = change.plan.steps.filter(({ action }) => action === 'write')
-  const names = written.map(({ target }) => basename(target))
+  const writeSteps = change.plan.steps.filter(({ action }) => action === 'write')
+  const names = writeSteps.map(({ target }) => basename(target))
   const other = findNameConflict(names, logs, serverPaths.logs)
   if (change.refused !== null) return refusedTreatment(change.refused, LOSES_NOTHING, change.findings)
   if (other !== undefined) return nameTaken(other)
@@ -182,7 +182,7 @@ export async function treatPatch(
   const open = loses.firstZxid !== null && loses.lastZxid === null
   const known = open ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
   return {
-    steps: written.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
+    steps: writeSteps.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
     // Dropping bytes that are not records loses nothing.
     loses: isLossless ? LOSES_NOTHING : known,
     findings: change.findings.filter(({ code }) => code === 'log.patched' || code === 'log.lost'),
@@ -193,7 +193,7 @@ export async function treatPatch(
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       await (await plan(output)).apply()
-      return swapped(logs, names, output, serverPaths.logs)
+      return replacementChanges(logs, names, output, serverPaths.logs)
     },
   }
 }

@@ -10,16 +10,27 @@ import type { Examination } from '../doctor/doctor.ts'
 import { isShort } from '../doctor/reached.ts'
 import type { Treatment } from '../doctor/remedy.ts'
 import { quarantinedZxids } from './named-zxids.ts'
-import { type Simulated, simulate } from './simulate.ts'
-import { lossOf, quarantineStep, refusedTreatment, type Step, type Treated, type Work } from './treated.ts'
+import { type SimulationResult, simulate } from './simulate.ts'
+import {
+  lossOf,
+  quarantineStep,
+  type RepairContext,
+  refusedTreatment,
+  type Step,
+  type TreatmentPlan,
+} from './treated.ts'
 
 type MoveTreatment = Treatment & { readonly kind: 'quarantine' | 'rename' }
 
 const BAD_SNAPSHOT: ReadonlySet<unknown> = new Set(['data.snapshot-refused', 'data.acl-missing'])
 
 /** Simulates a start with the files moved, to determine the effect in advance. */
-export async function treatNames(given: MoveTreatment, examination: Examination, work: Work): Promise<Treated> {
-  const { treatment, after } = await withNext(given, examination, work)
+export async function treatNames(
+  given: MoveTreatment,
+  examination: Examination,
+  work: RepairContext,
+): Promise<TreatmentPlan> {
+  const { treatment, after } = await includeOlderBadSnapshots(given, examination, work)
   const renames = treatment.kind === 'rename' ? treatment.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (taken !== undefined) {
@@ -28,7 +39,7 @@ export async function treatNames(given: MoveTreatment, examination: Examination,
   }
   const changes = changesOf(treatment)
   const { start } = examination
-  const wanted = await reachedBy(treatment, examination)
+  const wanted = await requiredZxid(treatment, examination)
   // The epoch files are repaired last, once the data is intact.
   const isNext = after.reason?.startsWith('data.epoch-') || after.reason !== start.refusal?.code
   const isFixed = after.serves || isNext || after.file !== nameOf(start.refusal?.file)
@@ -51,8 +62,8 @@ export async function treatNames(given: MoveTreatment, examination: Examination,
     !before.some((one) => one.firstZxid === loss.firstZxid && one.lastZxid === loss.lastZxid)
   const added = after.losses.filter(isNew)
   const lossBounds = added.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
-  const short = last < wanted ? [last + 1n, wanted] : []
-  const lostZxids = [...lossBounds, ...short].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  const unreachedRange = last < wanted ? [last + 1n, wanted] : []
+  const lostZxids = [...lossBounds, ...unreachedRange].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
   const lossless = lostZxids.length === 0 && added.length === 0
   const loses = lossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? wanted)
   return {
@@ -65,18 +76,18 @@ export async function treatNames(given: MoveTreatment, examination: Examination,
 }
 
 /** Also quarantines older snapshots that make the start fail, so that their loss is confirmed only once. */
-async function withNext(
+async function includeOlderBadSnapshots(
   treatment: MoveTreatment,
   examination: Examination,
-  work: Work,
-): Promise<{ treatment: MoveTreatment; after: Simulated }> {
+  work: RepairContext,
+): Promise<{ treatment: MoveTreatment; after: SimulationResult }> {
   const after = await simulate(examination, changesOf(treatment), work)
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
   const next = join(examination.serverPaths.snapshots, name ?? '')
   const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
   if (treatment.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || treatment.files.includes(next))
     return { treatment, after }
-  return withNext({ ...treatment, files: [...treatment.files, next] }, examination, work)
+  return includeOlderBadSnapshots({ ...treatment, files: [...treatment.files, next] }, examination, work)
 }
 
 function changesOf(treatment: MoveTreatment): readonly FileChange[] {
@@ -92,18 +103,18 @@ function changesOf(treatment: MoveTreatment): readonly FileChange[] {
 }
 
 /** The zxid that a start must reach to lose nothing: the current one, and that of every quarantined snapshot. */
-async function reachedBy(treatment: MoveTreatment, examination: Examination): Promise<bigint> {
+async function requiredZxid(treatment: MoveTreatment, examination: Examination): Promise<bigint> {
   const { start } = examination
-  const now = start.lastZxid !== null && start.lastZxid > 0n ? start.lastZxid : 0n
+  const currentZxid = start.lastZxid !== null && start.lastZxid > 0n ? start.lastZxid : 0n
   if (treatment.kind === 'rename')
-    return treatment.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : now
+    return treatment.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
   const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => treatment.files.includes(file))
   const isLoadedSnapshotMoved = moved.some(
     ({ file }) => file === start.picked?.snapshot?.file && start.refusal === null,
   )
   if (isLoadedSnapshotMoved) return 0n
   const zxids = [...moved.map(({ nameZxid }) => nameZxid), ...(await quarantinedZxids(examination))]
-  return zxids.reduce(maxOf, now)
+  return zxids.reduce(maxOf, currentZxid)
 }
 
 function renameStep({ from, to }: { from: string; to: string }): Step {

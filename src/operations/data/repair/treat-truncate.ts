@@ -11,11 +11,15 @@ import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { highestIntactZxid, lastVerifiedZxid } from '../doctor/reached.ts'
 import { namedZxids } from './named-zxids.ts'
-import { cutLoss, findNameConflict, nameTaken, swapped } from './treat-logs.ts'
-import { quarantineStep, refusedTreatment, type Treated, type Work } from './treated.ts'
+import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './treat-logs.ts'
+import { quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './treated.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
-export async function treatTruncate(examination: Examination, work: Work, directory: string): Promise<Treated> {
+export async function treatTruncate(
+  examination: Examination,
+  work: RepairContext,
+  directory: string,
+): Promise<TreatmentPlan> {
   const { start, serverPaths, settings } = examination
   const cut = lastVerifiedZxid(start)
   const read = new Map((start.replayed?.logs ?? []).map((one) => [one.log.file, one]))
@@ -50,8 +54,8 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   const { loses } = (await plan(touched, join(directory, 'all'))).plan
   const cuts = truncatedLogs.length === 0 ? undefined : await plan(truncatedLogs, join(directory, 'logs'))
   if (cuts?.refused) return refusedTreatment(cuts.refused, loses, cuts.findings)
-  const written = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
-  const names = written.map(({ target }) => basename(target))
+  const writeSteps = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
+  const names = writeSteps.map(({ target }) => basename(target))
   const all = [...truncatedLogs, ...covered, ...droppedLogs, ...danglingLogs, ...copies.keys()]
   const other = findNameConflict(names, all, serverPaths.logs)
   if (other !== undefined) return nameTaken(other)
@@ -64,7 +68,7 @@ export async function treatTruncate(examination: Examination, work: Work, direct
   ]
   return {
     steps: [
-      ...written.map((step) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
+      ...writeSteps.map((step) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
       ...[...copies.keys()].map((file) =>
         quarantineStep(file, `a server would replay transactions after ${hex64(cut)} from this file`),
       ),
@@ -86,7 +90,7 @@ export async function treatTruncate(examination: Examination, work: Work, direct
       const output = join(stagingPath, 'logs')
       if (truncatedLogs.length > 0) await (await plan(truncatedLogs, output)).apply()
       return [
-        ...swapped(all, names, output, serverPaths.logs),
+        ...replacementChanges(all, names, output, serverPaths.logs),
         ...snapshots.map(({ file }): FileChange => ({ kind: 'remove', target: file })),
       ]
     },

@@ -4,10 +4,10 @@ import { ascending } from '../../../support/bigint.ts'
 import type { Loss, PlanStep, Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Progress } from '../../../support/progress.ts'
-import type { LackingWrite } from '../../../tree/verdict/history.ts'
+import type { MissingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 
-export interface Work {
+export interface RepairContext {
   readonly juteMaxbuffer: number
   readonly signal: AbortSignal
   readonly progress: Progress
@@ -16,7 +16,7 @@ export interface Work {
 export type Step = Omit<PlanStep, 'n'>
 
 /** A remedy, planned as file changes for one directory. */
-export interface Treated {
+export interface TreatmentPlan {
   readonly steps: readonly Step[]
   /** LOSES_NOTHING needs no consent. */
   readonly loses: Loss
@@ -38,7 +38,7 @@ export interface Treated {
   stageChanges(stagingDir: string): Promise<readonly FileChange[]>
 }
 
-export function refusedTreatment(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): Treated {
+export function refusedTreatment(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): TreatmentPlan {
   const none = { steps: [], reaches: null, mustStartCleanly: false, writes: false } as const
   return { ...none, loses, findings, refused, stageChanges: () => Promise.resolve([]) }
 }
@@ -54,7 +54,7 @@ export function lossOf(first: bigint, last: bigint, overrides: Partial<Loss> = {
 }
 
 /** Builds a loss that consists of exactly these writes. Of several writes to one znode, only the last is counted. */
-export function lossOfWrites(writes: readonly LackingWrite[]): Loss {
+export function lossOfWrites(writes: readonly MissingWrite[]): Loss {
   const zxids = [...new Set(writes.map(({ zxid }) => zxid))].sort(ascending)
   const znodes = [...new Set(writes.map(({ path }) => path))].sort().slice(0, 1000)
   return lossOf(zxids[0]!, zxids.at(-1)!, { txns: zxids.length, znodes })
@@ -64,7 +64,7 @@ export function lossOfWrites(writes: readonly LackingWrite[]): Loss {
 export function recheckProof(
   proof: EnsembleProof,
   member: Parameters<EnsembleProof>[0],
-  accepted: readonly LackingWrite[] = [],
+  accepted: readonly MissingWrite[] = [],
 ): () => Promise<string | undefined> {
   return async () => {
     const { safe, evidence, lacking } = await proof(member)

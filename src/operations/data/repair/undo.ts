@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { changeLockFor } from '../../../change/files/change-lock.ts'
-import { type OfflineChange, serverOn } from '../../../change/files/guard.ts'
+import { type OfflineChange, runningServerRefusal } from '../../../change/files/guard.ts'
 import {
   type Bundle,
   isBundleId,
@@ -116,7 +116,7 @@ export async function planUndo(undoTarget: UndoTarget): Promise<OfflineChange> {
 
 async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
   const bundleDirectories = bundle.folders.map(({ folder }) => folder)
-  const server = await serverOn(rootOfBundle(bundle), bundleDirectories)
+  const server = await runningServerRefusal(rootOfBundle(bundle), bundleDirectories)
   if (server !== undefined) return server
   const obstacle = await undoObstacle(bundle)
   if (obstacle === undefined) return undefined

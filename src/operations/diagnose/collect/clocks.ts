@@ -32,8 +32,10 @@ export function logZone(
   utcOffset: string,
   nowMs: number,
 ): string | null {
-  const names = (texts: readonly (string | undefined)[]): readonly string[] =>
-    texts.map((text) => (text ?? '').replace(/^:|^.*zoneinfo\/(?:posix\/)?/g, '')).filter((name) => timeZoneOf(name))
+  const names = (candidates: readonly (string | undefined)[]): readonly string[] =>
+    candidates
+      .map((text) => (text ?? '').replace(/^:|^.*zoneinfo\/(?:posix\/)?/g, ''))
+      .filter((name) => timeZoneOf(name))
   const current = timeZoneOf(utcOffset)?.(nowMs)
   const name = names(jvmZones)[0] ?? names(hostZones).find((one) => timeZoneOf(one)!(nowMs) === current)
   return name?.replace(/^Etc\/UTC$/, 'UTC') ?? (current === undefined ? null : offsetName(current))

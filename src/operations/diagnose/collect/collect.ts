@@ -19,7 +19,7 @@ import { checkLive, type LiveCheck } from '../live.ts'
 import type { ObservedState } from '../present.ts'
 import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
-import { canCollect, collectMember, type Surveyed, secretsOf, surveyMember } from './member.ts'
+import { canCollect, collectMember, type SurveyedMember, secretsOf, surveyMember } from './member.ts'
 import { bundleWriter } from './writer.ts'
 
 export interface CollectOptions {
@@ -54,7 +54,7 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
     checkLive(live, true, signal),
     ...target.servers.map((server) => surveyMember(server, surveyLimits)),
   ])
-  const surveyed = all.map((one) => unlessShared(one, all))
+  const surveyed = all.map((one) => rejectDuplicateServer(one, all))
   const offsets = clockOffsets(surveyed.map(({ survey }) => survey?.clock))
   const timeoutMs = live.timeoutMs ?? LOGS_TIMEOUT_MS
   const writer = bundleWriter(directory, all.flatMap(secretsOf))
@@ -97,7 +97,7 @@ function collectableName({ ensemble, servers }: Target): string {
 }
 
 /** Two inventory entries that point to the same server must not be mistaken for two servers with the same id. */
-function unlessShared(own: Surveyed, all: readonly Surveyed[]): Surveyed {
+function rejectDuplicateServer(own: SurveyedMember, all: readonly SurveyedMember[]): SurveyedMember {
   const sharing = all.filter(({ survey }) => survey !== undefined && survey.identity === own.survey?.identity)
   const owner = sharing.find(({ server, survey }) => survey?.files.myid?.content.trim() === String(server.id))
   const { server } = owner ?? sharing[0] ?? own
@@ -106,7 +106,7 @@ function unlessShared(own: Surveyed, all: readonly Surveyed[]): Surveyed {
   return { server: own.server, survey: undefined, problem, hasAccess: false }
 }
 
-function observedState(server: Surveyed['server'], { members }: LiveCheck): ObservedState {
+function observedState(server: SurveyedMember['server'], { members }: LiveCheck): ObservedState {
   const atAddress = members.find(
     ({ host, clientPort }) => host === server.clientHost && clientPort === server.ports.client,
   )

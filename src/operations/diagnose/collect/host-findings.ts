@@ -1,7 +1,7 @@
 /* Findings from the state of the members' hosts. */
 import { join, posix } from 'node:path'
 import { numberIn } from '../../../datadir/startup/epoch/files.ts'
-import { startWith } from '../../../datadir/startup/epoch/start.ts'
+import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { DATA_FINDINGS } from '../../../datadir/startup/findings.ts'
 import { epochIn } from '../../../ensemble/survey/epochs.ts'
 import { FULL_DISK_BYTES } from '../../../ensemble/survey/model.ts'
@@ -93,11 +93,11 @@ export function myidOf(bundle: Bundle, member: CollectedMember): bigint | null {
 
 function duplicateIds(bundle: Bundle): readonly Finding[] {
   const byId = groupBy(bundle.members, (member) => myidOf(bundle, member) ?? member)
-  return [...byId].flatMap(([myid, twins]) => {
-    if (twins.length < 2) return []
-    const wrong = twins.filter(({ id }) => BigInt(id) !== myid)
+  return [...byId].flatMap(([myid, duplicates]) => {
+    if (duplicates.length < 2) return []
+    const wrong = duplicates.filter(({ id }) => BigInt(id) !== myid)
     const expected = listText(wrong.map(({ id, host }) => `${host} as server ${id}`))
-    const message = `the myid files of ${listText(twins.map(({ host }) => host))} have the same id, ${myid}; the inventory lists ${expected}`
+    const message = `the myid files of ${listText(duplicates.map(({ host }) => host))} have the same id, ${myid}; the inventory lists ${expected}`
     const corrections = wrong.map((one) => `${one.id} to ${sourceOf(one, 'myid')} on ${one.host}`)
     const remedy = `If the inventory is right, stop the server, write ${listText(corrections)}, and start it again.`
     const member = String(wrong[0]?.id ?? myid)
@@ -143,7 +143,7 @@ function epochFaults(bundle: Bundle, member: CollectedMember): readonly Finding[
   const [current, accepted] = [read('currentEpoch'), read('acceptedEpoch')]
   const files = { current, accepted, currentTmp: epochIn(undefined), updating: false, leftovers: [] }
   // Without the last zxid, only the rules that hold for every zxid and release apply.
-  const start = startWith(files, 0n, 'plain', posix.dirname(sourceOf(member, 'currentEpoch') ?? ''))
+  const start = simulateEpochCheck(files, 0n, 'plain', posix.dirname(sourceOf(member, 'currentEpoch') ?? ''))
   if (start.outcome === 'serves' || (start.why !== 'unreadable' && accepted.state === 'missing')) return []
   const code = start.why === 'unreadable' ? 'data.epoch-unreadable' : 'data.epoch-accepted'
   const message = `server ${member.id} cannot start with ${start.file}: ${start.message}`

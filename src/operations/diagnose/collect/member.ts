@@ -14,7 +14,7 @@ import { commandSecrets, knownSecrets } from './redact.ts'
 import type { CollectedDirectory, CollectedDisk, CollectedFile, CollectedLog, CollectedMember } from './result.ts'
 import type { BundleWriter } from './writer.ts'
 
-export interface Surveyed {
+export interface SurveyedMember {
   readonly server: TargetServer
   /** Undefined if the member's host was not reached. */
   readonly survey: Survey | undefined
@@ -33,7 +33,7 @@ export function canCollect({ exec, host }: TargetServer): boolean {
   return exec !== null || isLocalHost(host)
 }
 
-export async function surveyMember(server: TargetServer, limits: Limits): Promise<Surveyed> {
+export async function surveyMember(server: TargetServer, limits: Limits): Promise<SurveyedMember> {
   if (!canCollect(server)) return { server, survey: undefined, problem: 'the inventory has no exec', hasAccess: false }
   const { survey, failure } = await surveyHost(server, {
     ...limits,
@@ -44,14 +44,14 @@ export async function surveyMember(server: TargetServer, limits: Limits): Promis
   return { server, survey, problem: failure?.message, hasAccess: true }
 }
 
-export function secretsOf({ server, survey }: Surveyed): readonly string[] {
+export function secretsOf({ server, survey }: SurveyedMember): readonly string[] {
   const hostSecrets = survey && knownSecrets(survey.files.config?.content ?? '', survey.flags, survey.variables)
   return [...commandSecrets(server.exec ?? ''), ...(hostSecrets ?? [])]
 }
 
 /** The result is not redacted until it is written as part of the manifest. */
 export async function collectMember(
-  { server, survey, problem, hasAccess }: Surveyed,
+  { server, survey, problem, hasAccess }: SurveyedMember,
   request: MemberRequest,
 ): Promise<Omit<CollectedMember, 'answered' | 'clockOffsetMs'>> {
   const { id, host } = server

@@ -1,5 +1,5 @@
 /* Removes secrets and znode data from the collected diagnostics. Line numbers are preserved. */
-import { disclosedFlag, isPublicProperty, isPublicSetting, REDACTED } from '../../../config/disclosure.ts'
+import { isPublicProperty, isPublicSetting, REDACTED, redactJvmFlag } from '../../../config/disclosure.ts'
 import { lastEntries, parseProperties, splitEntry } from '../../../config/java/properties.ts'
 import { systemProperties } from '../../../ensemble/survey/flags.ts'
 import { SECRET_PARAMETER, SECRET_WORD, SUSPECT_NAME } from '../../../support/secrets.ts'
@@ -67,11 +67,11 @@ function redactLine(line: string): string {
   const assigned = line.replace(line.startsWith('{') ? IN_JSON : IN_TEXT, (match, key: string) =>
     match[key.length] === '"' ? `${key}"${REDACTED}"` : `${key}${REDACTED}`,
   )
-  return withoutShapes(assigned.replace(FLAG, disclosedFlag))
+  return redactPatterns(assigned.replace(FLAG, redactJvmFlag))
 }
 
 /** Redacts the secrets that can be recognized by pattern. */
-function withoutShapes(line: string): string {
+function redactPatterns(line: string): string {
   return REPLACEMENTS.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), line)
 }
 
@@ -86,13 +86,13 @@ export function redactProperties(text: string): string {
     const name = line.slice(0, start + valueStart)
     const kept = continues !== undefined ? '' : name === line ? name.replace(/\\$/, '') : `${name}${REDACTED}`
     continues = (line.length - line.replace(/\\+$/, '').length) % 2 === 1 ? kind : undefined
-    return kind === 'secret' ? kept : withoutShapes(line)
+    return kind === 'secret' ? kept : redactPatterns(line)
   }
   return text.replace(/([^\r\n]*)(\r\n|\r|\n|$)/g, (_, line: string, end: string) => `${redact(line)}${end}`)
 }
 
 export function redactFlag(flag: string): string {
-  return withoutShapes(disclosedFlag(flag))
+  return redactPatterns(redactJvmFlag(flag))
 }
 
 /**

@@ -19,9 +19,9 @@ export function unrecognizedLogs(
         const line = parseLine(raw, () => 2000)
         return !Number.isNaN(line.clock) || isBanner(line)
       })
-  const without = logs.filter(({ file }) => !hasRecord(join(directory, file)))
+  const withoutRecords = logs.filter(({ file }) => !hasRecord(join(directory, file)))
   // If the server has a separate log, a file with redirected output often contains only JVM notices.
-  return without
-    .filter(({ source }) => !source.startsWith('/') || without.length === logs.length)
+  return withoutRecords
+    .filter(({ source }) => !source.startsWith('/') || withoutRecords.length === logs.length)
     .map(({ source }) => `no log record was recognized in ${source.startsWith('/') ? '' : 'the output of '}${source}`)
 }

@@ -80,13 +80,13 @@ export async function ensembleConnections(
   refuseKeeper(ensemble.members)
   const reports = await connectionsOfAll(ensemble)
   const limits = new Map(reports.map(({ member, limit }) => [memberKey(member), limit]))
-  const located = flattenConnections(reports)
-  const clients = clientsOf(located, limits)
+  const memberConnections = flattenConnections(reports)
+  const clients = clientsOf(memberConnections, limits)
   const { shown, omitted } = topOf(clients, options.top)
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
-    connections: located.length,
+    connections: memberConnections.length,
     clientCount: clients.length,
     members: reports.map(memberOf),
     clients: shown,
@@ -106,50 +106,50 @@ function memberOf({ member, via, connections, limit }: MemberConnections): Conne
 
 /** Groups connections by address, sorted by number of connections, descending. */
 export function clientsOf(
-  located: readonly MemberConnection[],
+  memberConnections: readonly MemberConnection[],
   limits: ReadonlyMap<string, number | null>,
 ): readonly Client[] {
-  const byAddress = groupBy(located, ({ connection }) => connection.address)
+  const byAddress = groupBy(memberConnections, ({ connection }) => connection.address)
   return [...byAddress]
-    .map(([address, own]) => clientOf(address, own, limits))
+    .map(([address, clientConnections]) => clientOf(address, clientConnections, limits))
     .sort((a, b) => b.connections - a.connections || (a.address < b.address ? -1 : 1))
 }
 
 function clientOf(
   address: string,
-  own: readonly MemberConnection[],
+  clientConnections: readonly MemberConnection[],
   limits: ReadonlyMap<string, number | null>,
 ): Client {
-  const ids = own.flatMap(({ connection }) => connection.session ?? [])
-  const sum = (of: (one: MemberConnection['connection']) => number) =>
-    own.reduce((total, { connection }) => total + of(connection), 0)
-  const times = own.flatMap(({ connection }) => connection.establishedAt?.getTime() ?? [])
+  const ids = clientConnections.flatMap(({ connection }) => connection.session ?? [])
+  const sum = (select: (one: MemberConnection['connection']) => number) =>
+    clientConnections.reduce((total, { connection }) => total + select(connection), 0)
+  const times = clientConnections.flatMap(({ connection }) => connection.establishedAt?.getTime() ?? [])
   const oldest = times.reduce((min, time) => Math.min(min, time), Number.POSITIVE_INFINITY)
   return {
     address,
-    connections: own.length,
+    connections: clientConnections.length,
     sessions: new Set(ids).size,
-    withoutSession: own.length - ids.length,
+    withoutSession: clientConnections.length - ids.length,
     queued: sum(({ queued }) => queued),
     received: sum(({ received }) => received),
     sent: sum(({ sent }) => sent),
     since: times.length === 0 ? null : new Date(oldest).toISOString(),
-    at: connectionsByPort(own, limits),
+    at: connectionsByPort(clientConnections, limits),
   }
 }
 
 /** The limit applies separately to each client port of each member. */
 function connectionsByPort(
-  own: readonly MemberConnection[],
+  clientConnections: readonly MemberConnection[],
   limits: ReadonlyMap<string, number | null>,
 ): readonly ClientAt[] {
-  const byPort = groupBy(own, ({ member, connection }) => `${member} ${connection.secure}`)
+  const byPort = groupBy(clientConnections, ({ member, connection }) => `${member} ${connection.secure}`)
   return [...byPort.values()]
-    .map((some): ClientAt => {
-      const { member, connection } = some[0]!
+    .map((portConnections): ClientAt => {
+      const { member, connection } = portConnections[0]!
       const limit = limits.get(member) ?? 0
-      const limitPercent = limit === 0 ? null : Math.round((some.length * 100) / limit)
-      return { member, secure: connection.secure, connections: some.length, limitPercent }
+      const limitPercent = limit === 0 ? null : Math.round((portConnections.length * 100) / limit)
+      return { member, secure: connection.secure, connections: portConnections.length, limitPercent }
     })
     .sort((a, b) => b.connections - a.connections || (a.member < b.member ? -1 : 1))
 }

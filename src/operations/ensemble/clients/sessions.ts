@@ -34,7 +34,7 @@ import { type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { hostPort } from '../../../support/host-port.ts'
-import { checkReading } from '../../../support/id64.ts'
+import { checkAmbiguousId } from '../../../support/id64.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 import { warn } from '../../../support/warn.ts'
 import { checkPath } from '../../../support/znode-path.ts'
@@ -112,24 +112,28 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   const ensemble = await queryEnsemble(options, context.signal)
   refuseKeeper(ensemble.members)
   const first = await connectionsOfAll(ensemble)
-  const dumped = options.heavy ? await dumpOfOne(ensemble) : null
-  const dump = dumped?.report.dump ?? null
+  const memberDump = options.heavy ? await fetchDump(ensemble) : null
+  const dump = memberDump?.report.dump ?? null
   const reports = dump === null ? first : await connectionsOfAll(ensemble)
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
-  const all = sessionsOf(flattenConnections(reports), dump, options.session === undefined ? FEW_PATHS : MANY_PATHS)
+  const all = sessionsOf(
+    flattenConnections(reports),
+    dump,
+    options.session === undefined ? MAX_PATHS_IN_LIST : MAX_PATHS_IN_DETAIL,
+  )
   if (options.session !== undefined) {
     const exists = (wanted: bigint): boolean => all.some(({ id }) => BigInt.asUintN(64, id) === wanted)
-    checkReading({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
+    checkAmbiguousId({ value: options.session, hexReading: options.sessionHexReading }, 'session id', exists)
   }
   const known = new Set(flattenConnections(first).flatMap(({ connection }) => connection.session ?? []))
   const isComplete = ensemble.isComplete && [...first, ...reports].every(({ unreported }) => unreported.length === 0)
   const disconnected = isComplete ? all.filter((one) => isDisconnectedOwner(one) && !known.has(one.id)) : []
-  const wanted = all.filter((one) => isWanted(one, options, path))
+  const wanted = all.filter((one) => matchesFilters(one, options, path))
   const { shown, omitted } = topOf(wanted.sort(byRelevance), options.top)
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
-    ephemeralsFrom: dump === null ? null : memberKey(dumped!.member),
+    ephemeralsFrom: dump === null ? null : memberKey(memberDump!.member),
     heavy: options.heavy,
     members: reports.map(memberOf),
     path,
@@ -139,18 +143,18 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     findings: [
       ...disconnected.slice(0, MAX_FINDINGS).map(noConnection),
       ...unreportedFindings('connections', reports),
-      ...(dumped === null || dump !== null
+      ...(memberDump === null || dump !== null
         ? []
         : unreportedFindings('sessions and ephemerals', [
-            { member: dumped.member, unreported: dumped.report.unreported },
+            { member: memberDump.member, unreported: memberDump.report.unreported },
           ])),
       ...ensemble.findings,
     ],
   }
 }
 
-const FEW_PATHS = 10
-const MANY_PATHS = 1000
+const MAX_PATHS_IN_LIST = 10
+const MAX_PATHS_IN_DETAIL = 1000
 const MAX_FINDINGS = 20
 
 function memberOf({ member, via, connections }: MemberConnections): SessionsMember {
@@ -158,7 +162,7 @@ function memberOf({ member, via, connections }: MemberConnections): SessionsMemb
   return { ...clientMember(member, via), sessions: via === null ? null : ids.size }
 }
 
-interface Dumped {
+interface MemberDump {
   readonly member: ObservedMember
   readonly report: DumpReport
 }
@@ -166,11 +170,11 @@ interface Dumped {
 const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
 
 /** Returns the first successful dump, or the last failure. The leader comes first, as its dump has the most data. */
-async function dumpOfOne({ members, one }: QueryableEnsemble): Promise<Dumped | null> {
+async function fetchDump({ members, one }: QueryableEnsemble): Promise<MemberDump | null> {
   const candidates = members
     .filter((member) => ORDER.includes(stateOf(member)))
     .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
-  let last: Dumped | null = null
+  let last: MemberDump | null = null
   for (const member of candidates) {
     last = { member, report: await one(member, readDump) }
     if (last.report.dump !== null) return last
@@ -186,13 +190,13 @@ export function sessionsOf(located: readonly MemberConnection[], dump: Dump | nu
     if (id === null) continue
     const other = connected.get(id)
     // A session that has moved may appear on both members. Use the newer connection.
-    if (other === undefined || sinceOf(other) < sinceOf(one)) connected.set(id, one)
+    if (other === undefined || connectedAtMs(other) < connectedAtMs(one)) connected.set(id, one)
   }
   const ids = new Set([...connected.keys(), ...(dump?.sessions.keys() ?? []), ...(dump?.ephemerals.keys() ?? [])])
   return [...ids].map((id) => sessionOf(id, connected.get(id), dump, maxPaths))
 }
 
-const sinceOf = ({ connection }: MemberConnection): number => connection.establishedAt?.getTime() ?? 0
+const connectedAtMs = ({ connection }: MemberConnection): number => connection.establishedAt?.getTime() ?? 0
 
 function sessionOf(
   id: bigint,
@@ -228,7 +232,11 @@ function clientText({ address, port }: MemberConnection['connection']): string {
 
 const isDisconnectedOwner = ({ member, ephemerals }: SessionInfo): boolean => member === null && (ephemerals ?? 0) > 0
 
-function isWanted(session: SessionInfo, { session: id, client }: SessionsOptions, path: PathOwner | null): boolean {
+function matchesFilters(
+  session: SessionInfo,
+  { session: id, client }: SessionsOptions,
+  path: PathOwner | null,
+): boolean {
   if (path !== null && session.id !== path.owner) return false
   if (id !== undefined && session.id !== id) return false
   return client === undefined || normalizeHost(session.client?.replace(/:\d+$/, '') ?? '') === normalizeHost(client)
@@ -257,12 +265,12 @@ async function ownerOf(
   { target }: QueryableEnsemble,
   dump: Dump | null,
 ): Promise<PathOwner> {
-  const real = prefixChroot(target.chroot, path)
+  const serverPath = prefixChroot(target.chroot, path)
   for (const [owner, paths] of dump?.ephemerals ?? []) {
-    if (paths.includes(real)) return { path, kind: 'ephemeral', owner }
+    if (paths.includes(serverPath)) return { path, kind: 'ephemeral', owner }
   }
   return withConnection(options, { ...context, readOnly: true }, async ({ read, isStale }) => {
-    const stat = await read((session) => session.exists(real))
+    const stat = await read((session) => session.exists(serverPath))
     if (isStale()) warn(readOnlyFinding().message)
     if (stat === null) throw noZnode(path)
     const owner = BigInt.asUintN(64, stat.ephemeralOwner)

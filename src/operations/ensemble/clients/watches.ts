@@ -100,7 +100,7 @@ export async function ensembleWatches(options: WatchesOptions, signal: AbortSign
   const wanted = path === undefined ? undefined : prefixChroot(ensemble.target.chroot, path)
   const index = heavy ? await collectWatches(ensemble, wanted) : null
   const paths = index === null ? null : topOf(pathsOf(index.byPath), top)
-  const sessions = index === null ? null : topOf(await watching(ensemble, index.bySession), top)
+  const sessions = index === null ? null : topOf(await watchingSessions(ensemble, index.bySession), top)
   return {
     ensemble: ensemble.name,
     at: ensemble.overview.at.toISOString(),
@@ -139,8 +139,8 @@ function memberOf({ member, via, summary }: SummaryReport & { readonly member: O
 
 function fanOutOf({ answer }: ObservedMember): WatchesMember['fanOut'] {
   const entries = CHANGES.map((change): [Change, FanOut | null] => {
-    const of = (kind: string) => answer?.metrics.get(`${kind}_node_${change}_watch_count`)
-    const [changes, average, max] = [of('cnt'), of('avg'), of('max')]
+    const readMetric = (kind: string) => answer?.metrics.get(`${kind}_node_${change}_watch_count`)
+    const [changes, average, max] = [readMetric('cnt'), readMetric('avg'), readMetric('max')]
     if (changes === undefined || average === undefined || max === undefined) return [change, null]
     // Before the first change, the server reports an invalid maximum.
     return [change, changes === 0 ? { changes: 0, average: 0, most: 0 } : { changes, average, most: max }]
@@ -181,7 +181,7 @@ function pathsOf(byPath: ReadonlyMap<string, number>): readonly WatchedPath[] {
     .sort((a, b) => b.sessions - a.sessions || (a.path < b.path ? -1 : 1))
 }
 
-async function watching(
+async function watchingSessions(
   ensemble: QueryableEnsemble,
   bySession: WatchIndex['bySession'],
 ): Promise<readonly WatchingSession[]> {
@@ -193,23 +193,23 @@ async function watching(
 }
 
 /** In a proper queue each contender watches only its predecessor, so more watchers than this indicate a herd. */
-const HERD = 10
+const HERD_THRESHOLD = 10
 const SEQUENTIAL = /-?\d{10}$/
 
 function herdAt({ path, sessions }: WatchedPath): readonly Finding[] {
-  if (sessions <= HERD || !SEQUENTIAL.test(path)) return []
+  if (sessions <= HERD_THRESHOLD || !SEQUENTIAL.test(path)) return []
   const message = `${sessions} sessions watch one lock or queue contender: its deletion notifies all of them`
   return [herd('warning', message, { path, evidence: { sessions } })]
 }
 
 function herdFromMetrics(member: ObservedMember): readonly Finding[] {
   const max = fanOutOf(member)?.deleted.most ?? 0
-  if (max <= HERD || stateOf(member) === 'down') return []
+  if (max <= HERD_THRESHOLD || stateOf(member) === 'down') return []
   const message = `one deletion notified ${max} sessions at once (the maximum since the server started)`
   return [herd('info', message, { member: memberKey(member), evidence: { most: max } })]
 }
 
-function herd(severity: Finding['severity'], message: string, more: Partial<Finding>): Finding {
+function herd(severity: Finding['severity'], message: string, extraFields: Partial<Finding>): Finding {
   const code = 'clients.herd'
-  return { code, severity, message, ...more, remedy: CLIENT_FINDINGS[code].remedy }
+  return { code, severity, message, ...extraFields, remedy: CLIENT_FINDINGS[code].remedy }
 }

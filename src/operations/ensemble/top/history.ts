@@ -15,13 +15,13 @@ export const NO_HISTORY: TopHistory = { requests: [], writes: [], latency: [], m
 
 export function appendSample(history: TopHistory, sample: TopSample): TopHistory {
   return {
-    requests: appended(history.requests, sample.requestsPerS),
-    writes: appended(history.writes, sample.writesPerS),
-    latency: appended(history.latency, sample.latencyMs),
+    requests: appendValue(history.requests, sample.requestsPerS),
+    writes: appendValue(history.writes, sample.writesPerS),
+    latency: appendValue(history.latency, sample.latencyMs),
     members: new Map(
       sample.members.map((member) => [
         topKey(member),
-        appended(history.members.get(topKey(member)) ?? [], member.requestsPerS),
+        appendValue(history.members.get(topKey(member)) ?? [], member.requestsPerS),
       ]),
     ),
   }
@@ -30,6 +30,6 @@ export function appendSample(history: TopHistory, sample: TopSample): TopHistory
 export const topKey = ({ id, host, clientPort }: TopMember): string => (id === null ? `${host}:${clientPort}` : `${id}`)
 
 /** An unknown value is recorded as 0. */
-function appended(values: readonly number[], value: number | null): readonly number[] {
+function appendValue(values: readonly number[], value: number | null): readonly number[] {
   return [...values, value ?? 0].slice(-MAX_SAMPLES)
 }

@@ -42,7 +42,7 @@ function timedBetween(previous: Metrics, now: Metrics): Rates['timed'] {
     return count === null || totalMs === null ? [] : [{ count, totalMs }]
   })
   if (kinds.length === 0) return null
-  const sum = (of: 'count' | 'totalMs') => kinds.reduce((total, kind) => total + kind[of], 0)
+  const sum = (field: 'count' | 'totalMs') => kinds.reduce((total, kind) => total + kind[field], 0)
   return { count: sum('count'), totalMs: sum('totalMs') }
 }
 

@@ -20,7 +20,7 @@ export interface TopView {
   readonly quit: boolean
 }
 
-export function firstView(options: Pick<TopView, 'sort' | 'filter' | 'clients'>): TopView {
+export function initialView(options: Pick<TopView, 'sort' | 'filter' | 'clients'>): TopView {
   return { ...options, reversed: false, typing: false, paused: false, help: false, scroll: 0, quit: false }
 }
 
@@ -33,9 +33,9 @@ export interface Viewport {
 const MAX_FILTER = 40
 
 /** `key` is a character or the name of a special key. */
-export function pressed(view: TopView, key: string, { page, hiddenLines }: Viewport): TopView {
-  if (view.typing) return typed(view, key)
-  const to = (scroll: number): TopView => ({ ...view, scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
+export function handleKey(view: TopView, key: string, { page, hiddenLines }: Viewport): TopView {
+  if (view.typing) return handleFilterKey(view, key)
+  const scrollTo = (scroll: number): TopView => ({ ...view, scroll: Math.max(0, Math.min(hiddenLines, scroll)) })
   switch (key) {
     case 'q':
       return { ...view, quit: true }
@@ -57,24 +57,24 @@ export function pressed(view: TopView, key: string, { page, hiddenLines }: Viewp
       return { ...view, help: !view.help }
     case 'down':
     case 'j':
-      return to(view.scroll + 1)
+      return scrollTo(view.scroll + 1)
     case 'up':
     case 'k':
-      return to(view.scroll - 1)
+      return scrollTo(view.scroll - 1)
     case 'pageDown':
-      return to(view.scroll + page)
+      return scrollTo(view.scroll + page)
     case 'pageUp':
-      return to(view.scroll - page)
+      return scrollTo(view.scroll - page)
     case 'home':
-      return to(0)
+      return scrollTo(0)
     case 'end':
-      return to(hiddenLines)
+      return scrollTo(hiddenLines)
     default:
       return view
   }
 }
 
-function typed(view: TopView, key: string): TopView {
+function handleFilterKey(view: TopView, key: string): TopView {
   if (key === 'enter') return { ...view, typing: false }
   if (key === 'escape') return { ...view, typing: false, filter: '' }
   if (key === 'backspace') return { ...view, filter: view.filter.slice(0, -1) }
@@ -84,27 +84,30 @@ function typed(view: TopView, key: string): TopView {
 }
 
 /** Ids are sorted in ascending order, and all other columns in descending order. */
-export function shownMembers(members: readonly TopMember[], { sort, reversed, filter }: TopView): readonly TopMember[] {
+export function visibleMembers(
+  members: readonly TopMember[],
+  { sort, reversed, filter }: TopView,
+): readonly TopMember[] {
   const wanted = members.filter(({ id, host, clientPort, state, version }) =>
     matches(`${id ?? ''} ${host}:${clientPort ?? ''} ${state} ${version ?? ''}`, filter),
   )
-  const sorted = sort === 'id' ? wanted : [...wanted].sort((a, b) => amountOf(b, sort) - amountOf(a, sort))
+  const sorted = sort === 'id' ? wanted : [...wanted].sort((a, b) => sortValue(b, sort) - sortValue(a, sort))
   return reversed ? [...sorted].reverse() : sorted
 }
 
-export function shownClients(clients: readonly TopClient[], { filter }: TopView): readonly TopClient[] {
+export function visibleClients(clients: readonly TopClient[], { filter }: TopView): readonly TopClient[] {
   return clients.filter(({ address }) => matches(address, filter))
 }
 
 const matches = (text: string, filter: string): boolean => text.toLowerCase().includes(filter.toLowerCase())
 
-function amountOf(member: TopMember, sort: Exclude<TopSort, 'id'>): number {
-  const amounts = {
+function sortValue(member: TopMember, sort: Exclude<TopSort, 'id'>): number {
+  const sortValues = {
     requests: member.requestsPerS,
     latency: member.recentLatencyMs ?? member.latencyMs,
     waiting: member.outstanding,
     clients: member.connections,
     lag: member.lag,
   }
-  return amounts[sort] ?? -1
+  return sortValues[sort] ?? -1
 }

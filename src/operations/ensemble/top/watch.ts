@@ -68,16 +68,16 @@ const MAX_CLIENTS = 200
 
 export async function* watchTop(options: TopOptions, signal: AbortSignal): AsyncGenerator<TopUpdate> {
   const poller = createCachingPoller(Math.min(SHORT_WAIT_MS, options.everyMs), SHORT_WAIT_MS)
-  let known: ReadonlyMap<string, MemberRates> = new Map()
+  let ratesByMember: ReadonlyMap<string, MemberRates> = new Map()
   let connected: readonly MemberConnections[] = []
   let history = NO_HISTORY
   for await (const sample of pollEnsemble({ ...options, query: poller.query }, signal)) {
     const now = performance.now()
-    known = updateRates(known, sample, poller)
+    ratesByMember = updateRates(ratesByMember, sample, poller)
     const queried = options.wantsClients() ? await queryConnections(sample, options, poller, signal) : null
     const clients = queried === null ? null : clientsOf(connected, queried.reports)
     connected = queried?.reports ?? []
-    const top = topSample(sample, known, now, clients, queried?.others ?? [])
+    const top = topSample(sample, ratesByMember, now, clients, queried?.others ?? [])
     history = appendSample(history, top)
     yield { sample: top, history, everyMs: options.everyMs }
   }
@@ -116,13 +116,13 @@ function updateRates(
 
 function topSample(
   sample: ObservedTarget,
-  known: ReadonlyMap<string, MemberRates>,
+  ratesByMember: ReadonlyMap<string, MemberRates>,
   now: number,
   clients: readonly TopClient[] | null,
   others: TopSample['clientsMissing'],
 ): TopSample {
   const { overview } = sample
-  const all = overview.members.map((member) => known.get(memberKey(member)))
+  const all = overview.members.map((member) => ratesByMember.get(memberKey(member)))
   const rates = all.map((one) => one?.rates ?? NO_RATES)
   const members = overview.members.map((member, i): TopMember => {
     const { requestsPerS, writesPerS, timed } = rates[i]!
@@ -149,15 +149,15 @@ function topSample(
   }
 }
 
-const given = (values: readonly (number | null)[]): readonly number[] => values.filter((value) => value !== null)
+const nonNull = (values: readonly (number | null)[]): readonly number[] => values.filter((value) => value !== null)
 
 function sumOf(values: readonly (number | null)[]): number | null {
-  const numbers = given(values)
+  const numbers = nonNull(values)
   return numbers.length === 0 ? null : numbers.reduce((sum, value) => sum + value, 0)
 }
 
 function maxOrNull(values: readonly (number | null)[]): number | null {
-  const numbers = given(values)
+  const numbers = nonNull(values)
   return numbers.length === 0 ? null : Math.max(...numbers)
 }
 

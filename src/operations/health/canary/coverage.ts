@@ -1,6 +1,6 @@
 /* The members that a canary cannot test from this host. */
 
-import { areAllMembers, membersUnknown } from '../../../ensemble/clients/query-all.ts'
+import { areAllMembersKnown, membersUnknown } from '../../../ensemble/clients/query-all.ts'
 import type { ObservedTarget } from '../../../ensemble/observe-target.ts'
 import { CUT_OFF_HINT } from '../../../ensemble/outage.ts'
 import { memberKey, memberName, type Overview } from '../../../ensemble/overview.ts'
@@ -36,7 +36,7 @@ export function coverageFindings(observed: ObservedTarget): readonly Finding[] {
     const message = unlistedVotersMessage(overview.members)
     return [...untested, { ...note, severity: 'warning', message, remedy: MEMBERSHIP_REMEDY }]
   }
-  return untested.length > 0 || areAllMembers(observed) ? untested : [note]
+  return untested.length > 0 || areAllMembersKnown(observed) ? untested : [note]
 }
 
 function findingOf(

@@ -6,7 +6,7 @@ import type { HealthStatus } from '../judge.ts'
 import { type Limits, severityOf } from '../rule.ts'
 import { type CANARY_FINDINGS, canaryFinding } from './findings.ts'
 import { PERCENTILES } from './limits.ts'
-import type { ParentEnd } from './parent.ts'
+import type { ParentCleanup } from './parent.ts'
 import { STEPS } from './round.ts'
 import type { CanaryMember, TrialFailure, TrialResult } from './trial.ts'
 
@@ -67,7 +67,7 @@ export function timesOf({ performance, ...member }: CanaryMember): readonly (rea
   return STEPS.flatMap((step) => PERCENTILES.map((name) => [`${step}-${name}`, performance[step][name]] as const))
 }
 
-export function leftFindings(path: string, removed: number, end: ParentEnd | 'unknown'): readonly Finding[] {
+export function cleanupFindings(path: string, removed: number, end: ParentCleanup | 'unknown'): readonly Finding[] {
   const all: Finding[] = []
   if (removed > 0) {
     const message = `removed ${removed === 1 ? '1 znode' : `${removed} znodes`} left by a killed run`

@@ -18,26 +18,26 @@ interface ScopedProcess extends ProcessIdentity {
 }
 
 /** `round` makes successive values distinct. */
-export function canaryNote(round: string): Buffer {
+export function canaryPayload(round: string): Buffer {
   return Buffer.from(JSON.stringify({ by: String(PARENT_MARK), process: ownProcess(), round }))
 }
 
 /** Whether the process that wrote the data has exited. False if that cannot be verified. */
 export function isFromDeadCanary(data: Buffer | null): boolean {
-  const scope = machine()
-  const noted = processOf(data)
-  if (scope === undefined || noted === undefined) return false
-  return noted.boot === scope.boot && noted.namespace === scope.namespace && !isRunning(noted)
+  const scope = processScope()
+  const writer = processOf(data)
+  if (scope === undefined || writer === undefined) return false
+  return writer.boot === scope.boot && writer.namespace === scope.namespace && !isRunning(writer)
 }
 
 function ownProcess(): ScopedProcess | null {
-  const scope = machine()
+  const scope = processScope()
   const own = processIdentity(process.pid)
   return scope === undefined || own === undefined ? null : { ...scope, ...own }
 }
 
 /** Undefined if /proc does not provide the boot id and the PID namespace. */
-function machine(): { readonly boot: string; readonly namespace: string } | undefined {
+function processScope(): { readonly boot: string; readonly namespace: string } | undefined {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
     return { boot, namespace: readlinkSync('/proc/self/ns/pid') }

@@ -18,12 +18,12 @@ export interface CanaryParent {
   readonly container: boolean
 }
 
-export function parentOn(members: readonly ObservedMember[], path: string): CanaryParent {
-  return { path, container: members.every(knowsContainers) }
+export function canaryParent(members: readonly ObservedMember[], path: string): CanaryParent {
+  return { path, container: members.every(supportsContainers) }
 }
 
 /** An unknown release is treated as an old one, because an unsupported request might hang. */
-function knowsContainers({ answer }: ObservedMember): boolean {
+function supportsContainers({ answer }: ObservedMember): boolean {
   if (isKeeper({ answer })) return false
   return answer === null || (nearestRelease(answer.version ?? '')?.minor ?? 4) >= 5
 }
@@ -54,10 +54,10 @@ export async function createCanary(session: Session, parent: CanaryParent, path:
 }
 
 /** `left`: the parent still has children. `not-ours`: it has no marker, or access is denied. */
-export type ParentEnd = 'gone' | 'left' | 'not-ours'
+export type ParentCleanup = 'gone' | 'left' | 'not-ours'
 
 /** Throws `server.*`. */
-export async function removeParent(session: Session, { path }: CanaryParent): Promise<ParentEnd> {
+export async function removeParent(session: Session, { path }: CanaryParent): Promise<ParentCleanup> {
   try {
     await session.sync(path)
     const { data, stat } = await session.read(path)

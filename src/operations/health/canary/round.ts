@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { underlyingError } from '../../../net/client/errors.ts'
 import type { Session, WatchEvent } from '../../../net/client/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
-import { canaryNote } from './note.ts'
+import { canaryPayload } from './note.ts'
 import { type CanaryParent, createCanary } from './parent.ts'
 
 export const STEPS = ['create', 'read', 'watch', 'delete'] as const
@@ -36,8 +36,8 @@ export interface StepFailure {
 
 /** Server errors are returned as a failure, not thrown. */
 export async function runRound({ writer, reader, parent, path, timeoutMs }: Round): Promise<Times | StepFailure> {
-  const [initialData, changed] = [canaryNote('made'), canaryNote('changed')]
-  const watch = watching()
+  const [initialData, changed] = [canaryPayload('made'), canaryPayload('changed')]
+  const watch = createWatcher()
   const times: Partial<Record<Step, number>> = {}
   let step: Step = 'create'
   const timed = async (name: Step, work: () => Promise<void>) => {
@@ -55,7 +55,7 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
     })
     await timed('watch', async () => {
       await writer.set(path, changed)
-      const type = await within(Promise.race([watch.type, lost(reader)]), timeoutMs)
+      const type = await withTimeout(Promise.race([watch.type, lost(reader)]), timeoutMs)
       if (type === undefined) throw mismatchError(`the watch on ${path} did not fire within ${timeoutMs} ms`)
       if (type !== 'changed') throw mismatchError(`the watch on ${path} fired with an unexpected event: ${type}`)
     })
@@ -74,7 +74,7 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
 
 export const isFailure = (result: Times | StepFailure): result is StepFailure => 'error' in result
 
-function watching() {
+function createWatcher() {
   let notify: (type: WatchEvent['type']) => void = () => {}
   const type = new Promise<WatchEvent['type']>((resolve) => {
     notify = resolve
@@ -94,13 +94,13 @@ function lost({ lost: ended }: Session): Promise<never> {
   })
 }
 
-async function within<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  const over = new AbortController()
-  const late = sleep(timeoutMs, undefined, { signal: over.signal }).catch(() => undefined)
+async function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
+  const timerAbort = new AbortController()
+  const timeoutPromise = sleep(timeoutMs, undefined, { signal: timerAbort.signal }).catch(() => undefined)
   try {
-    return await Promise.race([promise, late])
+    return await Promise.race([promise, timeoutPromise])
   } finally {
-    over.abort()
+    timerAbort.abort()
   }
 }
 

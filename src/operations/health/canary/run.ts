@@ -28,9 +28,16 @@ import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
 import type { Limits } from '../rule.ts'
 import { coverageFindings, testedMembers } from './coverage.ts'
-import { failureFinding, leftFindings, slowFindings, statusOf, timesOf } from './judge.ts'
+import { cleanupFindings, failureFinding, slowFindings, statusOf, timesOf } from './judge.ts'
 import { canaryLimits } from './limits.ts'
-import { type CanaryParent, canaryName, type ParentEnd, parentOn, removeLeftOvers, removeParent } from './parent.ts'
+import {
+  type CanaryParent,
+  canaryName,
+  canaryParent,
+  type ParentCleanup,
+  removeLeftOvers,
+  removeParent,
+} from './parent.ts'
 import {
   type CanaryMember,
   canaryMember,
@@ -83,7 +90,7 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const isRelayed = overview.members.some(({ answer }) => answer?.relay !== undefined)
   // Prefer the official client, so that the canary exercises it where possible.
   const client = await chooseClient({ ...access, isRelayed }, 'native')
-  const parent = parentOn(overview.members, prefixChroot(target.chroot, options.parent))
+  const parent = canaryParent(overview.members, prefixChroot(target.chroot, options.parent))
   const count = options.performance ?? 1
   const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
   const { tried, removed, end } = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
@@ -94,7 +101,7 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const findings = [
     ...tried.flatMap(failureFinding),
     ...members.flatMap((member, i) => slowFindings(member, memberKey(tried[i]!.member), limits)),
-    ...leftFindings(options.parent, removed, end),
+    ...cleanupFindings(options.parent, removed, end),
     ...coverageFindings(observed),
     // These concern local files, not the ensemble.
     ...found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const),
@@ -133,7 +140,7 @@ async function withTrials<T>(
 interface Outcome {
   readonly tried: readonly TrialResult[]
   readonly removed: number
-  readonly end: ParentEnd | 'unknown'
+  readonly end: ParentCleanup | 'unknown'
 }
 
 interface Plan {
@@ -152,8 +159,8 @@ async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome>
     trials.map((trial) => {
       if (trial.held === null) return withoutRounds(trial)
       const reader = open[(open.indexOf(trial) + 1) % open.length]!
-      const below = plan.parent.path === '/' ? '' : plan.parent.path
-      const path = `${below}/${canaryName(run, memberKey(trial.member))}`
+      const pathPrefix = plan.parent.path === '/' ? '' : plan.parent.path
+      const path = `${pathPrefix}/${canaryName(run, memberKey(trial.member))}`
       return runTrial(trial, reader, { ...plan, path })
     }),
   )
@@ -166,7 +173,10 @@ async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome>
 const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })
 
 /** Tries at most two members, because more would take too long. */
-async function removeParentVia(members: readonly TrialResult[], parent: CanaryParent): Promise<ParentEnd | 'unknown'> {
+async function removeParentVia(
+  members: readonly TrialResult[],
+  parent: CanaryParent,
+): Promise<ParentCleanup | 'unknown'> {
   for (const { held } of members.slice(0, 2)) {
     const end = await ignoringZkopsErrors(() => removeParent(held!.session, parent))
     if (end !== undefined) return end

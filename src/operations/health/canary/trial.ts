@@ -48,18 +48,18 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
     connectMs: null,
     failure: { step, error },
   })
-  const out = untestableError(member)
-  if (out !== undefined) return failed('state', out)
-  const at = sessionEndpoint(member, options.tls)
-  if (at === null) return failed('session', noClientPort({ address: member.address }))
+  const stateError = untestableError(member)
+  if (stateError !== undefined) return failed('state', stateError)
+  const endpoint = sessionEndpoint(member, options.tls)
+  if (endpoint === null) return failed('session', noClientPort({ address: member.address }))
   const started = performance.now()
   try {
-    const connect = hostPort({ host: member.address.host, port: at.port })
-    const held = await holdSession({ ...options, connect, tls: at.tls })
+    const connect = hostPort({ host: member.address.host, port: endpoint.port })
+    const held = await holdSession({ ...options, connect, tls: endpoint.tls })
     // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
     const mayBeOther = member.address.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
-    if (at.tls !== null && mayBeOther && id !== null && serverOf(held.session) !== id % 256) {
+    if (endpoint.tls !== null && mayBeOther && id !== null && serverOf(held.session) !== id % 256) {
       await held.close()
       return failed('session', unknownSecurePort(id))
     }
@@ -164,7 +164,7 @@ export function canaryMember(
     state: stateOf(member),
     unreachable: member.unreachable,
     ok: failure === null,
-    connectMs: connectMs === null ? null : hundredths(connectMs),
+    connectMs: connectMs === null ? null : roundToHundredths(connectMs),
     createMs: steps?.create.p50 ?? null,
     readMs: steps?.read.p50 ?? null,
     watchMs: steps?.watch.p50 ?? null,
@@ -177,16 +177,16 @@ export function canaryMember(
 }
 
 function stepTimes(rounds: readonly Times[]): Readonly<Record<Step, StepTimes>> {
-  const of = (step: Step) => percentilesOf(rounds.map((times) => times[step]))
-  return Object.fromEntries(STEPS.map((step) => [step, of(step)])) as Record<Step, StepTimes>
+  const stepPercentiles = (step: Step) => percentilesOf(rounds.map((times) => times[step]))
+  return Object.fromEntries(STEPS.map((step) => [step, stepPercentiles(step)])) as Record<Step, StepTimes>
 }
 
 /** Uses the nearest-rank method. */
 export function percentilesOf(values: readonly number[]): StepTimes {
   const sorted = values.toSorted((a, b) => a - b)
-  const rank = (share: number) => hundredths(sorted[Math.max(0, Math.ceil((share / 100) * sorted.length) - 1)]!)
+  const rank = (share: number) => roundToHundredths(sorted[Math.max(0, Math.ceil((share / 100) * sorted.length) - 1)]!)
   const entries = PERCENTILES.map((name) => [name, rank(Number(name.slice(1)))] as const)
   return { ...(Object.fromEntries(entries) as Record<Percentile, number>), max: rank(100) }
 }
 
-const hundredths = (ms: number): number => Math.round(ms * 100) / 100
+const roundToHundredths = (ms: number): number => Math.round(ms * 100) / 100

@@ -152,8 +152,8 @@ function statusOf(
 ): CertsResult['status'] {
   if (hasError(findings)) return 'critical'
   if (findings.some(({ severity }) => severity === 'warning')) return 'warning'
-  const seen = ports.some(({ served }) => served.state === 'tls') || stores.length > 0
-  return seen ? 'ok' : 'unknown'
+  const hasCertificates = ports.some(({ served }) => served.state === 'tls') || stores.length > 0
+  return hasCertificates ? 'ok' : 'unknown'
 }
 
 function portView({ member, kind, host, port, served }: ProbedPort, now: number): PortCertificates {

@@ -4,7 +4,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { OwnStore, ProbedPort } from './check.ts'
 import { type CERTS_FINDINGS, certsFinding } from './findings.ts'
 
-export interface CertificateCase {
+export interface CertificateCheckInput {
   readonly ports: readonly ProbedPort[]
   readonly stores: readonly OwnStore[]
   readonly now: number
@@ -65,10 +65,10 @@ export function chainInStore({
 
 /** Groups the occurrences by member and certificate. */
 export function byCertificate(
-  seen: readonly FoundChain[],
+  foundChains: readonly FoundChain[],
 ): readonly { readonly certificate: X509Certificate; readonly at: FoundChain[] }[] {
   const groups = new Map<string, { readonly certificate: X509Certificate; readonly at: FoundChain[] }>()
-  for (const one of seen) {
+  for (const one of foundChains) {
     for (const certificate of one.chain) {
       const key = `${one.member} ${certificate.fingerprint256}`
       const group = groups.get(key)

@@ -3,24 +3,28 @@ import type { X509Certificate } from 'node:crypto'
 import { DAY_MS, expiryOf, isTrusted, oneLine } from '../../../ensemble/certificate.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { OwnStore } from './check.ts'
-import { type CertificateCase, type FoundChain, finding } from './found-chains.ts'
+import { type CertificateCheckInput, type FoundChain, finding } from './found-chains.ts'
 
 /** Verifies quorum certificates with the other members' trust stores, and client port certificates with --tls-ca. */
-export function* trustFindings({ stores, trusted }: CertificateCase, seen: readonly FoundChain[]): Generator<Finding> {
+export function* trustFindings(
+  { stores, trusted }: CertificateCheckInput,
+  foundChains: readonly FoundChain[],
+): Generator<Finding> {
   const reported = new Set<string>()
   for (const store of stores) {
     if (store.prefix !== 'ssl.quorum.' || store.role !== 'trustStore' || store.outcome.state !== 'opened') continue
-    for (const { member, chain, kind, where } of seen) {
-      const between = kind === 'quorum' || kind === 'election'
+    for (const { member, chain, kind, where } of foundChains) {
+      const isPeerPort = kind === 'quorum' || kind === 'election'
       const key = `${store.member} ${chain[0]?.fingerprint256}`
-      if (!between || member === store.member || reported.has(key) || isTrusted(chain, store.outcome.trusted)) continue
+      if (!isPeerPort || member === store.member || reported.has(key) || isTrusted(chain, store.outcome.trusted))
+        continue
       reported.add(key)
       const message = `server ${store.member ?? '?'} does not trust the certificate of server ${member ?? '?'} (${where})`
       yield untrusted(message, chain, store.member, store.location.value)
     }
   }
   if (trusted === null) return
-  for (const { member, chain, kind, where, file } of seen) {
+  for (const { member, chain, kind, where, file } of foundChains) {
     if (kind !== 'client' || file !== null || isTrusted(chain, trusted)) continue
     yield untrusted(`the certificate of the ${where} cannot be verified with --tls-ca`, chain, member, null)
   }
@@ -33,22 +37,33 @@ function untrusted(
   file: string | null,
 ): Finding {
   const evidence = { chain: chain.map(({ subject }) => oneLine(subject)), issuer: oneLine(chain.at(-1)?.issuer) }
-  const missing = `${message}: ${evidence.issuer} is not trusted`
-  return finding({ code: 'certs.untrusted', severity: 'error', message: missing, member, file, evidence })
+  const fullMessage = `${message}: ${evidence.issuer} is not trusted`
+  return finding({ code: 'certs.untrusted', severity: 'error', message: fullMessage, member, file, evidence })
 }
 
 /** Reports a member that presents a different certificate than the one in its key store. */
-export function* stale({ ports, stores }: CertificateCase): Generator<Finding> {
+export function* staleCertificates({ ports, stores }: CertificateCheckInput): Generator<Finding> {
   for (const { member, kind, host, port, served } of ports) {
     const prefix = kind === 'client' ? 'ssl.' : 'ssl.quorum.'
     const store = stores.find((one) => one.member === member && one.prefix === prefix && one.role === 'keyStore')
     if (served.state !== 'tls' || store?.outcome.state !== 'opened') continue
-    const [shown, held] = [served.chain[0], store.outcome.own[0]]
-    if (shown === undefined || held === undefined || shown.fingerprint256 === held.fingerprint256) continue
+    const [servedCertificate, storedCertificate] = [served.chain[0], store.outcome.own[0]]
+    if (
+      servedCertificate === undefined ||
+      storedCertificate === undefined ||
+      servedCertificate.fingerprint256 === storedCertificate.fingerprint256
+    )
+      continue
     const message = `the ${kind} port ${host}:${port} presents a different certificate than the one in its key store`
     const evidence = {
-      served: { subject: oneLine(shown.subject), validTo: new Date(expiryOf(shown)).toISOString() },
-      file: { subject: oneLine(held.subject), validTo: new Date(expiryOf(held)).toISOString() },
+      served: {
+        subject: oneLine(servedCertificate.subject),
+        validTo: new Date(expiryOf(servedCertificate)).toISOString(),
+      },
+      file: {
+        subject: oneLine(storedCertificate.subject),
+        validTo: new Date(expiryOf(storedCertificate)).toISOString(),
+      },
     }
     yield finding({
       code: 'certs.served-differs',
@@ -61,7 +76,7 @@ export function* stale({ ports, stores }: CertificateCase): Generator<Finding> {
   }
 }
 
-export function* badStores({ stores }: CertificateCase): Generator<Finding> {
+export function* badStores({ stores }: CertificateCheckInput): Generator<Finding> {
   for (const { member, role, location, outcome } of stores) {
     const { key, value: file } = location
     const problem = outcome.state === 'opened' ? contentProblem(outcome, role) : outcome.why
@@ -83,9 +98,12 @@ function contentProblem(
 
 const HORIZON_MS = 90 * DAY_MS
 
-export function* sameDay({ now }: CertificateCase, seen: readonly FoundChain[]): Generator<Finding> {
+export function* sameDayExpiries(
+  { now }: CertificateCheckInput,
+  foundChains: readonly FoundChain[],
+): Generator<Finding> {
   const expiries = new Map<number, number>()
-  for (const { member, kind, chain, voter } of seen) {
+  for (const { member, kind, chain, voter } of foundChains) {
     if (member === null || !voter || chain[0] === undefined || (kind !== 'quorum' && kind !== 'election')) continue
     expiries.set(member, expiryOf(chain[0]))
   }

@@ -13,27 +13,27 @@ import {
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import {
   byCertificate,
-  type CertificateCase,
+  type CertificateCheckInput,
   chainAtPort,
   chainInStore,
   type FoundChain,
   finding,
 } from './found-chains.ts'
-import { badStores, sameDay, stale, trustFindings } from './judge-members.ts'
+import { badStores, sameDayExpiries, staleCertificates, trustFindings } from './judge-members.ts'
 
-export function judgeCertificates(one: CertificateCase): readonly Finding[] {
-  const seen = [...one.ports.flatMap(chainAtPort), ...one.stores.flatMap(chainInStore)]
+export function judgeCertificates(one: CertificateCheckInput): readonly Finding[] {
+  const foundChains = [...one.ports.flatMap(chainAtPort), ...one.stores.flatMap(chainInStore)]
   const findings = [
-    ...expiries(one, seen),
-    ...names(one, seen),
-    ...usages(seen),
-    ...weakKeys(seen),
-    ...trustFindings(one, seen),
-    ...stale(one),
+    ...expiries(one, foundChains),
+    ...names(one, foundChains),
+    ...usages(foundChains),
+    ...weakKeys(foundChains),
+    ...trustFindings(one, foundChains),
+    ...staleCertificates(one),
     ...badStores(one),
-    ...silentPorts(one),
-    ...sameDay(one, seen),
-    ...uncheckedPorts(one, seen),
+    ...failedPorts(one),
+    ...sameDayExpiries(one, foundChains),
+    ...uncheckedPorts(one, foundChains),
   ]
   return findings.sort(bySeverity)
 }
@@ -42,10 +42,10 @@ export function judgeCertificates(one: CertificateCase): readonly Finding[] {
 const locationText = (where: string, file: string | null): string => (file === null ? ` (${where})` : '')
 
 function* expiries(
-  { stores, now, warnMs, criticalMs }: CertificateCase,
-  seen: readonly FoundChain[],
+  { stores, now, warnMs, criticalMs }: CertificateCheckInput,
+  foundChains: readonly FoundChain[],
 ): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(seen)) {
+  for (const { certificate, at } of byCertificate(foundChains)) {
     const issue = validity(certificate, now, warnMs, criticalMs)
     if (issue === undefined) continue
     const locations = [...new Set(at.map(({ where }) => where))]
@@ -91,9 +91,9 @@ function daysText(ms: number): string {
   return days === 1 ? '1 day' : days > 0 ? `${days} days` : `${Math.max(1, Math.floor(ms / 3_600_000))} h`
 }
 
-function* names({ servername }: CertificateCase, seen: readonly FoundChain[]): Generator<Finding> {
+function* names({ servername }: CertificateCheckInput, foundChains: readonly FoundChain[]): Generator<Finding> {
   const reported = new Set<string>()
-  for (const { member, where, file, kind, chain, host } of seen) {
+  for (const { member, where, file, kind, chain, host } of foundChains) {
     const wanted = kind === 'client' && file === null ? (servername ?? host) : host
     const [own] = chain
     if (kind === 'admin' || wanted === null || own === undefined || matchesHost(own, wanted)) continue
@@ -110,8 +110,10 @@ function* names({ servername }: CertificateCase, seen: readonly FoundChain[]): G
 
 const isLoopback = (host: string): boolean => /^(localhost|127\.[\d.]+|\[?::1\]?)$/.test(host)
 
-function* usages(seen: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(seen.map((one) => ({ ...one, chain: one.chain.slice(0, 1) })))) {
+function* usages(foundChains: readonly FoundChain[]): Generator<Finding> {
+  for (const { certificate, at } of byCertificate(
+    foundChains.map((one) => ({ ...one, chain: one.chain.slice(0, 1) })),
+  )) {
     const peers = at.some(({ kind }) => kind === 'quorum' || kind === 'election')
     const missing = [
       ...(isValidForRole(certificate, 'server') ? [] : ['serverAuth']),
@@ -126,8 +128,8 @@ function* usages(seen: readonly FoundChain[]): Generator<Finding> {
 
 const MIN_KEY_BITS: Readonly<Record<string, number>> = { rsa: 2048, dsa: 2048 }
 
-function* weakKeys(seen: readonly FoundChain[]): Generator<Finding> {
-  for (const { certificate, at } of byCertificate(seen)) {
+function* weakKeys(foundChains: readonly FoundChain[]): Generator<Finding> {
+  for (const { certificate, at } of byCertificate(foundChains)) {
     const { asymmetricKeyType: kind = '', asymmetricKeyDetails } = certificate.publicKey
     const bits = asymmetricKeyDetails?.modulusLength
     if (bits === undefined || bits >= (MIN_KEY_BITS[kind] ?? 0)) continue
@@ -137,7 +139,7 @@ function* weakKeys(seen: readonly FoundChain[]): Generator<Finding> {
   }
 }
 
-function* silentPorts({ ports }: CertificateCase): Generator<Finding> {
+function* failedPorts({ ports }: CertificateCheckInput): Generator<Finding> {
   for (const { member, kind, host, port, served } of ports) {
     // Only the leader listens on its quorum port.
     if (served.state === 'tls' || (kind === 'quorum' && served.state === 'closed')) continue
@@ -153,10 +155,10 @@ function* silentPorts({ ports }: CertificateCase): Generator<Finding> {
 }
 
 function* uncheckedPorts(
-  { unchecked: ids, ports, stores }: CertificateCase,
-  seen: readonly FoundChain[],
+  { unchecked: ids, ports, stores }: CertificateCheckInput,
+  foundChains: readonly FoundChain[],
 ): Generator<Finding> {
-  if (seen.length === 0 && stores.length === 0 && ports.length === 0) {
+  if (foundChains.length === 0 && stores.length === 0 && ports.length === 0) {
     yield finding({
       code: 'certs.none',
       severity: 'info',

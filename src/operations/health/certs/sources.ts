@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs'
 import { configsAt } from '../../../config/files/find-configs.ts'
 import { loadMember } from '../../../config/files/load.ts'
-import { readable } from '../../../config/files/read-member.ts'
+import { requireReadable } from '../../../config/files/read-member.ts'
 import type { TargetServer } from '../../../config/inventory/target.ts'
 import { type Member, memberId } from '../../../config/member.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
@@ -27,10 +27,10 @@ export interface TlsPort {
 
 /** Loads the given files, and those of the target's files that are on this machine. Throws `input.*`. */
 export function configsOf(files: readonly string[], target: Target | null): readonly Member[] {
-  const named = files.flatMap((path) => configsAt(path)).map(({ file }) => readable(loadMember(file)).member)
+  const named = files.flatMap((path) => configsAt(path)).map(({ file }) => requireReadable(loadMember(file)).member)
   if (target === null) return named
   const { source } = target
-  if (source.kind === 'config') return [...named, readable(loadMember(source.file)).member]
+  if (source.kind === 'config') return [...named, requireReadable(loadMember(source.file)).member]
   const localServers = target.servers.filter(
     ({ config, exec }) => config !== null && exec === null && existsSync(config),
   )
@@ -73,12 +73,14 @@ function portsOf(
   const https = config !== undefined && usesHttps(config)
   const admin = ports.admin ?? (https ? DEFAULT_ADMIN_PORT : null)
   const unified = config !== undefined && isEnabled(config, 'client.portUnification') ? ports.client : null
-  const at = (kind: PortKind, address: string, port: number | null, certain = true): readonly TlsPort[] =>
+  const portEntry = (kind: PortKind, address: string, port: number | null, certain = true): readonly TlsPort[] =>
     port === null ? [] : [{ member: id, kind, host: address, port, certain }]
   return [
-    ...at('client', clientHost, ports.secure ?? unified),
-    ...(own || allQuorum ? [...at('quorum', host, ports.quorum), ...at('election', host, ports.election)] : []),
-    ...(https || someHttps || typeof ports.admin === 'number' ? at('admin', clientHost, admin, https) : []),
+    ...portEntry('client', clientHost, ports.secure ?? unified),
+    ...(own || allQuorum
+      ? [...portEntry('quorum', host, ports.quorum), ...portEntry('election', host, ports.election)]
+      : []),
+    ...(https || someHttps || typeof ports.admin === 'number' ? portEntry('admin', clientHost, admin, https) : []),
   ]
 }
 

@@ -28,8 +28,8 @@ export async function clientCertificates(
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
   const served = await Promise.all(
     ports.map(async ({ member, kind, host, port }) => {
-      const seen = await servedChain({ host, port, tls: material }, options)
-      const chain = seen.state === 'tls' ? seen.chain : []
+      const handshake = await servedChain({ host, port, tls: material }, options)
+      const chain = handshake.state === 'tls' ? handshake.chain : []
       return chain.map((one) => validityOf(member, `${kind} port ${host}:${port}`, one))
     }),
   )

@@ -4,7 +4,7 @@ import { DAY_MS } from '../../../ensemble/certificate.ts'
 import type { Finding, Severity } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
 import { FORECAST_FINDINGS } from './findings.ts'
-import type { ForecastInput, Resource, Unseen } from './inputs.ts'
+import type { ForecastInput, Resource, SkippedForecast } from './inputs.ts'
 import type { Confidence } from './trend.ts'
 
 export interface Forecast {
@@ -43,23 +43,23 @@ export interface ForecastResult {
   } | null
   /** @description Sorted by time left, shortest first. */
   readonly forecasts: readonly Forecast[]
-  readonly unseen: readonly Unseen[]
+  readonly unseen: readonly SkippedForecast[]
   readonly findings: readonly Finding[]
 }
 
 /** The warning and critical thresholds, in days left. */
-export interface Days {
+export interface DayThresholds {
   readonly warn: number
   readonly critical: number
 }
 
 /** An election resets the counter quickly, so shorter notice is enough. */
-const ZXID_DAYS: Days = { warn: 7, critical: 1 }
+const ZXID_DAYS: DayThresholds = { warn: 7, critical: 1 }
 /** Anything beyond 10,000 years is reported as "never". */
 const NEVER_DAYS = 3_650_000
 
-export function forecastOf(given: ForecastInput, days: Days, nowMs: number): Forecast {
-  const { what, member = null, subject = null, value, limit, unit = '', trend, assumes = null } = given
+export function forecastOf(input: ForecastInput, days: DayThresholds, nowMs: number): Forecast {
+  const { what, member = null, subject = null, value, limit, unit = '', trend, assumes = null } = input
   const left = value >= limit ? 0 : trend === null || trend.perDay <= 0 ? null : (limit - value) / trend.perDay
   const daysLeft = left === null || left > NEVER_DAYS ? null : Math.round(left * 100) / 100
   return {
@@ -79,7 +79,7 @@ export function forecastOf(given: ForecastInput, days: Days, nowMs: number): For
 }
 
 /** A rate measured over a few seconds may be a burst, so it causes at most a warning. */
-function severityOf(daysLeft: number | null, confidence: Confidence | null, days: Days): Forecast['severity'] {
+function severityOf(daysLeft: number | null, confidence: Confidence | null, days: DayThresholds): Forecast['severity'] {
   if (daysLeft === null) return 'ok'
   if (daysLeft <= days.critical) return daysLeft > 0 && confidence === 'low' ? 'warning' : 'critical'
   return daysLeft <= days.warn && confidence !== 'low' ? 'warning' : 'ok'
@@ -100,7 +100,7 @@ export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
       {
         code,
         severity,
-        message: `${SENTENCES[what]}${subjectText} ${leftText(daysLeft, confidence)}`,
+        message: `${MESSAGES[what]}${subjectText} ${timeLeftText(daysLeft, confidence)}`,
         ...(member === null ? {} : { member }),
         evidence: { value, limit, perDay, daysLeft, confidence },
         remedy: FORECAST_FINDINGS[code].remedy,
@@ -109,7 +109,7 @@ export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
   })
 }
 
-const SENTENCES: Readonly<Record<Resource, string>> = {
+const MESSAGES: Readonly<Record<Resource, string>> = {
   zxid: 'the zxid counter overflows',
   sequence: 'the sequence counter overflows',
   disk: 'the disk runs out of space',
@@ -118,7 +118,7 @@ const SENTENCES: Readonly<Record<Resource, string>> = {
   certificate: 'the certificate expires',
 }
 
-function leftText(daysLeft: number | null, confidence: Confidence | null): string {
+function timeLeftText(daysLeft: number | null, confidence: Confidence | null): string {
   if (daysLeft === null || daysLeft <= 0) return 'now'
   const span = daysLeft < 2 ? `${Math.max(1, Math.round(daysLeft * 24))} h` : `${Math.floor(daysLeft)} days`
   return `in ${span}${confidence === 'low' ? ' at the current rate' : ''}`

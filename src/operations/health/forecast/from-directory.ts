@@ -16,7 +16,7 @@ import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { noProgress } from '../../../support/progress.ts'
-import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_RESERVE, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
+import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_SAFETY_FACTOR, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
 import { autopurgeOf } from '../autopurge.ts'
 import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
@@ -107,9 +107,9 @@ async function oldestFirst({ snapshots }: DataLocation): Promise<readonly Snapsh
   return (await findSnapshots(snapshots)).toReversed()
 }
 
-function growthOf(trees: Trees, of: (figures: SnapshotFigures) => number | undefined) {
+function growthOf(trees: Trees, select: (figures: SnapshotFigures) => number | undefined) {
   const { now, nowMs, old, oldMs } = trees
-  const [before, value] = [old === null ? undefined : of(old), of(now)]
+  const [before, value] = [old === null ? undefined : select(old), select(now)]
   if (before === undefined || value === undefined || nowMs === null || oldMs === null) return null
   const points: readonly Point[] = [
     { atMs: oldMs, value: before },
@@ -140,7 +140,7 @@ function syncInput(trees: Trees, member: Member | null): ForecastInput {
   return {
     what: 'init-limit',
     value: needed(trees.now),
-    limit: limitMs / SYNC_RESERVE,
+    limit: limitMs / SYNC_SAFETY_FACTOR,
     unit: 'ms',
     trend: growthOf(trees, needed),
     assumes: `${assumption}${SYNC_ASSUMPTIONS}`,
@@ -171,13 +171,13 @@ async function diskInputs(
       const used = (disk.blocks - disk.bfree) * disk.bsize
       const limit = used + disk.bavail * disk.bsize
       const own = entries.filter(({ file }) => file.startsWith(directory))
-      const written = await Promise.all(
+      const fileSizes = await Promise.all(
         own.map(async ({ file, nameZxid }) => ({
           atMs: timeAtZxid(times, nameZxid!),
           bytes: (await diskSize(file))?.allocatedBytes ?? 0,
         })),
       )
-      const trend = purges ? null : trendOf(summed(written))
+      const trend = purges ? null : trendOf(cumulativeBytes(fileSizes))
       const assumes = purges ? 'autopurge keeps the usage constant' : 'nothing is purged'
       return { what: 'disk', subject: directory, value: used, limit, unit: 'B', trend, assumes }
     }),
@@ -185,7 +185,7 @@ async function diskInputs(
 }
 
 /** The cumulative bytes written over time. The first file is the baseline and counts as 0. */
-function summed(files: readonly { readonly atMs: number | null; readonly bytes: number }[]): readonly Point[] {
+function cumulativeBytes(files: readonly { readonly atMs: number | null; readonly bytes: number }[]): readonly Point[] {
   let value = 0
   return files
     .flatMap(({ atMs, bytes }) => (atMs === null ? [] : [{ atMs, bytes }]))

@@ -85,10 +85,10 @@ function zxid({ leader, members }: Overview, points: readonly TrendPoint[]): rea
   if (now === null) return []
   // Use the highest zxid of each sample, because another member may have been the leader then.
   const zxidTimes = points.flatMap(({ at, members: sampled }) => {
-    const seen = Object.values(sampled).flatMap(({ epoch, counter }) =>
+    const zxids = Object.values(sampled).flatMap(({ epoch, counter }) =>
       epoch === undefined || counter === undefined ? [] : [(BigInt(epoch) << 32n) | BigInt(counter)],
     )
-    return seen.length === 0 ? [] : [{ atMs: Date.parse(at), zxid: seen.reduce(maxOf) }]
+    return zxids.length === 0 ? [] : [{ atMs: Date.parse(at), zxid: zxids.reduce(maxOf) }]
   })
   // A decrease of the epoch starts a different history: the ensemble was restored or recreated.
   const historyStart = zxidTimes.findLastIndex(

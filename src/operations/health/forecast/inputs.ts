@@ -3,7 +3,7 @@
 import { DAY_MS } from '../../../ensemble/certificate.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import type { Forecast } from './forecast.ts'
-import { type Trend, trendOf, writtenSince } from './trend.ts'
+import { cumulativeTransactions, type Trend, trendOf } from './trend.ts'
 
 export type Resource = 'zxid' | 'sequence' | 'disk' | 'init-limit' | 'heap' | 'certificate'
 
@@ -19,25 +19,25 @@ export interface ForecastInput {
 }
 
 /** A resource that could not be forecast, with the reason or the remedy. */
-export interface Unseen {
+export interface SkippedForecast {
   readonly what: Resource
   readonly why: string
 }
 
 export interface ForecastInputs {
   readonly given: readonly ForecastInput[]
-  readonly unseen: readonly Unseen[]
+  readonly unseen: readonly SkippedForecast[]
   readonly basis: { readonly fromMs: number; readonly toMs: number; readonly points: number } | null
 }
 
-const ALL = 2 ** 32
+const ZXID_COUNTER_LIMIT = 2 ** 32
 
 export function zxidInput(
   zxid: bigint,
   zxidTimes: readonly { readonly zxid: bigint; readonly atMs: number }[],
 ): ForecastInput {
   const value = Number(counterOf(zxid))
-  return { what: 'zxid', value, limit: ALL, trend: trendOf(writtenSince(zxidTimes)) }
+  return { what: 'zxid', value, limit: ZXID_COUNTER_LIMIT, trend: trendOf(cumulativeTransactions(zxidTimes)) }
 }
 
 /** Models the age of a certificate as a value that grows by one per day. */

@@ -6,19 +6,19 @@ import type { ObservedMember } from '../../../net/observe/model.ts'
 import {
   HEAP_SHARE,
   SYNC_ASSUMPTIONS,
-  SYNC_RESERVE,
+  SYNC_SAFETY_FACTOR,
   snapshotBytes,
   syncMs,
   type TreeSize,
   treeHeapBytes,
 } from '../../../tree/needs.ts'
-import type { ForecastInput, Unseen } from './inputs.ts'
+import type { ForecastInput, SkippedForecast } from './inputs.ts'
 import { type Trend, trendOf } from './trend.ts'
 
 export function treeForecasts(overview: Overview, points: readonly TrendPoint[]) {
   const { leader, members, membership } = overview
   const given: ForecastInput[] = []
-  const unseen: Unseen[] = []
+  const unseen: SkippedForecast[] = []
   const largest = leader ?? members.find(({ answer }) => answer !== null) ?? null
   const size = largest === null ? null : sizeOf(Object.fromEntries(largest.answer!.metrics))
   if (largest === null || size === null) {
@@ -26,7 +26,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
       unseen.push({ what, why: `no member reports its data size: ${ENABLE_QUERIES}` })
     return { given, unseen }
   }
-  const trend = (of: (size: TreeSize) => number) => trendOfSizes(points, memberKey(largest), of)
+  const trend = (select: (size: TreeSize) => number) => trendOfSizes(points, memberKey(largest), select)
   const settings = largest.answer!.settings
   const limit = Number(settings.get('initLimit')) * Number(settings.get('tickTime'))
   const needed = ({ dataBytes, znodes }: TreeSize) => syncMs(snapshotBytes(dataBytes, znodes), znodes)
@@ -36,7 +36,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
     given.push({
       what: 'init-limit',
       value: needed(size),
-      limit: limit / SYNC_RESERVE,
+      limit: limit / SYNC_SAFETY_FACTOR,
       unit: 'ms',
       trend: trend(needed),
       assumes: SYNC_ASSUMPTIONS,
@@ -44,8 +44,14 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   } else unseen.push({ what: 'init-limit', why: `no member reports its initLimit: ${ENABLE_QUERIES}` })
   const heaps = members.flatMap((member) => heapOf(member) ?? [])
   for (const { member, bytes } of heaps) {
-    const of = { what: 'heap', member, value: treeHeapBytes(size), limit: bytes * HEAP_SHARE, unit: 'B' } as const
-    given.push({ ...of, trend: trend(treeHeapBytes) })
+    const heapInput = {
+      what: 'heap',
+      member,
+      value: treeHeapBytes(size),
+      limit: bytes * HEAP_SHARE,
+      unit: 'B',
+    } as const
+    given.push({ ...heapInput, trend: trend(treeHeapBytes) })
   }
   if (heaps.length === 0) {
     unseen.push({
@@ -63,11 +69,11 @@ function heapOf(member: ObservedMember): { readonly member: string; readonly byt
   return bytes > 0 ? { member: memberKey(member), bytes } : null
 }
 
-function trendOfSizes(points: readonly TrendPoint[], member: string, of: (size: TreeSize) => number): Trend | null {
+function trendOfSizes(points: readonly TrendPoint[], member: string, select: (size: TreeSize) => number): Trend | null {
   return trendOf(
     points.flatMap(({ at, members }) => {
       const size = sizeOf(members[member] ?? {})
-      return size === null ? [] : [{ atMs: Date.parse(at), value: of(size) }]
+      return size === null ? [] : [{ atMs: Date.parse(at), value: select(size) }]
     }),
   )
 }

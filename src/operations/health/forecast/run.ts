@@ -3,32 +3,36 @@
 import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { byDaysLeft, type Days, type ForecastResult, findingsOf, forecastOf, statusOf } from './forecast.ts'
+import { byDaysLeft, type DayThresholds, type ForecastResult, findingsOf, forecastOf, statusOf } from './forecast.ts'
 import type { DirectoryOptions } from './from-directory.ts'
 import type { MembersOptions } from './from-members.ts'
 import type { ForecastInputs } from './inputs.ts'
 
 export interface ForecastOptions extends DirectoryOptions, Omit<MembersOptions, 'signal'> {
-  readonly days: Days
+  readonly days: DayThresholds
 }
 
 /** Uses the data directory if one is given, and otherwise the running members. Throws `usage.*` and `input.*`. */
 export async function forecast(options: ForecastOptions): Promise<ForecastResult> {
   const { directory } = options
   if (directory !== undefined) {
-    refuseMembers(options)
+    rejectLiveFlags(options)
     const { fromDirectory } = await import('./from-directory.ts')
-    const seen = await fromDirectory(options, Date.now())
+    const forecastInputs = await fromDirectory(options, Date.now())
     // Certificates are found through the configuration file.
     const flags = options.config === undefined ? '' : ` ${quoted(options.config)}`
-    return resultOf(seen, { ensemble: null, directory, kind: 'directory', flags }, options.days)
+    return resultOf(forecastInputs, { ensemble: null, directory, kind: 'directory', flags }, options.days)
   }
   const { fromMembers } = await import('./from-members.ts')
-  const seen = await fromMembers(options)
-  return resultOf(seen, { ensemble: seen.ensemble, directory: null, kind: seen.kind, flags: seen.flags }, options.days)
+  const forecastInputs = await fromMembers(options)
+  return resultOf(
+    forecastInputs,
+    { ensemble: forecastInputs.ensemble, directory: null, kind: forecastInputs.kind, flags: forecastInputs.flags },
+    options.days,
+  )
 }
 
-function refuseMembers({ ensemble, connect, inventory, state, intervalMs }: ForecastOptions): void {
+function rejectLiveFlags({ ensemble, connect, inventory, state, intervalMs }: ForecastOptions): void {
   const targetOptions = Object.entries({ ensemble, connect, inventory, state, interval: intervalMs })
   const given = targetOptions.find(([, value]) => value !== undefined)
   if (given === undefined) return
@@ -48,7 +52,7 @@ interface Subject {
 function resultOf(
   { given, unseen, basis }: ForecastInputs,
   { kind, flags, ...subject }: Subject,
-  days: Days,
+  days: DayThresholds,
 ): ForecastResult {
   const now = Date.now()
   const forecasts = byDaysLeft(given.map((one) => forecastOf(one, days, now)))

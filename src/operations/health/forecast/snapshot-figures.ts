@@ -27,7 +27,7 @@ export async function snapshotFigures(
   options: ReadSnapshotOptions,
   wanted?: ReadonlySet<string>,
 ): Promise<SnapshotFigures | null> {
-  const counters = wanted === undefined ? new Highest() : new Wanted(wanted)
+  const counters = wanted === undefined ? new HighestCounters() : new SelectedCounters(wanted)
   let [ephemerals, dataBytes] = [0, 0]
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'nodes') {
@@ -54,7 +54,7 @@ interface Counters {
   see(batch: NodeBatch, row: number, pathBytes: number, counter: number): void
 }
 
-class Highest implements Counters {
+class HighestCounters implements Counters {
   readonly found = new Map<string, number>()
   private least = MIN_COUNTER
 
@@ -68,7 +68,7 @@ class Highest implements Counters {
   }
 }
 
-class Wanted implements Counters {
+class SelectedCounters implements Counters {
   readonly found = new Map<string, number>()
   private readonly wanted: ReadonlySet<string>
   private readonly lengths: ReadonlySet<number>

@@ -34,13 +34,18 @@ export function trendOf(points: readonly Point[]): Trend | null {
   const [atMean, mean] = [meanOf(at), meanOf(values)]
   const spread = sum(at.map((one) => (one - atMean) ** 2))
   const perDay = sum(at.map((one, i) => (one - atMean) * (values[i]! - mean))) / spread
-  const off = sum(at.map((one, i) => (values[i]! - mean - perDay * (one - atMean)) ** 2))
-  const all = sum(values.map((value) => (value - mean) ** 2))
-  return { perDay, spanMs, points: points.length, confidence: confidenceOf(spanMs, points.length, all, off) }
+  const residualSquares = sum(at.map((one, i) => (values[i]! - mean - perDay * (one - atMean)) ** 2))
+  const totalSquares = sum(values.map((value) => (value - mean) ** 2))
+  return {
+    perDay,
+    spanMs,
+    points: points.length,
+    confidence: confidenceOf(spanMs, points.length, totalSquares, residualSquares),
+  }
 }
 
-function confidenceOf(spanMs: number, points: number, all: number, off: number): Confidence {
-  const fits = all === 0 || 1 - off / all >= 0.8
+function confidenceOf(spanMs: number, points: number, totalSquares: number, residualSquares: number): Confidence {
+  const fits = totalSquares === 0 || 1 - residualSquares / totalSquares >= 0.8
   if (spanMs >= DAY_MS && points >= 3 && fits) return 'high'
   return spanMs >= HOUR_MS && fits ? 'medium' : 'low'
 }
@@ -49,7 +54,9 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 const meanOf = (numbers: readonly number[]): number => sum(numbers) / numbers.length
 
 /** The cumulative number of transactions across elections. The zxid counter restarts at 0 in every epoch. */
-export function writtenSince(points: readonly { readonly atMs: number; readonly zxid: bigint }[]): readonly Point[] {
+export function cumulativeTransactions(
+  points: readonly { readonly atMs: number; readonly zxid: bigint }[],
+): readonly Point[] {
   let value = 0
   return points
     .toSorted((a, b) => (a.zxid < b.zxid ? -1 : 1))

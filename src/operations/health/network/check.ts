@@ -78,7 +78,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   const names = namesIn(members)
   const direct = options.localOnly ? members : await directMembers(members, routesOf(found.target))
   const context: Context = { members, direct, names, timeoutMs: found.target.timeoutMs, signal }
-  const seen = await Promise.all([
+  const probes = await Promise.all([
     ...(direct.length === 0 && servers.length > 0 ? [] : [probeFromHere(context)]),
     ...servers.map((server) => probeFromMember(server, context)),
   ])
@@ -87,26 +87,26 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
   const secondLeader = (await observeFound(found, { signal })).overview.leader
   const stableLeader = leader !== null && secondLeader !== null && memberKey(secondLeader) === leader ? leader : null
   const judged = judgeLinks(
-    seen.flatMap(({ links }) => links),
+    probes.flatMap(({ links }) => links),
     members,
     stableLeader,
   )
   const compared = compareNames(
     names,
-    seen.flatMap(({ namesSeen }) => namesSeen ?? []),
+    probes.flatMap(({ namesSeen }) => namesSeen ?? []),
     members,
     direct,
   )
   const cutOff =
     isCutOff(overview) &&
-    seen.every(({ view, links }) =>
+    probes.every(({ view, links }) =>
       view.from === HERE ? links.every(({ outcome }) => outcome !== 'open') : !view.looked,
     )
   const findings = [
     ...(cutOff ? [networkFinding('network.cut-off', 'error', CUT_OFF)] : []),
     ...judged.findings,
     ...compared.findings,
-    ...viewFindings(seen.map(({ view }) => view)),
+    ...viewFindings(probes.map(({ view }) => view)),
     ...unknownPorts(members),
     ...members
       .filter(({ observerMasterPort }) => observerMasterPort === null)
@@ -124,7 +124,7 @@ export async function checkNetwork(options: NetworkOptions, signal: AbortSignal)
     verdict: findings.some(({ severity }) => severity !== 'info') ? 'faulty' : 'ok',
     leader: stableLeader,
     members,
-    views: seen.map(({ view }) => view),
+    views: probes.map(({ view }) => view),
     links: judged.links,
     names: compared.names,
     findings,
@@ -169,7 +169,7 @@ interface HostProbe {
 
 async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<HostProbe> {
   const [links, names] = [linksFrom(HERE, direct), namesIn(direct)]
-  const [tried, resolved] = await Promise.all([
+  const [probedLinks, resolved] = await Promise.all([
     Promise.all(
       links.map(async (link) => ({
         ...link,
@@ -183,7 +183,7 @@ async function probeFromHere({ direct, timeoutMs, signal }: Context): Promise<Ho
   )
   return {
     view: { from: HERE, looked: true, reason: null },
-    links: tried,
+    links: probedLinks,
     namesSeen: { from: HERE, names: new Map(known) },
   }
 }

@@ -22,7 +22,7 @@ import { nameList, OUTCOME_TEXT } from '../../../ensemble/network/text.ts'
 import type { Finding, Severity } from '../../../support/finding.ts'
 import { networkFinding } from './findings.ts'
 
-export interface Judged {
+export interface LinkEvaluation {
   readonly links: readonly JudgedLink[]
   readonly findings: readonly Finding[]
 }
@@ -32,7 +32,7 @@ export function judgeLinks(
   links: readonly ProbedLink[],
   members: readonly NetworkMember[],
   leader: string | null,
-): Judged {
+): LinkEvaluation {
   const byName = new Map(members.map((member) => [member.name, member]))
   const reached = new Set(links.filter(({ outcome }) => outcome === 'open').map(({ to }) => to))
   const isUp = ({ name, state }: NetworkMember) => state !== 'down' || reached.has(name)
@@ -99,8 +99,8 @@ function faultFinding(
   }
   const code = port === 'client' ? 'network.client-blocked' : (`network.${port}-blocked` as const)
   const sourceText = isLocal ? 'this machine' : nameList(group.map((link) => link.from))
-  const leads = port === 'quorum' ? (to === leader ? ' (current leader)' : ' (not the current leader)') : ''
-  const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leads}`
+  const leaderSuffix = port === 'quorum' ? (to === leader ? ' (current leader)' : ' (not the current leader)') : ''
+  const message = `${sourceText} cannot reach the ${port} port ${host}:${number}: ${OUTCOME_TEXT[outcome]}${leaderSuffix}`
   return networkFinding(code, severityOf(group, byName, leader), message, { member: to, evidence })
 }
 

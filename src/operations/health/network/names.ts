@@ -26,32 +26,32 @@ export interface ComparedNames {
 /** This machine needs to resolve only the client addresses of the `direct` members. */
 export function compareNames(
   names: readonly string[],
-  seen: readonly ResolvedNames[],
+  resolutions: readonly ResolvedNames[],
   members: readonly NetworkMember[],
   direct: readonly NetworkMember[] = members,
 ): ComparedNames {
   const isUsedHere = (name: string): boolean => direct.some(({ client }) => (client?.host ?? name) === name)
-  const compared = names.map((name) => compareName(name, seen, members, isUsedHere(name)))
+  const compared = names.map((name) => compareName(name, resolutions, members, isUsedHere(name)))
   return { names: compared.map(({ result }) => result), findings: compared.flatMap(({ findings }) => findings) }
 }
 
 function compareName(
   name: string,
-  seen: readonly ResolvedNames[],
+  resolutions: readonly ResolvedNames[],
   members: readonly NetworkMember[],
   isUsedHere: boolean,
 ) {
-  const all = seen.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
+  const all = resolutions.map(({ from, names }) => ({ from, addresses: names.get(name) ?? null }))
   const own = members.filter(({ peers }) => peers.some(({ host }) => host === name)).map((member) => member.name)
   const reported = all.filter(({ addresses }) => addresses !== null) as { from: string; addresses: readonly string[] }[]
   const unresolved = reported.filter(({ from, addresses }) => addresses.length === 0 && (from !== HERE || isUsedHere))
   const known = reported.filter(({ addresses }) => addresses.length > 0)
   const others = known.filter(({ addresses }) => !addresses.every(isLoopback))
-  const looped = known.filter(
+  const loopbackResults = known.filter(
     ({ from, addresses }) =>
       own.includes(from) && addresses.some(isLoopback) && others.some((one) => one.from !== from),
   )
-  const comparable = known.filter((one) => one.from !== HERE && !looped.includes(one))
+  const comparable = known.filter((one) => one.from !== HERE && !loopbackResults.includes(one))
   const kinds = new Set(comparable.map(({ addresses }) => addresses.join(' ')))
   const same = comparable.length < 2 ? null : kinds.size === 1
   const findings: Finding[] = []
@@ -65,7 +65,7 @@ function compareName(
       networkFinding('network.name-unresolved', severity, `${sourceText} cannot resolve ${name}`, { evidence }),
     )
   }
-  for (const { from, addresses } of looped) {
+  for (const { from, addresses } of loopbackResults) {
     const message = `the member resolves its own name ${name} to ${addresses.join(' ')}`
     findings.push(networkFinding('network.own-name-loopback', 'warning', message, { member: from, evidence }))
   }

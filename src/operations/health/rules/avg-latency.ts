@@ -20,8 +20,8 @@ export const avgLatency = memberRule(
     const issue = slowIssue(latency, 'a request', limits)
     if (issue !== undefined) return yield issue
     const overall = metric(member, 'avg_latency')
-    const isFew = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
-    if (latency.kind !== 'unreported' || overall === null || isFew) return
+    const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
+    if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return
     const recent = lowerBound(member, view, overall)
     const severity = recent === null ? null : severityOf(recent, limits)
     if (severity !== null) {

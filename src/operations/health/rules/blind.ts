@@ -22,9 +22,9 @@ export const blind = rule(
       }
     }
     for (const { one, of } of groups.values()) {
-      const some =
+      const predicateText =
         of.length === 1 ? `does not report ${one.what}` : `do not report ${one.what.replace(/\bits\b/g, 'their')}`
-      const message = `${of.length === members.length ? `no member reports ${one.what}` : `${namesOf(of)} ${some}`}: ${one.why}`
+      const message = `${of.length === members.length ? `no member reports ${one.what}` : `${namesOf(of)} ${predicateText}`}: ${one.why}`
       yield {
         severity: 'info',
         message,

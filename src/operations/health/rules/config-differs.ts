@@ -2,7 +2,7 @@ import { differingLists } from '../../../ensemble/overview.ts'
 import { listGroups } from '../../../net/observe/server-lists.ts'
 import { groupMembers, idsOf, namesOf, rule } from '../rule.ts'
 
-const AFTER_MS = 60_000
+const ERROR_AFTER_MS = 60_000
 
 export const configDiffers = rule(
   {
@@ -24,7 +24,7 @@ export const configDiffers = rule(
     const divergent = others.flat()
     if (divergent.length === 0) return
     const versions = members.map(({ answer }) => answer?.membership?.version ?? null)
-    const severity = view.breach('health.config-differs', null).forMs > AFTER_MS ? 'error' : 'warning'
+    const severity = view.breach('health.config-differs', null).forMs > ERROR_AFTER_MS ? 'error' : 'warning'
     const message =
       differingLists(members) ??
       `${namesOf(divergent)} ${divergent.length === 1 ? 'has' : 'have'} a different configuration version than ${namesOf(common!)}`

@@ -22,9 +22,9 @@ export const digestMismatches = memberRule(
       // Healthy followers of a diverged leader count mismatches too, so only an identified member is reported.
       const isNamed = differences.some((one) => one.member !== undefined)
       const counters = isNamed ? view.members : [member]
-      const proof = isNamed ? differences.find(own) : differences[0]
-      if (proof === undefined || !counters.some((one) => metric(one, 'digest_mismatches_count'))) return
-      const { message, zxid, evidence } = proof
+      const confirmedDifference = isNamed ? differences.find(own) : differences[0]
+      if (confirmedDifference === undefined || !counters.some((one) => metric(one, 'digest_mismatches_count'))) return
+      const { message, zxid, evidence } = confirmedDifference
       return yield { severity: 'error', message, evidence: { zxid, ...evidence } }
     }
     // Different releases may compute different digests.

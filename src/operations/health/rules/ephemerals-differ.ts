@@ -1,4 +1,4 @@
-import { isSustained, lowered, rounded, rule, severityOf } from '../rule.ts'
+import { isSustained, lowerSeverity, rounded, rule, severityOf } from '../rule.ts'
 import { spreadOf } from './znodes-differ.ts'
 
 export const ephemeralsDiffer = rule(
@@ -15,7 +15,7 @@ export const ephemeralsDiffer = rule(
     const spread = spreadOf(view, 'ephemerals_count')
     const reached = spread === null ? null : severityOf(spread.percent, limits)
     if (spread === null || reached === null) return
-    const severity = isSustained(view, 'health.ephemerals-differ') ? reached : lowered(reached)
+    const severity = isSustained(view, 'health.ephemerals-differ') ? reached : lowerSeverity(reached)
     const message = `members hold between ${spread.least} and ${spread.most} ephemerals (${rounded(spread.percent)}%)`
     yield { severity, message, evidence: { ...spread } }
   },

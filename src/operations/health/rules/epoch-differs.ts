@@ -3,7 +3,7 @@ import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { memberRule } from '../rule.ts'
 
-const AFTER_MS = 60_000
+const ERROR_AFTER_MS = 60_000
 /** Until the first transactions of an epoch have propagated, members may still report a zxid of the previous one. */
 const PROPAGATION_TXNS = 100n
 
@@ -24,6 +24,10 @@ export const epochDiffers = memberRule(
     if (epochOf(own) < epochOf(ahead) && counterOf(ahead) < PROPAGATION_TXNS) return
     const { forMs } = view.breach('health.epoch-differs', memberKey(member))
     const message = `the server is in epoch ${epochOf(own)}, but the leader, ${memberName(view.leader!)}, is in epoch ${epochOf(ahead)}`
-    yield { severity: forMs > AFTER_MS ? 'error' : 'warning', message, evidence: { zxid: own, leaderZxid: ahead } }
+    yield {
+      severity: forMs > ERROR_AFTER_MS ? 'error' : 'warning',
+      message,
+      evidence: { zxid: own, leaderZxid: ahead },
+    }
   },
 )

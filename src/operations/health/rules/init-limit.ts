@@ -1,4 +1,4 @@
-import { SYNC_RESERVE } from '../../../tree/needs.ts'
+import { SYNC_SAFETY_FACTOR } from '../../../tree/needs.ts'
 import { treeForecasts } from '../forecast/of-tree.ts'
 import { rounded, rule, severityOf } from '../rule.ts'
 
@@ -17,7 +17,7 @@ export const initLimit = rule(
   function* (view, limits) {
     const sync = treeForecasts(view, []).given.find(({ what }) => what === 'init-limit')
     if (sync === undefined) return
-    const percent = (sync.value * 100) / (sync.limit * SYNC_RESERVE)
+    const percent = (sync.value * 100) / (sync.limit * SYNC_SAFETY_FACTOR)
     const severity = severityOf(percent, limits)
     if (severity === null) return
     const message = `a follower needs about ${Math.ceil(sync.value / 1000)} s to sync a full snapshot, ${rounded(percent)}% of initLimit`

@@ -19,9 +19,9 @@ export const learnersStuck = rule(
     if (learners === null || followers === null) return
     // 3.4 and 3.5 count observers as learners but do not report how many are synced. Any member that was not queried
     // may be a synced observer.
-    const seen = members.filter((member) => ['observing', 'unknown'].includes(stateOf(member))).length
-    const unnamed = Math.max(0, learners + 1 - members.length)
-    const synced = followers + (metric(leader, 'synced_observers') ?? seen + unnamed)
+    const possibleObservers = members.filter((member) => ['observing', 'unknown'].includes(stateOf(member))).length
+    const unlistedLearners = Math.max(0, learners + 1 - members.length)
+    const synced = followers + (metric(leader, 'synced_observers') ?? possibleObservers + unlistedLearners)
     if (learners <= synced) return
     const { forMs } = view.breach('health.learners-stuck', null)
     const message = `${learners - synced} of ${learners} learners of ${memberName(leader)} are not synced`

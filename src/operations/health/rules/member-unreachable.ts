@@ -19,7 +19,7 @@ export const memberUnreachable: Rule = rule(
 )
 
 export function unreachableIssues(overview: Overview): readonly Issue[] {
-  return [...silentIssues(overview), ...unresolvedIssues(overview)]
+  return [...networkIssues(overview), ...unresolvedIssues(overview)]
 }
 
 /** If other members are reachable directly, a name that does not resolve is a fault, which `exec` must not hide. */
@@ -34,7 +34,7 @@ function unresolvedIssues({ members }: Overview): readonly Issue[] {
     }))
 }
 
-function silentIssues(overview: Overview): readonly Issue[] {
+function networkIssues(overview: Overview): readonly Issue[] {
   return overview.members
     .filter(({ unreachable }) => unreachable === 'network')
     .map((member): Issue => {

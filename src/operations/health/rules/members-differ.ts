@@ -15,10 +15,10 @@ export const membersDiffer = rule(
     const listsObservers = membership.from !== 'voting-view'
     const wanted = expected.servers.filter(({ role }) => listsObservers || role === 'participant')
     const reported = [...membership.servers.values()].map(({ id, role }) => ({ id: Number(id), role }))
-    const only = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
+    const idsMissingFrom = (a: readonly { readonly id: number }[], b: readonly { readonly id: number }[]) =>
       a.filter(({ id }) => !b.some((one) => one.id === id)).map(({ id }) => id)
-    const unknown = only(reported, expected.servers)
-    const missing = only(wanted, reported)
+    const unknown = idsMissingFrom(reported, expected.servers)
+    const missing = idsMissingFrom(wanted, reported)
     const roles = reported.filter(({ id, role }) => expected.servers!.some((one) => one.id === id && one.role !== role))
     const joining = missing.filter((id) => members.some((one) => idOf(one) === id && stateOf(one) === 'following'))
     const absent = missing.filter((id) => !joining.includes(id))

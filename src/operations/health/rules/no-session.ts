@@ -12,9 +12,9 @@ export const noSession = memberRule(
     expectedInMaintenance: false,
   },
   function* (member) {
-    const late = member.failures.find(({ source, code }) => source === 'client' && code === 'server.timeout')
-    if (late === undefined) return
+    const timeoutFailure = member.failures.find(({ source, code }) => source === 'client' && code === 'server.timeout')
+    if (timeoutFailure === undefined) return
     const state = stateOf(member)
-    yield { severity: 'error', message: `the server is ${state}, but ${late.message}`, evidence: { state } }
+    yield { severity: 'error', message: `the server is ${state}, but ${timeoutFailure.message}`, evidence: { state } }
   },
 )

@@ -2,7 +2,7 @@ import { memberKey } from '../../../ensemble/overview.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { rule } from '../rule.ts'
 
-const AFTER_MS = 30_000
+const ERROR_AFTER_MS = 30_000
 
 export const notServing = rule(
   {
@@ -20,12 +20,12 @@ export const notServing = rule(
     for (const member of view.members) {
       if (stateOf(member) !== 'looking') continue
       const { forMs } = view.breach('health.not-serving', memberKey(member))
-      const long = forMs > Math.max(AFTER_MS, view.initLimitMs())
+      const isOverdue = forMs > Math.max(ERROR_AFTER_MS, view.initLimitMs())
       const zab = member.answer?.zabState ?? null
       const since = forMs === 0 ? '' : ` for at least ${Math.round(forMs / 1000)} s`
       const phaseText = zab === null || zab === '' ? '' : ` (${zab})`
       const message = `the server responds but is not serving requests${since}${phaseText}`
-      yield { severity: long ? 'error' : 'warning', member, message, evidence: { forMs, zabState: zab } }
+      yield { severity: isOverdue ? 'error' : 'warning', member, message, evidence: { forMs, zabState: zab } }
     }
   },
 )

@@ -1,7 +1,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { memberRule } from '../rule.ts'
 
-const AFTER_MS = 5 * 60_000
+const ERROR_AFTER_MS = 5 * 60_000
 
 export const reconfigPending = memberRule(
   {
@@ -18,7 +18,7 @@ export const reconfigPending = memberRule(
     if (proposedAtMs === null) return
     const since = new Date(proposedAtMs).toISOString()
     const message = `a membership change was proposed at ${since} but is not committed`
-    const severity = at.getTime() - proposedAtMs > AFTER_MS ? 'error' : 'warning'
+    const severity = at.getTime() - proposedAtMs > ERROR_AFTER_MS ? 'error' : 'warning'
     yield { severity, message, evidence: { file: `${file}.dynamic.next`, since } }
   },
 )

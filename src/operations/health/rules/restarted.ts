@@ -2,9 +2,15 @@ import { idOf } from '../../../net/observe/model.ts'
 import { memberRule } from '../rule.ts'
 
 /** These counters are reset only when the process restarts. */
-const PROCESS = ['bytes_received_count', 'looking_count', 'connection_request_count', 'commit_count', 'proposal_count']
+const PROCESS_COUNTERS = [
+  'bytes_received_count',
+  'looking_count',
+  'connection_request_count',
+  'commit_count',
+  'proposal_count',
+]
 /** This counter is also reset by srst, and on all members by an election. */
-const ROLE = 'packets_received'
+const ROLE_COUNTER = 'packets_received'
 
 export const restarted = memberRule(
   {
@@ -15,14 +21,14 @@ export const restarted = memberRule(
     remedy: 'If the restart was not planned, read the log up to the restart and check for an out-of-memory kill.',
     source:
       'process counters that decreased since the previous run (3.6 and later); otherwise packets_received, if the leader is unchanged',
-    storedMetrics: [...PROCESS, ROLE],
+    storedMetrics: [...PROCESS_COUNTERS, ROLE_COUNTER],
   },
   function* (member, view) {
     const now = member.answer!.metrics
     const previous = view.lastSample(member)?.metrics
     const leader = view.leader === null ? null : idOf(view.leader)
-    const hasProcessCounters = PROCESS.some((name) => now.has(name))
-    const counters = hasProcessCounters ? PROCESS : leader === view.before?.leader ? [ROLE] : []
+    const hasProcessCounters = PROCESS_COUNTERS.some((name) => now.has(name))
+    const counters = hasProcessCounters ? PROCESS_COUNTERS : leader === view.before?.leader ? [ROLE_COUNTER] : []
     const resetCounter = counters.find((name) => (now.get(name) ?? Infinity) < (previous?.[name] ?? 0))
     if (resetCounter === undefined) return
     const evidence = { counter: resetCounter, before: previous?.[resetCounter], now: now.get(resetCounter) }

@@ -15,15 +15,17 @@ export const sameId = rule(
     const groups = groupMembers(members, ({ answer }) =>
       answer?.id == null || answer.state === 'standalone' ? undefined : String(answer.id),
     )
-    for (const [id, same] of groups) {
-      if (same.length < 2) continue
-      const addresses = same.map(({ address }) => hostText(address.host, address.clientPort ?? address.securePort))
+    for (const [id, duplicates] of groups) {
+      if (duplicates.length < 2) continue
+      const addresses = duplicates.map(({ address }) =>
+        hostText(address.host, address.clientPort ?? address.securePort),
+      )
       const message = `${addresses.join(' and ')} both answer as server ${id}`
       yield {
         severity: 'warning',
-        member: same[1],
+        member: duplicates[1],
         message,
-        evidence: { id, places: addresses, members: namesOf(same) },
+        evidence: { id, places: addresses, members: namesOf(duplicates) },
       }
     }
   },

@@ -17,8 +17,8 @@ export const sessionsCollapse = rule(
     if (leader === null || warn === null) return
     const now = metric(leader, 'global_sessions')
     // A member that did not respond in the previous run has an older count.
-    const last = members.map(lastSample).filter((memory) => memory?.at === before?.at)
-    const previous = Math.max(0, ...last.map((memory) => memory?.metrics.global_sessions ?? 0))
+    const last = members.map(lastSample).filter((sample) => sample?.at === before?.at)
+    const previous = Math.max(0, ...last.map((sample) => sample?.metrics.global_sessions ?? 0))
     if (now === null || previous < MIN_SESSIONS) return
     const lost = ((previous - now) * 100) / previous
     if (lost < warn) return

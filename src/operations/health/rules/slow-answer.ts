@@ -1,4 +1,4 @@
-import { isSustained, lowered, memberRule, rounded, severityOf } from '../rule.ts'
+import { isSustained, lowerSeverity, memberRule, rounded, severityOf } from '../rule.ts'
 
 const DEFAULT_WARN_MS = 1000
 
@@ -18,7 +18,7 @@ export const slowAnswer = memberRule(
     if (reached === null) return
     // Without a state file, a threshold that the user set would never take effect unless it applied at once.
     const immediate = view.expected.stateless && (reached === 'error' || warn !== DEFAULT_WARN_MS)
-    const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowered(reached)
+    const severity = immediate || isSustained(view, 'health.slow-answer', member) ? reached : lowerSeverity(reached)
     yield {
       severity,
       message: `the response to this check took ${rounded(value)} ms`,

@@ -13,13 +13,13 @@ export const standalone = memberRule(
     expectedInMaintenance: false,
   },
   function* (member, { expected, members, membership, before }) {
-    const several = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
-    if (stateOf(member) !== 'standalone' || !(several || (before?.voters ?? 0) > 1)) return
-    const named = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
+    const expectsEnsemble = expected.ensemble || members.length > 1 || (membership?.servers.size ?? 0) > 1
+    if (stateOf(member) !== 'standalone' || !(expectsEnsemble || (before?.voters ?? 0) > 1)) return
+    const expectedCount = Math.max(expected.servers?.length ?? 0, members.length, before?.voters ?? 0)
     yield {
       severity: 'error',
-      message: `the server runs standalone, but ${named} members are expected`,
-      evidence: { expected: named },
+      message: `the server runs standalone, but ${expectedCount} members are expected`,
+      evidence: { expected: expectedCount },
     }
   },
 )

@@ -12,7 +12,7 @@ export const versionsDiffer = rule(
   function* ({ members }) {
     const groups = groupMembers(members, ({ answer }) => answer?.version ?? undefined)
     if (groups.size < 2) return
-    const descriptions = [...groups].map(([version, some]) => `${version} on ${namesOf(some)}`)
+    const descriptions = [...groups].map(([version, group]) => `${version} on ${namesOf(group)}`)
     yield {
       severity: 'warning',
       message: `releases differ: ${descriptions.join('; ')}`,

@@ -1,6 +1,6 @@
 import { limitRule, metric } from '../rule.ts'
 
-const BYTES = 100
+const BYTES_PER_WATCH = 100
 
 export const watches = limitRule(
   {
@@ -14,7 +14,7 @@ export const watches = limitRule(
   },
   (member) => {
     const [count, heapMax] = [metric(member, 'watch_count'), metric(member, 'heap_max')]
-    return count === null || heapMax === null || heapMax <= 0 ? null : (count * BYTES * 100) / heapMax
+    return count === null || heapMax === null || heapMax <= 0 ? null : (count * BYTES_PER_WATCH * 100) / heapMax
   },
   (value) => `watches use about ${value} of the heap`,
 )

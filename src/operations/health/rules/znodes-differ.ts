@@ -16,8 +16,9 @@ export const znodesDiffer = rule(
   },
   function* (view, limits) {
     if (view.data?.verdict === 'same') return
-    const proof = proofOf(view)
-    if (proof !== undefined) return yield { severity: 'error', ...proof, expectedInMaintenance: false }
+    const confirmedDifference = confirmedDivergence(view)
+    if (confirmedDifference !== undefined)
+      return yield { severity: 'error', ...confirmedDifference, expectedInMaintenance: false }
     const spread = spreadOf(view, 'znode_count')
     const reached = spread === null ? null : severityOf(spread.percent, limits)
     if (spread === null || reached === null) return
@@ -29,7 +30,7 @@ export const znodesDiffer = rule(
 )
 
 /** Finds differing counts, or a divergence that health.digest-mismatches misses because no member counts mismatches. */
-function proofOf({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
+function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severity'> | undefined {
   const differences = data?.findings.filter(({ severity }) => severity === 'error') ?? []
   const [first] = differences
   const byCounts = differences.find(({ code }) => code === 'divergence.counts')
@@ -50,7 +51,7 @@ export interface Spread {
 }
 
 /** Small differences are normal, because members are not queried at the same instant. */
-const SMALL = 10
+const MIN_DIFFERENCE = 10
 
 export function spreadOf({ members }: HealthView, name: string): Spread | null {
   const reporting = members.filter((member) => serves(member) && metric(member, name) !== null)
@@ -61,7 +62,11 @@ export function spreadOf({ members }: HealthView, name: string): Spread | null {
   const max = Math.max(...values)
   // Each transaction between the responses can explain a difference of one.
   const explained = zxids.length === 0 ? 0 : Number(zxids.reduce(maxOf) - zxids.reduce(minOf))
-  return { least: min, most: max, percent: max - min < SMALL || max - min <= explained ? 0 : ((max - min) * 100) / max }
+  return {
+    least: min,
+    most: max,
+    percent: max - min < MIN_DIFFERENCE || max - min <= explained ? 0 : ((max - min) * 100) / max,
+  }
 }
 
 const serves = ({ answer }: ObservedMember): boolean =>

@@ -19,12 +19,12 @@ export const zxidLag = memberRule(
     if (lag === null || !['following', 'observing'].includes(stateOf(member))) return
     const before = view.lastSample(member)?.metrics.lag ?? null
     const grows = before !== null && lag > before
-    const isFar = warn !== null && lag >= warn
+    const isFarBehind = warn !== null && lag >= warn
     // A sample may fall between a write and its commit on this member, so only a growing lag counts.
     const mayBeLost = grows && critical !== null && lag >= critical
-    if (!isFar && !mayBeLost) return
+    if (!isFarBehind && !mayBeLost) return
     const sustained = isSustained(view, 'health.zxid-lag', member)
-    const severity = mayBeLost && sustained ? 'error' : grows && isFar ? 'warning' : 'info'
+    const severity = mayBeLost && sustained ? 'error' : grows && isFarBehind ? 'warning' : 'info'
     yield { severity, message: `the server is ${lag} transactions behind the leader`, evidence: { lag, before } }
   },
 )

@@ -1,7 +1,7 @@
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { rounded, rule, severityOf } from '../rule.ts'
 
-const ALL = 2 ** 32
+const ZXID_COUNTER_LIMIT = 2 ** 32
 const DAY_MS = 86_400_000
 
 export const zxidRollover = rule(
@@ -20,12 +20,12 @@ export const zxidRollover = rule(
     const zxid = leader?.answer?.zxid ?? null
     if (leader === null || zxid === null) return
     const counter = Number(counterOf(zxid))
-    const percent = (counter * 100) / ALL
+    const percent = (counter * 100) / ZXID_COUNTER_LIMIT
     const previous = view.lastSample(leader)?.metrics
     const elapsedMs = view.elapsedMs(leader) ?? 0
     const sameEpoch = previous?.epoch === Number(epochOf(zxid))
     const increase = sameEpoch && elapsedMs > 0 ? counter - (previous?.counter ?? counter) : 0
-    const daysLeft = increase > 0 ? ((ALL - counter) / increase) * (elapsedMs / DAY_MS) : null
+    const daysLeft = increase > 0 ? ((ZXID_COUNTER_LIMIT - counter) / increase) * (elapsedMs / DAY_MS) : null
     const forecastSeverity = daysLeft === null ? null : daysLeft < 1 ? 'error' : daysLeft < 7 ? 'warning' : null
     const severity =
       severityOf(percent, limits) === 'error' ? 'error' : (forecastSeverity ?? severityOf(percent, limits))

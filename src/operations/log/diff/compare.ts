@@ -23,7 +23,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { diffFindings } from './diff-findings.ts'
-import { type DifferentTxn, type DiffSummary, diffAccumulator, type OnlyRun } from './ledger.ts'
+import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun } from './ledger.ts'
 import { pairLogs } from './pair.ts'
 import { type ComparedInput, type RecordAt, Side } from './side.ts'
 
@@ -81,7 +81,7 @@ export interface CompareLogsResult {
    */
   readonly firstDifference: FirstDifference | null
   /** @description Runs of transactions that only one side has, at most 1000. */
-  readonly only: readonly OnlyRun[]
+  readonly only: readonly OneSidedRun[]
   /** @description Number of runs that are not listed. */
   readonly onlyOmitted: Count
   /** @description The side whose logs reach the higher zxid; null for a tie. */
@@ -142,7 +142,7 @@ function verdictOf({ different, kinds }: DiffSummary, isDamaged: boolean): Compa
 function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary): FirstDifference | null {
   const missing = only.find(({ kind }) => kind === 'branch' || kind === 'hole')
   if (firstDifferent !== null && (missing === undefined || firstDifferent.zxid < missing.fromZxid)) {
-    return differing(a, b, firstDifferent)
+    return txnDifference(a, b, firstDifferent)
   }
   if (missing === undefined) return null
   const { fromZxid, path, at, where } = missing
@@ -150,7 +150,7 @@ function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary
   return { zxid: fromZxid, path, field: 'missing', how: `missing from ${lacking}`, sides: [{ where, ...at }] }
 }
 
-function differing(a: Side, b: Side, one: DifferentTxn): FirstDifference {
+function txnDifference(a: Side, b: Side, one: DifferentTxn): FirstDifference {
   const { zxid, path, field, how } = one
   const sides = [
     { where: a.where, ...one.a },

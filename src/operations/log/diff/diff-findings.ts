@@ -3,7 +3,7 @@ import { epochOf } from '../../../formats/zxid.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { DIFF_FINDINGS } from './findings.ts'
-import type { DifferentTxn, DiffSummary, OnlyRun } from './ledger.ts'
+import type { DifferentTxn, DiffSummary, OneSidedRun } from './ledger.ts'
 import type { Side } from './side.ts'
 
 /** Limits the findings per kind. The result lists the runs separately. */
@@ -59,7 +59,7 @@ function differentFinding({ zxid, path, field, how, a, b }: DifferentTxn, record
   }
 }
 
-function runFinding(run: OnlyRun, other: Side): Finding {
+function runFinding(run: OneSidedRun, other: Side): Finding {
   const { where, kind, dead, fromZxid, toZxid, records, at } = run
   const remedy = dead ? undefined : REMEDIES[kind]
   const summary = `${records} records from ${hex64(fromZxid)} to ${hex64(toZxid)} are in ${where} only`
@@ -76,7 +76,7 @@ function runFinding(run: OnlyRun, other: Side): Finding {
   }
 }
 
-const MEANINGS: Readonly<Record<OnlyRun['kind'], (run: OnlyRun, other: Side) => string>> = {
+const MEANINGS: Readonly<Record<OneSidedRun['kind'], (run: OneSidedRun, other: Side) => string>> = {
   before: (_run, { where, firstZxid }) =>
     `the logs of ${where} ${firstZxid === null ? 'contain no records' : `start at ${hex64(firstZxid)}`}`,
   behind: ({ after }, { where }) => `the logs of ${where} end at ${hex64(after!)}`,
@@ -88,7 +88,7 @@ const MEANINGS: Readonly<Record<OnlyRun['kind'], (run: OnlyRun, other: Side) => 
     `${where} skips from ${hex64(after!)} to ${hex64(before!)}: this is a gap${hasSnapshots ? '' : ', unless it received a snapshot there (none was found next to its logs)'}`,
 }
 
-const REMEDIES: Readonly<Partial<Record<OnlyRun['kind'], string>>> = {
+const REMEDIES: Readonly<Partial<Record<OneSidedRun['kind'], string>>> = {
   branch:
     'Check a third member. If it also has logs from that time without these records, the member drops them when it rejoins (TRUNC). If it has them, they were committed, and the other side has lost them.',
   hole: 'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise fill the gap with zkops log patch.',

@@ -12,10 +12,10 @@ import type { RecordAt, Side } from './side.ts'
  * Why records exist on only one side. The other side starts later (`before`), ends earlier (`behind`), received a
  * snapshot instead (`snapshot-sync`), continues in a later epoch without them (`branch`), or has a gap (`hole`).
  */
-export type OnlyKind = 'before' | 'behind' | 'snapshot-sync' | 'branch' | 'hole'
+export type OneSidedKind = 'before' | 'behind' | 'snapshot-sync' | 'branch' | 'hole'
 
 /** Consecutive records that only one side has. */
-export interface OnlyRun {
+export interface OneSidedRun {
   /** @description The side that has the transactions, as specified. */
   readonly where: string
   readonly fromZxid: bigint
@@ -26,7 +26,7 @@ export interface OnlyRun {
    * snapshot-sync: it received a snapshot instead. branch: it continues in a later epoch without them. hole: it has a
    * gap there.
    */
-  readonly kind: OnlyKind
+  readonly kind: OneSidedKind
   /**
    * @description For a branch: the side has since received a snapshot, and its tree does not contain the branch.
    * @optional
@@ -67,9 +67,9 @@ export interface DiffSummary {
   readonly firstDifferent: DifferentTxn | null
   readonly forms: Readonly<Partial<Record<TxnForm, Range>>>
   /** At most MAX_RUNS. `kinds` also covers the omitted runs. */
-  readonly only: readonly OnlyRun[]
+  readonly only: readonly OneSidedRun[]
   readonly onlyOmitted: number
-  readonly kinds: ReadonlySet<OnlyKind>
+  readonly kinds: ReadonlySet<OneSidedKind>
 }
 
 const MAX_RUNS = 1000
@@ -81,8 +81,8 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
   let firstDifferent: DifferentTxn | null = null
   let bytes = 0
   const forms: Partial<Record<TxnForm, Range>> = {}
-  const only: OnlyRun[] = []
-  const kinds = new Set<OnlyKind>()
+  const only: OneSidedRun[] = []
+  const kinds = new Set<OneSidedKind>()
   let onlyOmitted = 0
   let open: OpenRun | undefined
 
@@ -99,18 +99,18 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
   return {
     same(rows, span) {
       close()
-      common = widened(common, a.nextZxid!, zxidAt(a.batch!, a.row + rows - 1), rows)
+      common = extendRange(common, a.nextZxid!, zxidAt(a.batch!, a.row + rows - 1), rows)
       bytes += span
     },
     other(comparison) {
       close()
       const zxid = a.nextZxid!
-      common = widened(common, zxid, zxid, 1)
+      common = extendRange(common, zxid, zxid, 1)
       bytes += a.payload().length + 13
       if (comparison.same)
-        for (const form of comparison.forms) forms[form] = widened(forms[form] ?? null, zxid, zxid, 1)
+        for (const form of comparison.forms) forms[form] = extendRange(forms[form] ?? null, zxid, zxid, 1)
       else {
-        different = widened(different, zxid, zxid, 1)
+        different = extendRange(different, zxid, zxid, 1)
         firstDifferent ??= differentTxn(a, b, comparison)
       }
     },
@@ -143,10 +143,10 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
   }
 }
 
-type OpenRun = Omit<OnlyRun, 'where' | 'kind' | 'dead' | 'before'> & { readonly side: Side; readonly other: Side }
+type OpenRun = Omit<OneSidedRun, 'where' | 'kind' | 'dead' | 'before'> & { readonly side: Side; readonly other: Side }
 
 /** Returns the kind of the run and whether it is a dead branch. Both sides must be positioned after the run. */
-function kindOf({ side, other, after, toZxid }: OpenRun): readonly [OnlyKind, boolean] {
+function kindOf({ side, other, after, toZxid }: OpenRun): readonly [OneSidedKind, boolean] {
   const before = other.nextZxid
   if (after === null) return ['before', false]
   if (before === null) return ['behind', false]
@@ -162,7 +162,7 @@ function kindOf({ side, other, after, toZxid }: OpenRun): readonly [OnlyKind, bo
   return ['branch', !synced && own !== undefined && (next === null || counterOf(own) > 0n || isReplaced)]
 }
 
-function widened(range: Range | null, fromZxid: bigint, toZxid: bigint, records: number): Range {
+function extendRange(range: Range | null, fromZxid: bigint, toZxid: bigint, records: number): Range {
   return range === null
     ? { fromZxid, toZxid, records }
     : { fromZxid: range.fromZxid, toZxid, records: range.records + records }

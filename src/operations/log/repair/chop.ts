@@ -20,7 +20,7 @@ import { decodeTxn } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -39,7 +39,7 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   const { output } = options
   // The zxids are compared as signed values.
   const toZxid = BigInt.asIntN(64, options.toZxid)
-  await keepStdin(options.logPaths, options.signal)
+  await spoolStdin(options.logPaths, options.signal)
   const { logs, snapshots, read } = await openLogs(options)
   const order = orderCheck(snapshots)
   const findings: Finding[] = []
@@ -91,13 +91,13 @@ export async function planChop(options: ChopOptions): Promise<Change> {
         { kind: 'range', file: part.log.file, from: LOG_HEADER_BYTES, to: kept.bytes },
       ] as const
       const { records, firstZxid, lastZxid } = kept
-      if (drafts.some((one) => one.name === name)) refused ??= sameName(name)
+      if (drafts.some((one) => one.name === name)) refused ??= duplicateNameRefusal(name)
       drafts.push({ name, pieces, records, firstZxid, lastZxid })
     }
     kept = undefined
   }
 
-  findings.push(...headerFindings(headers), ...snapshotsAbove(snapshots, toZxid))
+  findings.push(...headerFindings(headers), ...newerSnapshotFindings(snapshots, toZxid))
   // Damage takes precedence, because the record may be located after it.
   if (!found && refused?.code !== 'refused.damaged') refused = missingZxidRefusal(toZxid, nearest)
   const blocked = await obstacle(output)
@@ -164,7 +164,7 @@ function droppedTxns() {
 }
 
 /** Warns about snapshots that contain dropped transactions. */
-function snapshotsAbove(snapshots: readonly bigint[], toZxid: bigint): Finding[] {
+function newerSnapshotFindings(snapshots: readonly bigint[], toZxid: bigint): Finding[] {
   return snapshots
     .filter((snapshot) => snapshot > toZxid)
     .map((snapshot) => ({
@@ -195,7 +195,7 @@ function outOfOrder(batch: LogBatch, i: number): Refusal {
   }
 }
 
-function sameName(name: string): Refusal {
+function duplicateNameRefusal(name: string): Refusal {
   return {
     code: 'refused.same-name',
     why: `two logs would be named ${name}: they start with the same zxid`,

@@ -9,7 +9,7 @@ import { openInput } from '../../../input/open.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
 import { gapBetween } from './chain.ts'
 import type { LostStart } from './gaps.ts'
-import type { OpenEnd } from './open-end.ts'
+import type { DamagedTail } from './open-end.ts'
 import { addRecord, bytesAt, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
 
 export interface PeerFill extends Fill {
@@ -21,18 +21,18 @@ export interface PeerFill extends Fill {
 type Options = Omit<ReadLogsOptions, 'logPaths'>
 
 /** Finds the peer's copies of the damaged end. Returns undefined if it has none or its history differs. */
-export async function fillEnd(peer: string, end: OpenEnd, options: Options): Promise<PeerFill | undefined> {
-  return follow(peer, { ...end, last: await payloadAt(end.last, options.signal) }, options)
+export async function fillEnd(peer: string, end: DamagedTail, options: Options): Promise<PeerFill | undefined> {
+  return matchPeerRecords(peer, { ...end, last: await payloadAt(end.last, options.signal) }, options)
 }
 
 /** Finds the records missing before the first valid one. Returns undefined unless `peer` has matching copies of all. */
 export async function fillStart(peer: string, start: LostStart, options: Options): Promise<PeerFill | undefined> {
   const { damaged, after, before } = start
-  const fill = await follow(peer, { ...damaged, after, last: null }, options)
+  const fill = await matchPeerRecords(peer, { ...damaged, after, last: null }, options)
   return fill?.to === damaged.to && gapBetween(fill.lastZxid, before) === undefined ? fill : undefined
 }
 
-interface Damaged {
+interface DamagedRange {
   readonly file: string
   readonly from: number
   readonly to: number
@@ -41,14 +41,14 @@ interface Damaged {
   readonly last: Buffer | null
 }
 
-async function follow(peer: string, damaged: Damaged, options: Options): Promise<PeerFill | undefined> {
+async function matchPeerRecords(peer: string, damaged: DamagedRange, options: Options): Promise<PeerFill | undefined> {
   const { after, last } = damaged
   const pieces: RangePiece[] = []
   let records = 0
   let to = damaged.from
   let previous = last === null ? after : undefined
   let firstZxid = after
-  const filled = (): PeerFill | undefined =>
+  const currentFill = (): PeerFill | undefined =>
     records === 0 ? undefined : { peer, pieces, records, firstZxid, lastZxid: previous!, to }
   const reader = await openRanges(damaged.file, options.signal)
   try {
@@ -63,7 +63,7 @@ async function follow(peer: string, damaged: Damaged, options: Options): Promise
           previous = zxid
         } else {
           const follows = zxid > previous && gapBetween(previous, zxid) === undefined
-          if (!follows || !(await hasHead(reader, part, i, to, damaged.to))) return filled()
+          if (!follows || !(await hasHead(reader, part, i, to, damaged.to))) return currentFill()
           addRecord(pieces, part, i)
           if (records++ === 0) firstZxid = zxid
           previous = zxid
@@ -71,7 +71,7 @@ async function follow(peer: string, damaged: Damaged, options: Options): Promise
         }
       }
     }
-    return filled()
+    return currentFill()
   } finally {
     await reader.close()
   }

@@ -3,7 +3,7 @@ import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import type { Loss } from '../../../support/change.ts'
 import { gapBetween, syncSnapshot, type ZxidGap } from './chain.ts'
 import type { RecordLocation, Run } from './runs.ts'
-import type { Salvaged } from './salvaged.ts'
+import type { SalvagedLog } from './salvaged.ts'
 
 /** A gap and the records on both sides of it. */
 export interface LocatedGap extends ZxidGap {
@@ -12,7 +12,7 @@ export interface LocatedGap extends ZxidGap {
 }
 
 /** Lists the gaps within and between the logs, in zxid order. */
-export function findGaps(salvaged: readonly Salvaged[]): LocatedGap[] {
+export function findGaps(salvaged: readonly SalvagedLog[]): LocatedGap[] {
   const gaps: LocatedGap[] = []
   let before: { file: string; run: Run } | undefined
   for (const { survey, chain } of salvaged) {
@@ -32,7 +32,7 @@ export function findGaps(salvaged: readonly Salvaged[]): LocatedGap[] {
 /** False if a snapshot sync explains the gap and it contains no damage. `snapshots` lists the available zxids. */
 export function isLost(
   { after, before, left, right }: LocatedGap,
-  salvaged: readonly Salvaged[],
+  salvaged: readonly SalvagedLog[],
   snapshots: readonly bigint[],
 ): boolean {
   if (syncSnapshot(snapshots, after, before) === undefined) return true
@@ -54,30 +54,30 @@ export interface LostStart extends Omit<LocatedGap, 'left'> {
  * Infers the transactions missing before the first valid record from the name of its log, or of a log without valid
  * records. Returns undefined if there is no such damage.
  */
-export function lostStart(salvaged: readonly Salvaged[]): LostStart | undefined {
+export function lostStart(salvaged: readonly SalvagedLog[]): LostStart | undefined {
   const first = salvaged.find(({ chain }) => chain.length > 0)
   const run = first?.chain[0]
-  const [headless] = salvaged
+  const [damagedStartLog] = salvaged
     .filter(isFirstRecordDamaged)
     .sort((a, b) => (a.survey.log.nameZxid! < b.survey.log.nameZxid! ? -1 : 1))
-  if (first === undefined || run === undefined || headless === undefined) return undefined
-  const { file, nameZxid } = headless.survey.log
+  if (first === undefined || run === undefined || damagedStartLog === undefined) return undefined
+  const { file, nameZxid } = damagedStartLog.survey.log
   const gap = gapBetween(nameZxid! - 1n, run.firstZxid)
   if (gap === undefined) return undefined
-  const { from, to } = headless.rejected.find((range) => range.to > LOG_HEADER_BYTES)!
+  const { from, to } = damagedStartLog.rejected.find((range) => range.to > LOG_HEADER_BYTES)!
   const damaged = { file, from: Math.max(from, LOG_HEADER_BYTES), to }
   return { ...gap, right: { file: first.survey.log.file, record: run.first }, damaged }
 }
 
 /** Whether the first record, whose zxid is in the file name, is damaged. */
-export function isFirstRecordDamaged({ survey: { log }, chain, rejected }: Salvaged): boolean {
+export function isFirstRecordDamaged({ survey: { log }, chain, rejected }: SalvagedLog): boolean {
   if (log.nameZxid === undefined || log.stray !== false) return false
   const [run] = chain
   const isBefore = run === undefined || log.nameZxid < run.firstZxid
   return isBefore && rejected.some(({ from, to }) => to > LOG_HEADER_BYTES && (run === undefined || from < run.from))
 }
 
-export function lossOf(gaps: readonly ZxidGap[], salvaged: readonly Salvaged[]): Loss {
+export function lossOf(gaps: readonly ZxidGap[], salvaged: readonly SalvagedLog[]): Loss {
   const bytes = salvaged
     .flatMap(({ rejected }) => rejected)
     .reduce((sum, { from, to, zero }) => sum + (zero ? 0 : to - from), 0)

@@ -13,10 +13,10 @@ import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { compareLogs } from '../diff/compare.ts'
-import type { Salvaged } from './salvaged.ts'
+import type { SalvagedLog } from './salvaged.ts'
 
-export interface Ordered {
-  readonly salvaged: readonly Salvaged[]
+export interface OrderedLogs {
+  readonly salvaged: readonly SalvagedLog[]
   /** Whether a log that every release would read was skipped. */
   readonly skippedAny: boolean
   readonly findings: readonly Finding[]
@@ -24,8 +24,11 @@ export interface Ordered {
 }
 
 /** Throws `input.*`. */
-export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOptions, 'logPaths'>): Promise<Ordered> {
-  const salvaged: Salvaged[] = []
+export async function orderLogs(
+  all: readonly SalvagedLog[],
+  options: Omit<ReadLogsOptions, 'logPaths'>,
+): Promise<OrderedLogs> {
+  const salvaged: SalvagedLog[] = []
   const findings: Finding[] = []
   let skippedAny = false
   for (const one of [...all].sort(byFirstZxid)) {
@@ -39,7 +42,7 @@ export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOp
       const refused = await divergenceRefusal(other.survey.log.file, log.file, options)
       if (refused !== undefined) return { salvaged: all, skippedAny, findings, refused }
     }
-    const within = others.some((other) => lastOf(other) >= lastOf(one))
+    const within = others.some((other) => lastZxidOf(other) >= lastZxidOf(one))
     if (!within && log.stray === false)
       return { salvaged: all, skippedAny, findings, refused: overlapRefusal(others[0]!, one) }
     skippedAny ||= log.stray === false
@@ -48,21 +51,21 @@ export async function inOrder(all: readonly Salvaged[], options: Omit<ReadLogsOp
   return { salvaged, skippedAny, findings, refused: undefined }
 }
 
-const firstOf = ({ chain }: Salvaged): bigint => chain[0]?.firstZxid ?? -1n
-const lastOf = ({ chain }: Salvaged): bigint => chain.at(-1)?.lastZxid ?? -1n
+const firstZxidOf = ({ chain }: SalvagedLog): bigint => chain[0]?.firstZxid ?? -1n
+const lastZxidOf = ({ chain }: SalvagedLog): bigint => chain.at(-1)?.lastZxid ?? -1n
 
-function byFirstZxid(a: Salvaged, b: Salvaged): number {
-  if (firstOf(a) !== firstOf(b)) return firstOf(a) < firstOf(b) ? -1 : 1
+function byFirstZxid(a: SalvagedLog, b: SalvagedLog): number {
+  if (firstZxidOf(a) !== firstZxidOf(b)) return firstZxidOf(a) < firstZxidOf(b) ? -1 : 1
   const strays = Number(a.survey.log.stray !== false) - Number(b.survey.log.stray !== false)
   return strays === 0 ? recordsOf(b) - recordsOf(a) : strays
 }
 
-function recordsOf({ chain }: Salvaged): number {
+function recordsOf({ chain }: SalvagedLog): number {
   return chain.reduce((sum, { records }) => sum + records, 0)
 }
 
-function overlaps(a: Salvaged, b: Salvaged): boolean {
-  return a.chain.length > 0 && b.chain.length > 0 && firstOf(b) <= lastOf(a) && firstOf(a) <= lastOf(b)
+function overlaps(a: SalvagedLog, b: SalvagedLog): boolean {
+  return a.chain.length > 0 && b.chain.length > 0 && firstZxidOf(b) <= lastZxidOf(a) && firstZxidOf(a) <= lastZxidOf(b)
 }
 
 async function divergenceRefusal(
@@ -80,23 +83,23 @@ async function divergenceRefusal(
   }
 }
 
-function overlapRefusal(before: Salvaged, one: Salvaged): Refusal {
+function overlapRefusal(before: SalvagedLog, one: SalvagedLog): Refusal {
   const [a, b] = [before.survey.log.file, one.survey.log.file]
   return {
     code: 'refused.overlap',
-    why: `${b} starts at ${hex64(firstOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastOf(before))}: salvage them separately`,
+    why: `${b} starts at ${hex64(firstZxidOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`,
     counterexample: { files: [a, b] },
   }
 }
 
-function skippedLogFinding(before: Salvaged, one: Salvaged): Finding {
+function skippedLogFinding(before: SalvagedLog, one: SalvagedLog): Finding {
   const { file } = one.survey.log
   return {
     code: 'log.overlap',
     severity: 'warning',
-    message: `zxids ${hex64(firstOf(one))} to ${hex64(lastOf(one))} overlap ${before.survey.log.file}: this log is skipped`,
+    message: `zxids ${hex64(firstZxidOf(one))} to ${hex64(lastZxidOf(one))} overlap ${before.survey.log.file}: this log is skipped`,
     file,
-    zxid: firstOf(one),
+    zxid: firstZxidOf(one),
     evidence: { other: before.survey.log.file, records: recordsOf(one) },
     remedy: `None needed. If the other log has lost transactions, try this one: zkops log patch with --from ${file}.`,
   }

@@ -10,7 +10,7 @@ import { salvageWithRaisedLimit } from './salvaged.ts'
 
 const MAX_ZNODES = 1000
 
-export interface Omitted extends Pick<Loss, 'znodes' | 'bytes'> {
+export interface OmittedRecords extends Pick<Loss, 'znodes' | 'bytes'> {
   /** The runs of valid records that extend past the truncation point, in zxid order. */
   readonly runs: readonly Run[]
 }
@@ -20,7 +20,7 @@ export async function omittedRecords(
   logs: readonly LogFile[],
   cut: bigint,
   baseOptions: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<Omitted> {
+): Promise<OmittedRecords> {
   const { all, options } = await salvageWithRaisedLimit(logs, baseOptions)
   const znodes = new Set<string>()
   const runs: Run[] = []

@@ -8,9 +8,9 @@ import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { bytesAt } from './peer-records.ts'
 import type { RecordLocation } from './runs.ts'
-import type { Rejected, Salvaged } from './salvaged.ts'
+import type { RejectedRange, SalvagedLog } from './salvaged.ts'
 
-export interface OpenEnd {
+export interface DamagedTail {
   /** The location of the last valid record, and its zxid. */
   readonly last: { readonly file: string; readonly record: RecordLocation }
   readonly after: bigint
@@ -23,10 +23,10 @@ export interface OpenEnd {
 }
 
 /** Returns undefined if only padding or a record torn by a crash follows the last valid record. */
-export async function openEnd(
-  salvaged: readonly Salvaged[],
+export async function findDamagedTail(
+  salvaged: readonly SalvagedLog[],
   options: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
-): Promise<OpenEnd | undefined> {
+): Promise<DamagedTail | undefined> {
   const log = salvaged.findLast(({ chain }) => chain.length > 0)
   const run = log?.chain.at(-1)
   if (log === undefined || run === undefined) return undefined
@@ -43,7 +43,7 @@ export async function openEnd(
       ),
   ]
   const open: typeof ranges = []
-  for (const candidate of ranges) if (await isOpen(candidate, options)) open.push(candidate)
+  for (const candidate of ranges) if (await mayHaveLostTxns(candidate, options)) open.push(candidate)
   const [first] = open
   if (first === undefined) return undefined
   const { file, from, to, more } = first
@@ -52,19 +52,19 @@ export async function openEnd(
 }
 
 /** Whether an acknowledged transaction may be missing in this range. */
-export async function isOpen(
-  { file, from, to, more }: Pick<OpenEnd, 'file' | 'from' | 'to' | 'more'>,
+export async function mayHaveLostTxns(
+  { file, from, to, more }: Pick<DamagedTail, 'file' | 'from' | 'to' | 'more'>,
   { juteMaxbuffer, signal }: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): Promise<boolean> {
   return more || (from < to && !(await isTornRecord(file, { from, to }, payloadLimit(juteMaxbuffer), signal)))
 }
 
 /** Adds a damaged tail to the loss. The last lost zxid is then unknown. */
-export function withEnd(known: Loss, open: OpenEnd | undefined): Loss {
+export function withTailLoss(known: Loss, open: DamagedTail | undefined): Loss {
   return open === undefined ? known : { ...known, firstZxid: known.firstZxid ?? open.after + 1n, lastZxid: null }
 }
 
-export function lostEndFinding({ file, after, from, to }: OpenEnd): Finding {
+export function lostEndFinding({ file, after, from, to }: DamagedTail): Finding {
   return {
     code: 'log.lost',
     severity: 'warning',
@@ -84,7 +84,7 @@ export function lostEndFinding({ file, after, from, to }: OpenEnd): Finding {
  */
 export async function isTornRecord(
   file: string,
-  { from, to }: Pick<Rejected, 'from' | 'to'>,
+  { from, to }: Pick<RejectedRange, 'from' | 'to'>,
   limit: number,
   signal: AbortSignal,
 ): Promise<boolean> {

@@ -14,7 +14,7 @@ import { obstacle } from '../../../datadir/target-checks.ts'
 import { OP } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -22,12 +22,12 @@ import { gapBetween } from './chain.ts'
 import { writeDrafts } from './drafts.ts'
 import { fillEnd, fillStart, type PeerFill } from './fill-damaged.ts'
 import { findGaps, isLost, type LocatedGap, type LostStart, lossOf, lostStart } from './gaps.ts'
-import { inOrder } from './in-order.ts'
-import { isOpen, lostEndFinding, type OpenEnd, openEnd, withEnd } from './open-end.ts'
+import { orderLogs } from './in-order.ts'
+import { type DamagedTail, findDamagedTail, lostEndFinding, mayHaveLostTxns, withTailLoss } from './open-end.ts'
 import { addRecord, type Fill, isSamePayload, payloadAt, type RangePiece } from './peer-records.ts'
 import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
 import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
-import { type Salvaged, salvageWithRaisedLimit } from './salvaged.ts'
+import { type SalvagedLog, salvageWithRaisedLimit } from './salvaged.ts'
 
 export interface PatchOptions extends ReadLogsOptions {
   /** Logs or directories of other members, one peer each. */
@@ -42,10 +42,10 @@ type PeerMatch =
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
-  await keepStdin([...baseOptions.logPaths, ...baseOptions.peers], baseOptions.signal)
+  await spoolStdin([...baseOptions.logPaths, ...baseOptions.peers], baseOptions.signal)
   const { logs, snapshots } = await findLogs(baseOptions.logPaths)
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
-  const ordered = await inOrder(all, options)
+  const ordered = await orderLogs(all, options)
   const { salvaged } = ordered
   const gaps = ordered.refused === undefined ? findGaps(salvaged) : []
   const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
@@ -60,7 +60,7 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
       else refusals.push(match)
     }
   }
-  const end = ordered.refused === undefined ? await endOf(salvaged, options) : undefined
+  const end = ordered.refused === undefined ? await repairTail(salvaged, options) : undefined
   const startFill = start === undefined ? undefined : await findStartFill(start, options)
   const unfilled = gaps.filter((gap) => !fills.has(gap) && isLost(gap, salvaged, snapshots))
   const missing = [...(start === undefined || startFill !== undefined ? [] : [start]), ...unfilled]
@@ -75,7 +75,7 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
     kind: 'log patch',
     base: { logs: logs.map(({ file }) => file), peers: options.peers },
     steps: filled === 0 ? [] : stepsOf(drafts, others, options.output),
-    loses: withEnd(lossOf(missing, salvaged), end?.open),
+    loses: withTailLoss(lossOf(missing, salvaged), end?.open),
     undo: `The input logs are not changed; remove ${options.output}.`,
   })
   const firstMissing = missing[0] ?? (end?.open === undefined ? undefined : { after: end.open.after, before: null })
@@ -84,22 +84,22 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   return outputChange(plan, findings, () => writeDrafts(drafts, others, options))
 }
 
-interface End {
-  readonly damaged: OpenEnd
+interface TailRepair {
+  readonly damaged: DamagedTail
   /** The part that remains unknown, if any. */
-  readonly open: OpenEnd | undefined
+  readonly open: DamagedTail | undefined
   readonly fill: PeerFill | undefined
 }
 
 /** Returns undefined if no acknowledged transaction can be missing at the end. */
-async function endOf(salvaged: readonly Salvaged[], options: PatchOptions): Promise<End | undefined> {
-  const damaged = await openEnd(salvaged, options)
+async function repairTail(salvaged: readonly SalvagedLog[], options: PatchOptions): Promise<TailRepair | undefined> {
+  const damaged = await findDamagedTail(salvaged, options)
   if (damaged === undefined) return undefined
   for (const peer of options.peers) {
     const fill = await fillEnd(peer, damaged, options)
     if (fill === undefined) continue
     const rest = { ...damaged, after: fill.lastZxid, from: fill.to }
-    return { damaged, fill, open: (await isOpen(rest, options)) ? rest : undefined }
+    return { damaged, fill, open: (await mayHaveLostTxns(rest, options)) ? rest : undefined }
   }
   return { damaged, open: damaged, fill: undefined }
 }
@@ -112,7 +112,7 @@ async function findStartFill(start: LostStart, options: PatchOptions): Promise<P
   return undefined
 }
 
-function endFindings({ damaged, open, fill }: End): Finding[] {
+function endFindings({ damaged, open, fill }: TailRepair): Finding[] {
   return [
     ...(fill === undefined ? [] : [damagedFinding(damaged.file, damaged.from, fill)]),
     ...(open === undefined ? [] : [lostEndFinding(open)]),

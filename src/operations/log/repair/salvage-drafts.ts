@@ -8,7 +8,7 @@ import type { FileDraft, LogDraft, Piece } from './drafts.ts'
 import type { LocatedGap } from './gaps.ts'
 import type { Fill } from './peer-records.ts'
 import { piecesOf, type Run } from './runs.ts'
-import type { Salvaged } from './salvaged.ts'
+import type { SalvagedLog } from './salvaged.ts'
 
 /** The standard header that every server writes. */
 export const HEADER: Piece = { kind: 'bytes', bytes: writeLogHeader() }
@@ -18,7 +18,7 @@ export const HEADER: Piece = { kind: 'bytes', bytes: writeLogHeader() }
  * before the first record, and `end` after the last.
  */
 export function draftsOf(
-  salvaged: readonly Salvaged[],
+  salvaged: readonly SalvagedLog[],
   fills: ReadonlyMap<LocatedGap, Fill> = new Map(),
   { start, end }: { readonly start?: Fill | undefined; readonly end?: Fill | undefined } = {},
 ): LogDraft[] {
@@ -29,9 +29,9 @@ export function draftsOf(
     const { file } = survey.log
     const pieces: Piece[] = [HEADER]
     let records = 0
-    const filling = (run: Run) => byRight.get(`${file}:${run.from}`)
+    const fillBefore = (run: Run) => byRight.get(`${file}:${run.from}`)
     for (const [i, run] of chain.entries()) {
-      const found = filling(run)
+      const found = fillBefore(run)
       if (found !== undefined && i > 0) {
         pieces.push(...found.pieces)
         records += found.records
@@ -66,7 +66,7 @@ function betweenLogs({ pieces, records, firstZxid, lastZxid }: Fill): LogDraft {
   return { name: makeLogName(firstZxid), pieces: [HEADER, ...pieces], records, firstZxid, lastZxid }
 }
 
-export function quarantineDrafts(salvaged: readonly Salvaged[]): FileDraft[] {
+export function quarantineDrafts(salvaged: readonly SalvagedLog[]): FileDraft[] {
   const drafts: FileDraft[] = []
   const names = new Set<string>()
   for (const { survey, rejected } of salvaged) {

@@ -1,18 +1,18 @@
 /* Findings for salvaged logs: repaired, quarantined and lost data. */
-import { brokenFinding } from '../../../formats/txnlog/tail.ts'
+import { decompressionFinding } from '../../../formats/txnlog/tail.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { LocatedGap } from './gaps.ts'
 import { isStandardHeader, type Run, type Survey } from './runs.ts'
-import type { Salvaged } from './salvaged.ts'
+import type { SalvagedLog } from './salvaged.ts'
 
 /** Reports the repairs and the rejected bytes of one log. */
-export function salvageFindings({ survey, chain, rejected }: Salvaged): Finding[] {
+export function salvageFindings({ survey, chain, rejected }: SalvagedLog): Finding[] {
   return [
     ...headerFindings(survey, chain),
     ...repairFindings(survey, chain),
     ...rejected.map((range) => quarantineFinding(survey, range)),
-    ...(survey.broken === null ? [] : [brokenFinding(survey.log.file, survey.broken, survey)]),
+    ...(survey.broken === null ? [] : [decompressionFinding(survey.log.file, survey.broken, survey)]),
   ]
 }
 
@@ -46,7 +46,7 @@ function repairFindings({ log: { file } }: Survey, chain: readonly Run[]): Findi
 
 const FRAMING_FIELDS = { 'checksum-field': 'checksum field', length: 'length field', 'end-mark': 'end marker' } as const
 
-function quarantineFinding({ log: { file } }: Survey, { from, to, zero }: Salvaged['rejected'][number]): Finding {
+function quarantineFinding({ log: { file } }: Survey, { from, to, zero }: SalvagedLog['rejected'][number]): Finding {
   return {
     code: 'log.quarantined',
     severity: 'warning',

@@ -15,12 +15,12 @@ import { findLogs } from '../../../datadir/log-files.ts'
 import { nameFindings } from '../../../datadir/read/file-findings.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { obstacle } from '../../../datadir/target-checks.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, outputChange, type Refusal, refusedChange } from '../../../support/change.ts'
 import { type LogDraft, writeDrafts } from './drafts.ts'
 import { findGaps, isFirstRecordDamaged, isLost, lossOf, lostStart } from './gaps.ts'
-import { inOrder } from './in-order.ts'
-import { lostEndFinding, openEnd, withEnd } from './open-end.ts'
+import { orderLogs } from './in-order.ts'
+import { findDamagedTail, lostEndFinding, withTailLoss } from './open-end.ts'
 import { isIntactLog } from './runs.ts'
 import { draftsOf, quarantineDrafts, stepsOf } from './salvage-drafts.ts'
 import { lostGapFinding, salvageFindings } from './salvage-findings.ts'
@@ -32,10 +32,10 @@ export interface SalvageOptions extends ReadLogsOptions {
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> {
-  await keepStdin(baseOptions.logPaths, baseOptions.signal)
+  await spoolStdin(baseOptions.logPaths, baseOptions.signal)
   const { logs, snapshots } = await findLogs(baseOptions.logPaths)
   const { all, options, findings: oversized } = await salvageWithRaisedLimit(logs, baseOptions)
-  const ordered = await inOrder(all, options)
+  const ordered = await orderLogs(all, options)
   const { salvaged } = ordered
   const gaps = ordered.refused === undefined ? findGaps(salvaged) : []
   const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
@@ -44,7 +44,7 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const misnamed = salvaged
     .filter((one) => !isFirstRecordDamaged(one))
     .flatMap(({ survey, chain }) => nameFindings(survey.log, chain[0]?.firstZxid ?? null))
-  const end = ordered.refused === undefined ? await openEnd(salvaged, options) : undefined
+  const end = ordered.refused === undefined ? await findDamagedTail(salvaged, options) : undefined
   const findings = [
     ...oversized,
     ...misnamed,
@@ -63,7 +63,7 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
     kind: 'log salvage',
     base: { logs: logs.map(({ file }) => file) },
     steps: needed && ordered.refused === undefined ? stepsOf(logDrafts, others, options.output) : [],
-    loses: withEnd(lossOf(missing, salvaged), end),
+    loses: withTailLoss(lossOf(missing, salvaged), end),
     undo: `The input logs are not changed; remove ${options.output}.`,
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)

@@ -10,26 +10,26 @@ import { ascendingChain } from './chain.ts'
 import { type Run, type Survey, surveyFile } from './runs.ts'
 
 /** Rejected bytes, excluding padding. `zero` is true if they are all zero. */
-export interface Rejected {
+export interface RejectedRange {
   readonly from: number
   readonly to: number
   readonly zero: boolean
 }
 
 /** A log and the runs selected from it. */
-export interface Salvaged {
+export interface SalvagedLog {
   readonly survey: Survey
   readonly chain: readonly Run[]
-  readonly rejected: readonly Rejected[]
+  readonly rejected: readonly RejectedRange[]
 }
 
 /** Scans each log and selects its usable runs. */
 export async function salvageAll(
   logs: readonly LogFile[],
   options: Omit<ReadLogsOptions, 'logPaths'>,
-): Promise<readonly Salvaged[]> {
+): Promise<readonly SalvagedLog[]> {
   const kernel = createKernel()
-  const salvaged: Salvaged[] = []
+  const salvaged: SalvagedLog[] = []
   for (const log of logs) {
     const survey = await surveyFile(kernel, log, options)
     const chain = ascendingChain(survey.runs)
@@ -45,7 +45,7 @@ export async function salvageAll(
 export async function salvageWithRaisedLimit<T extends Omit<ReadLogsOptions, 'logPaths'>>(
   logs: readonly LogFile[],
   baseOptions: T,
-): Promise<{ readonly all: readonly Salvaged[]; readonly options: T; readonly findings: readonly Finding[] }> {
+): Promise<{ readonly all: readonly SalvagedLog[]; readonly options: T; readonly findings: readonly Finding[] }> {
   for (let options = baseOptions; ; ) {
     const all = await salvageAll(logs, options)
     const longest = all
@@ -68,7 +68,7 @@ function oversized(bytes: number): Finding {
 }
 
 /** Merges adjacent damage and unselected runs. Zeros after the last selected record are padding. */
-function rejectedBytes(survey: Survey, chain: readonly Run[]): Rejected[] {
+function rejectedBytes(survey: Survey, chain: readonly Run[]): RejectedRange[] {
   const end = chain.at(-1)?.to ?? 0
   const taken = new Set(chain)
   const ranges = [
@@ -77,7 +77,7 @@ function rejectedBytes(survey: Survey, chain: readonly Run[]): Rejected[] {
       .map((one) => ({ ...one, from: one.offset, to: one.end })),
     ...survey.runs.filter((run) => !taken.has(run)).map((run) => ({ from: run.from, to: run.to, zero: false })),
   ].sort((a, b) => a.from - b.from)
-  const merged: Rejected[] = []
+  const merged: RejectedRange[] = []
   for (const { from, to, zero } of ranges) {
     const last = merged.at(-1)
     if (last !== undefined && last.to === from && !last.zero && !zero) merged[merged.length - 1] = { ...last, to }

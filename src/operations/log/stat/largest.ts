@@ -21,25 +21,25 @@ const MAX_LARGEST = 1000
 /** Tracks the `limit` largest records, up to MAX_LARGEST. Earlier records win ties. */
 export function largestRecords(limit: number): { add(batch: LogBatch): void; result(): readonly LargeRecord[] } {
   const wanted = Math.min(limit, MAX_LARGEST)
-  let held: LargeRecord[] = []
+  let records: LargeRecord[] = []
   let minBytes = 0
   const cut = () => {
     // The sort is stable, so earlier records stay first.
-    held = held.sort((a, b) => b.bytes - a.bytes).slice(0, wanted)
-    minBytes = held[wanted - 1]?.bytes ?? 0
+    records = records.sort((a, b) => b.bytes - a.bytes).slice(0, wanted)
+    minBytes = records[wanted - 1]?.bytes ?? 0
   }
   return {
     add(batch) {
       const { table, count } = batch
       for (let row = 0; row < count; row++) {
         if (table[2 * row + 1]! + 13 <= minBytes) continue
-        held.push(largeRecord(batch, row))
-        if (held.length >= 2 * wanted + 64) cut()
+        records.push(largeRecord(batch, row))
+        if (records.length >= 2 * wanted + 64) cut()
       }
     },
     result() {
       cut()
-      return held
+      return records
     },
   }
 }

@@ -1,7 +1,7 @@
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { errorName, opName } from '../../../formats/txnlog/ops.ts'
 import type { KeyCounts, TallyResult, TypeCount } from '../../../formats/txnlog/tally/tally.ts'
-import { type KeyCount, topOf } from '../../../formats/txnlog/tally/top.ts'
+import { type KeyCount, topKeys } from '../../../formats/txnlog/tally/top.ts'
 import type { ErrorCount, Estimated, StatLogResult } from './result.ts'
 
 type Lists = Pick<
@@ -11,7 +11,7 @@ type Lists = Pick<
 
 /** Builds the result's lists, limiting the long ones to `top` rows. `tally` is undefined if there are no records. */
 export function listsOf(tally: TallyResult | undefined, top: number): Lists {
-  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } = tally ?? NOTHING
+  const { types, dataBytes, paths, prefixes, sessions, errors, failedOps } = tally ?? EMPTY_TALLY
   const known = ({ keys, missed }: KeyCounts) => (missed === 0 ? keys : null)
   return {
     bytes: types.reduce((sum, { bytes }) => sum + bytes, 0),
@@ -24,9 +24,9 @@ export function listsOf(tally: TallyResult | undefined, top: number): Lists {
       .filter(({ ops }) => ops > 0)
       .map(({ type, ops }) => ({ type: nameOf(type), count: ops }))
       .sort(byCount),
-    byPrefix: topOf(prefixes, top).map((row) => ({ prefix: textOf(row.key), ...estimated(row) })),
-    paths: topOf(paths, top).map((row) => ({ path: textOf(row.key), ...estimated(row) })),
-    sessions: topOf(sessions, top).map((row) => ({ session: longOf(row.key), ...estimated(row) })),
+    byPrefix: topKeys(prefixes, top).map((row) => ({ prefix: textOf(row.key), ...estimated(row) })),
+    paths: topKeys(paths, top).map((row) => ({ path: textOf(row.key), ...estimated(row) })),
+    sessions: topKeys(sessions, top).map((row) => ({ session: longOf(row.key), ...estimated(row) })),
     errors: errorCounts(errors),
     failedOps: errorCounts(failedOps),
     distinct: { paths: known(paths), prefixes: known(prefixes), sessions: known(sessions) },
@@ -36,7 +36,7 @@ export function listsOf(tally: TallyResult | undefined, top: number): Lists {
 }
 
 const NO_KEYS: KeyCounts = { keys: 0, missed: 0, each() {}, keyAt: () => new Uint8Array(), missedAt: () => 0 }
-const NOTHING: TallyResult = {
+const EMPTY_TALLY: TallyResult = {
   types: [],
   dataBytes: 0,
   paths: NO_KEYS,
@@ -59,7 +59,7 @@ function estimated({ count, bytes, missed }: KeyCount): Estimated {
 }
 
 function errorCounts(counts: KeyCounts): ErrorCount[] {
-  return topOf(counts, counts.keys).map(({ key, count }) => {
+  return topKeys(counts, counts.keys).map(({ key, count }) => {
     const code = key.length === 4 ? new DataView(key.buffer, key.byteOffset).getInt32(0) : null
     return { code, name: code === null ? null : errorName(code), count }
   })

@@ -52,14 +52,14 @@ export const MAX_SHOWN = 60
 /** Bucket widths in seconds. Each is a divisor of the next. */
 const WIDTHS = [1, 10, 60, 600, 3600, 21_600, 86_400]
 /** Widths to show, in seconds. */
-const SHOWN_WIDTHS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400]
+const DISPLAY_WIDTHS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400]
 /** The largest timestamp that a Date can represent. */
-const LAST_MS = 8_640_000_000_000_000
+const MAX_DATE_MS = 8_640_000_000_000_000
 const DAY = 86_400
 
 /** Formats ISO 8601 with milliseconds. Returns null for 0 and for values outside the range of a Date. */
 export function isoTime(ms: number): string | null {
-  return ms === 0 || Math.abs(ms) > LAST_MS ? null : new Date(ms).toISOString()
+  return ms === 0 || Math.abs(ms) > MAX_DATE_MS ? null : new Date(ms).toISOString()
 }
 
 interface Counts {
@@ -109,7 +109,7 @@ export function rateMeter(): RateMeter {
         const at = table[2 * row]! + FIELD.timeMs
         const ms = view.getInt32(at) * 2 ** 32 + view.getUint32(at + 4)
         if (!(ms >= begin && ms < begin + 1000)) {
-          if (ms === 0 || Math.abs(ms) > LAST_MS) {
+          if (ms === 0 || Math.abs(ms) > MAX_DATE_MS) {
             untimed++
             continue
           }
@@ -162,34 +162,37 @@ function series(
   const sorted = [...buckets].sort(([a], [b]) => a - b)
   const all = sorted.reduce((sum, [, { txns }]) => sum + txns, 0)
   if (all === 0) return { mean: null, peakSecond, peakMinute, bucketSeconds: 1, buckets: [], outside: untimed }
-  const inside = bulk(sorted, all)
+  const inside = withoutOutliers(sorted, all)
   const first = inside[0]![0] * width
   const end = (inside.at(-1)![0] + 1) * width
-  const shownWidth = widthFor(first, end, width)
-  const start = Math.floor(first / shownWidth)
-  const shown = Array.from({ length: Math.ceil(end / shownWidth) - start }, (_, i) => ({
-    time: secondText((start + i) * shownWidth),
+  const displayWidth = widthFor(first, end, width)
+  const start = Math.floor(first / displayWidth)
+  const shown = Array.from({ length: Math.ceil(end / displayWidth) - start }, (_, i) => ({
+    time: secondText((start + i) * displayWidth),
     txns: 0,
     bytes: 0,
   }))
-  let shownTxns = 0
+  let displayedTxns = 0
   for (const [key, { txns, bytes }] of inside) {
-    const bucket = shown[Math.floor((key * width) / shownWidth) - start]!
+    const bucket = shown[Math.floor((key * width) / displayWidth) - start]!
     bucket.txns += txns
     bucket.bytes += bytes
-    shownTxns += txns
+    displayedTxns += txns
   }
-  const mean = Math.round((shownTxns / (end - first)) * 1000) / 1000
-  const outside = untimed + all - shownTxns
-  return { mean, peakSecond, peakMinute, bucketSeconds: shownWidth, buckets: shown, outside }
+  const mean = Math.round((displayedTxns / (end - first)) * 1000) / 1000
+  const outside = untimed + all - displayedTxns
+  return { mean, peakSecond, peakMinute, bucketSeconds: displayWidth, buckets: shown, outside }
 }
 
 /** Keeps the buckets of the middle 98% of the records, plus a margin of the same span on each side. */
-function bulk(sorted: readonly (readonly [number, Counts])[], all: number): readonly (readonly [number, Counts])[] {
+function withoutOutliers(
+  sorted: readonly (readonly [number, Counts])[],
+  all: number,
+): readonly (readonly [number, Counts])[] {
   const low = quantile(sorted, all * 0.01)
   const high = quantile(sorted, all * 0.99)
-  const reach = Math.max(high - low, MAX_SHOWN)
-  return sorted.filter(([key]) => key >= low - reach && key <= high + reach)
+  const margin = Math.max(high - low, MAX_SHOWN)
+  return sorted.filter(([key]) => key >= low - margin && key <= high + margin)
 }
 
 function quantile(sorted: readonly (readonly [number, Counts])[], rank: number): number {
@@ -200,12 +203,12 @@ function quantile(sorted: readonly (readonly [number, Counts])[], rank: number):
 /** The smallest display width that is a multiple of `width` and needs at most MAX_SHOWN buckets. */
 function widthFor(first: number, end: number, width: number): number {
   const fits = (shown: number) => shown % width === 0 && Math.ceil(end / shown) - Math.floor(first / shown) <= MAX_SHOWN
-  const found = SHOWN_WIDTHS.find(fits)
+  const found = DISPLAY_WIDTHS.find(fits)
   if (found !== undefined) return found
   for (let shown = Math.max(DAY, width); ; shown *= 2) if (fits(shown)) return shown
 }
 
 /** Clamps the time to the range of a Date. */
 function secondText(seconds: number): string {
-  return new Date(Math.max(-LAST_MS, Math.min(LAST_MS, seconds * 1000))).toISOString()
+  return new Date(Math.max(-MAX_DATE_MS, Math.min(MAX_DATE_MS, seconds * 1000))).toISOString()
 }

@@ -45,7 +45,7 @@ export async function statLogs(options: StatLogOptions): Promise<StatLogResult> 
   for await (const part of dumpLogs(options)) {
     if (part.kind === 'records') {
       fileTxns += part.count
-      range = extended(range, part)
+      range = extendRange(range, part)
       largest.add(part)
       rates.add(part)
       tally ??= createTally(part.kernel, payloadLimit(options.juteMaxbuffer), { bounds: exact ? null : BOUNDS, depth })
@@ -82,7 +82,7 @@ type Range = Pick<StatLogResult, 'fromZxid' | 'toZxid' | 'firstTime' | 'lastTime
 
 const NO_RANGE: Range = { fromZxid: null, toZxid: null, firstTime: null, lastTime: null }
 
-function extended({ fromZxid, firstTime }: Range, batch: DumpBatch): Range {
+function extendRange({ fromZxid, firstTime }: Range, batch: DumpBatch): Range {
   const last = batch.count - 1
   const isFirst = fromZxid === null
   return {
@@ -112,8 +112,8 @@ function allocatedPerUsed(files: readonly StatFile[]): number | null {
   )
 }
 
-function sum<T>(list: readonly T[], of: (one: T) => number): number {
-  return list.reduce((total, one) => total + of(one), 0)
+function sum<T>(list: readonly T[], select: (one: T) => number): number {
+  return list.reduce((total, one) => total + select(one), 0)
 }
 
 function quotient(a: number, b: number): number | null {

@@ -20,7 +20,7 @@ import { openSource } from '../../../io/byte-source.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type DumpBatch, recordSelector, withDecoder } from '../dump.ts'
-import { keepLast, lastRecords } from './last-records.ts'
+import { createRecordBuffer, lastRecords } from './last-records.ts'
 import { type FileState, LiveLog, type LiveLogOptions } from './live-log.ts'
 import { isNewer, type LogLocation, logLocation } from './log-location.ts'
 import { changeFinding, jumpFinding, waitingFinding } from './notes.ts'
@@ -80,7 +80,7 @@ class Follower {
     const newest = location.single ? logs[0] : logs.at(-1)
     if (newest === undefined) return yield note([waitingFinding(options.location)])
     this.current = new LiveLog(newest, this.live)
-    const last = keepLast(options.lines)
+    const last = createRecordBuffer(options.lines)
     for await (const batch of this.current.read()) {
       this.order.batch(batch)
       // Ordering problems in existing records are not reported.
@@ -89,7 +89,7 @@ class Follower {
       if (count > 0) last.add({ ...batch, count })
     }
     const older = location.single ? [] : logs.slice(0, -1)
-    for (const record of await lastOf(older, options.lines - last.records.length, options)) {
+    for (const record of await readLastRecords(older, options.lines - last.records.length, options)) {
       yield* withDecoder(record, options)
     }
     for (const record of last.records) yield* withDecoder(record, options)
@@ -131,8 +131,8 @@ class Follower {
 
   /** A rewritten log is read from its start. After a truncation or removal, reading resumes at the end. */
   private async reopened(before: LiveLog, fileState: FileState): Promise<LiveLog | undefined> {
-    const left = fileState === 'removed' ? this.location.known().at(-1) : before.log
-    const log = left === undefined ? undefined : openLive(left, this.live)
+    const remainingLog = fileState === 'removed' ? this.location.known().at(-1) : before.log
+    const log = remainingLog === undefined ? undefined : openLive(remainingLog, this.live)
     if (fileState !== 'rewritten') for await (const _ of log?.read() ?? []);
     return log
   }
@@ -195,7 +195,7 @@ function openLive(log: LogFile, options: LiveLogOptions): LiveLog | undefined {
   }
 }
 
-async function lastOf(
+async function readLastRecords(
   logs: readonly LogFile[],
   maxRecords: number,
   options: TailLogOptions,

@@ -9,7 +9,7 @@ export interface RecordBuffer {
   readonly records: readonly LogBatch[]
 }
 
-export function keepLast(maxRecords: number): RecordBuffer {
+export function createRecordBuffer(maxRecords: number): RecordBuffer {
   const records: LogBatch[] = []
   return {
     records,
@@ -49,7 +49,7 @@ export async function lastRecords(
   const ends: DumpEnd[] = []
   const { track, noMatch } = spanTracker(filter)
   for (let i = open.logs.length - 1; i >= 0 && records.length < maxRecords; i--) {
-    const buffer = keepLast(maxRecords - records.length)
+    const buffer = createRecordBuffer(maxRecords - records.length)
     const parts = track(open.readOne(i, { passUnknown: true }))
     for await (const part of selectRecords(parts, open.logs.at(-1), { filter })) {
       if (part.kind === 'end') ends.unshift(part)

@@ -116,21 +116,21 @@ export class LiveLog {
 
   /** Switches to a replacement file with the same name. It counts as `same` if it has the last record read. */
   refreshState(): FileState {
-    const named = this.file.named()
-    if (named === 'removed') return 'removed'
-    if (named === 'replaced') {
+    const pathState = this.file.named()
+    if (pathState === 'removed') return 'removed'
+    if (pathState === 'replaced') {
       const replacement = openGrowing(this.log.file)
       this.file.close()
       this.file = replacement
     }
     if (this.mark === undefined) {
-      if (named === 'replaced' || this.file.size() < this.offset) {
+      if (pathState === 'replaced' || this.file.size() < this.offset) {
         this.header = undefined
         this.offset = 0
       }
       return 'same'
     }
-    if (this.file.size() < this.offset) return named === 'replaced' ? 'rewritten' : 'cut'
+    if (this.file.size() < this.offset) return pathState === 'replaced' ? 'rewritten' : 'cut'
     const now = new Uint8Array(MARK_BYTES)
     this.file.read(now, this.mark.at)
     return Buffer.compare(now, this.mark.bytes) === 0 ? 'same' : 'rewritten'

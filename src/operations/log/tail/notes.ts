@@ -39,18 +39,19 @@ const CHANGES: Readonly<Record<Exclude<FileState, 'same'>, string>> = {
 export function changeFinding(
   before: LiveLog,
   fileState: Exclude<FileState, 'same'>,
-  lastLeft: bigint | null,
+  lastRemainingZxid: bigint | null,
 ): Finding {
   const printed = hex64(before.lastZxid!)
-  const left = lastLeft === null ? 'no records remain' : `the logs now end at ${hex64(lastLeft)}`
+  const remainingText =
+    lastRemainingZxid === null ? 'no records remain' : `the logs now end at ${hex64(lastRemainingZxid)}`
   return {
     code: `tail.${fileState}` satisfies keyof typeof TAIL_FINDINGS,
     severity: 'warning',
-    message: `${CHANGES[fileState]}: ${fileState === 'rewritten' ? `the records read earlier, up to ${printed},` : `the last zxid read was ${printed} and ${left}; the records in between`} are gone, as after a truncation (TRUNC) or a resync`,
+    message: `${CHANGES[fileState]}: ${fileState === 'rewritten' ? `the records read earlier, up to ${printed},` : `the last zxid read was ${printed} and ${remainingText}; the records in between`} are gone, as after a truncation (TRUNC) or a resync`,
     file: before.log.file,
     offset: before.offset,
     zxid: before.lastZxid!,
-    evidence: { readTo: before.lastZxid, nowEndsAt: lastLeft },
+    evidence: { readTo: before.lastZxid, nowEndsAt: lastRemainingZxid },
     remedy: 'Discard these transactions from the output. They were never committed, unless a majority lost its data.',
   }
 }

@@ -23,11 +23,11 @@ export async function fileCandidates(kind: FileKind, typed: string): Promise<rea
   const [parentPath, namePrefix] = [typed.slice(0, nameStart), typed.slice(nameStart)]
   const directoryPath = parentPath.startsWith('~/') ? join(homeDirectory(), parentPath.slice(2)) : parentPath || '.'
   const entries = await readdir(directoryPath, { withFileTypes: true }).catch((): Dirent[] => [])
-  const shown = entries.filter(
+  const matches = entries.filter(
     ({ name }) => name.startsWith(namePrefix) && (!name.startsWith('.') || namePrefix !== ''),
   )
   const found = await Promise.all(
-    shown.map(async (entry) => {
+    matches.map(async (entry) => {
       const isDir =
         entry.isDirectory() || (entry.isSymbolicLink() && (await linksToDirectory(join(directoryPath, entry.name))))
       return isDir ? `${parentPath}${entry.name}/` : IS_OF_KIND[kind](entry.name) ? parentPath + entry.name : undefined

@@ -61,7 +61,7 @@ export function completionRequest({ commands }: Manifest, words: readonly string
   if (next.length > 0) return { ...request, candidates: next }
   for (let n = leading.length; n > 0; n--) {
     const command = commands[leading.slice(0, n).join(':')]
-    if (command !== undefined) return { ...request, ...within(command, before.slice(n), typed) }
+    if (command !== undefined) return { ...request, ...completeArguments(command, before.slice(n), typed) }
   }
   return { ...request, candidates: typed.startsWith('-') ? [{ value: '--help' }, { value: '--version' }] : [] }
 }
@@ -79,7 +79,7 @@ function nextWords(commands: Manifest['commands'], leading: readonly string[]): 
   return [...found.values()]
 }
 
-function within(command: CommandEntry, words: readonly string[], typed: string): Partial<Request> {
+function completeArguments(command: CommandEntry, words: readonly string[], typed: string): Partial<Request> {
   const flags = Object.values(command.flags)
   const used = new Set<string>()
   const given: string[] = []

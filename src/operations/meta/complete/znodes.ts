@@ -18,7 +18,7 @@ const SLASH = 0x2f
 export async function znodeCandidates(input: string, typed: string): Promise<readonly Candidate[]> {
   const until = performance.now() + READ_MS
   const [snapshot] = await findSnapshots(input)
-  const above = Buffer.from(typed.slice(0, typed.lastIndexOf('/') + 1) || '/')
+  const parentPrefix = Buffer.from(typed.slice(0, typed.lastIndexOf('/') + 1) || '/')
   const prefix = Buffer.from(typed || '/')
   const isParent = new Map<string, boolean>()
   const options = { juteMaxbuffer: 1 << 20, signal: new AbortController().signal, progress: noProgress }
@@ -27,7 +27,7 @@ export async function znodeCandidates(input: string, typed: string): Promise<rea
     for (let row = 0; row < part.count; row++) {
       if (!beginsWith(part, row, prefix)) continue
       const path = pathAt(part, row)
-      const end = path.indexOf(SLASH, above.length)
+      const end = path.indexOf(SLASH, parentPrefix.length)
       const name = Buffer.from(end === -1 ? path : path.subarray(0, end)).toString()
       if (name !== '/') isParent.set(name, end !== -1 || isParent.get(name) === true)
     }

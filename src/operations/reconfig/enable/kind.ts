@@ -39,7 +39,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and restart its server`
   return {
     ...extend(base, data, env, options.sessions),
-    refused: myid.refused ?? base.refused ?? (accepted ? null : noSpare(outage[0]!)),
+    refused: myid.refused ?? base.refused ?? (accepted ? null : downtimeRefusal(outage[0]!)),
     findings: [...outage, ...(base.findings ?? [])],
     undo: downtime ? restore : (undoOf(restarts, env.members.length, env.flags) ?? 'nothing to undo: no file changes'),
   }
@@ -66,7 +66,7 @@ export function downtimeFindings(restarts: readonly Restart[], view: RollView): 
   return [reconfigFinding('reconfig.downtime', 'warning', message)]
 }
 
-function noSpare({ message }: Finding): Refusal {
+function downtimeRefusal({ message }: Finding): Refusal {
   const why = `${message}, because the other voters are not a quorum. To accept that, pass --allow-downtime`
   return { code: 'refused.no-spare', why, counterexample: null }
 }

@@ -4,7 +4,7 @@ import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import type { Refusal } from '../../../support/change.ts'
 import type { Int } from '../../../support/json-types.ts'
-import { inOrder } from '../../roll/gates.ts'
+import { inRestartOrder } from '../../roll/gates.ts'
 import type { Restart } from './edits.ts'
 
 export interface ManualStep {
@@ -22,7 +22,7 @@ export const NO_EXECUTOR: Refusal = {
 }
 
 export function manualSteps(restarts: readonly Restart[], { servers, flags }: Target): readonly ManualStep[] {
-  const steps = inOrder(restarts.map(({ member }) => member)).flatMap((member): readonly ManualStep[] => {
+  const steps = inRestartOrder(restarts.map(({ member }) => member)).flatMap((member): readonly ManualStep[] => {
     const { edits, file, propertiesSeen } = restarts.find((restart) => restart.member === member)!
     const { id, name, state, address } = member
     const step = (instruction: string, lines: readonly string[] = []): ManualStep => ({

@@ -55,14 +55,14 @@ export async function prepareEnable(
       unchecked.push(notChecked('whether the settings are in effect: no session with the leader'))
     return planEdits(survey, { ...options, login: loginOf(target, sessions), listed: target.servers })
   }
-  const manually = ({ restarts, refused }: EnablePlan): PreparedEnable => {
+  const manualResult = ({ restarts, refused }: EnablePlan): PreparedEnable => {
     if (restarts.length === 0) return unchanged(found, refused, unchecked)
     return { ...unchanged(found, NO_EXECUTOR, downtimeFindings(restarts, view)), manual: manualSteps(restarts, target) }
   }
   if (!(await hasFiles(target, view, options.exec))) {
     // Manual restarts are safe only on a healthy ensemble whose members are all known.
     const unhealthy = refusalOf(view, [], true)
-    return unhealthy === null ? manually(await plan(null)) : unchanged(found, unhealthy)
+    return unhealthy === null ? manualResult(await plan(null)) : unchanged(found, unhealthy)
   }
 
   let files: readonly ConfigDiff[] = []
@@ -70,7 +70,7 @@ export async function prepareEnable(
   const change = await prepareRoll({ ...options, kind: KIND }, context, async (env) => {
     const planned = await plan(env)
     if (planned.restarts.length === 0 || (options.exec === undefined && !canRestart(env))) {
-      withoutRoll = manually(planned)
+      withoutRoll = manualResult(planned)
       return { kind: KIND, phases: [], downtime: true }
     }
     const show = (diffs: readonly ConfigDiff[]): void => {
@@ -83,9 +83,13 @@ export async function prepareEnable(
 
 const notChecked = (what: string): Finding => reconfigFinding('reconfig.not-checked', 'info', `not checked: ${what}`)
 
-function unchanged(found: FoundTarget, refused: Refusal | null, more: readonly Finding[] = []): PreparedEnable {
+function unchanged(
+  found: FoundTarget,
+  refused: Refusal | null,
+  extraFindings: readonly Finding[] = [],
+): PreparedEnable {
   const plan = emptyPlan(KIND, { ensemble: targetName(found.target) }, 'nothing to undo')
-  const findings = [...found.findings, ...more]
+  const findings = [...found.findings, ...extraFindings]
   const change = refused === null ? idleChange(plan, findings) : refusedChange(plan, refused, findings)
   return { change, files: [], manual: [] }
 }

@@ -35,7 +35,7 @@ export interface Survey {
 
 const PREFIX = 'zookeeper.DigestAuthenticationProvider.'
 
-export const observed = ({ address, answer }: RollMember): ObservedMember => ({ address, answer, failures: [] })
+export const toObservedMember = ({ address, answer }: RollMember): ObservedMember => ({ address, answer, failures: [] })
 
 /** Without an `env`, only the members' ports are used. */
 export async function surveyMembers(
@@ -53,19 +53,19 @@ export async function surveyMembers(
     )
     const properties = keysOf(Buffer.from(flags.map((flag) => flag.slice('-Dzookeeper.'.length)).join('\n')))
     const live = await sessions
-      .at(observed(member), async (session) => ({
+      .at(toObservedMember(member), async (session) => ({
         writable: await probeWriteAccess(session),
         committed: await readCommittedConfig(session),
       }))
       .catch(inconclusive)
-    const written = [...(file ?? [])].map(([key, value]) => `${key}=${value}`)
+    const configLines = [...(file ?? [])].map(([key, value]) => `${key}=${value}`)
     return {
       member,
       file,
       properties,
       propertiesSeen: reported !== null || (running?.every((flag) => !flag.startsWith('@')) ?? false),
       membership:
-        membershipOf(written, 'file') ?? membershipOf(live?.committed?.text.split('\n') ?? [], 'config-znode'),
+        membershipOf(configLines, 'file') ?? membershipOf(live?.committed?.text.split('\n') ?? [], 'config-znode'),
       writable: live?.writable ?? null,
     }
   }
@@ -77,7 +77,7 @@ export async function leaderAccepts(members: readonly RollMember[], sessions: Se
   const leader = members.find(({ state }) => state === 'leading')
   if (leader === undefined) return members.some(({ state }) => state === 'standalone') ? false : null
   return sessions
-    .at(observed(leader), async (session) =>
+    .at(toObservedMember(leader), async (session) =>
       probeReconfigEnabled(session, (await readCommittedConfig(session))?.version ?? 0n),
     )
     .catch(inconclusive)

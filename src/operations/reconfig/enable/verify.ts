@@ -6,13 +6,13 @@ import type { RollMember } from '../../roll/view.ts'
 import type { RollEnv } from '../../roll/work.ts'
 import { inconclusive, probeWriteAccess } from '../access-probes.ts'
 import type { Sessions } from '../sessions.ts'
-import { leaderAccepts, observed } from './survey.ts'
+import { leaderAccepts, toObservedMember } from './survey.ts'
 
 export async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly Check[]> {
   const { members } = await env.observer.poll()
   const enabled = await leaderAccepts(members, sessions)
   const writable = await Promise.all(
-    members.map((member) => sessions.at(observed(member), probeWriteAccess).catch(inconclusive)),
+    members.map((member) => sessions.at(toObservedMember(member), probeWriteAccess).catch(inconclusive)),
   )
   const files = await Promise.all(members.map(async (member) => keysOf(await readConfig(member, env))))
   const access = 'write access to /zookeeper/config'
@@ -27,8 +27,8 @@ export async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<r
     },
     sessions.credentials === null && sessions.access.sasl === null && writable.includes(false)
       ? { check: access, ok: null, detail: 'no password was given' }
-      : onAll(access, members, writable, 'the login was rejected'),
-    onAll(
+      : checkAllMembers(access, members, writable, 'the login was rejected'),
+    checkAllMembers(
       'membership stored in a dynamic file',
       members,
       files.map((keys) => keys.has(DYNAMIC_FILE)),
@@ -38,7 +38,7 @@ export async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<r
   ]
 }
 
-function onAll(
+function checkAllMembers(
   check: string,
   members: readonly RollMember[],
   results: readonly (boolean | null)[],

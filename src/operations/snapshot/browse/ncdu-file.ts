@@ -54,7 +54,7 @@ export async function ncduFile(
   }
 }
 
-const PIECE_BYTES = 1 << 20
+const CHUNK_BYTES = 1 << 20
 /** The overhead per item: brackets, field names and two sizes. */
 const ITEM_OVERHEAD_BYTES = 80
 const COMMA = Buffer.from(',\n ')
@@ -71,7 +71,7 @@ export interface NcduItems {
 }
 
 export function ncduItems(write: WriteItem): NcduItems {
-  let output = Buffer.allocUnsafe(2 * PIECE_BYTES)
+  let output = Buffer.allocUnsafe(2 * CHUNK_BYTES)
   let at = 0
   let level = -1
   /** The index of the space before the previous item. It becomes a bracket if that item has a child. */
@@ -87,7 +87,7 @@ export function ncduItems(write: WriteItem): NcduItems {
       output[i] = 0x30 + (rest % 10)
   }
   const flush = (neededBytes: number): void => {
-    if (at >= PIECE_BYTES) {
+    if (at >= CHUNK_BYTES) {
       write(output.subarray(0, at))
       at = 0
     }
@@ -111,15 +111,15 @@ export function ncduItems(write: WriteItem): NcduItems {
     output[at++] = QUOTE
   }
   return {
-    item(now, bytes, from, to, size) {
-      if (now > level) output[before] = OPEN
-      else for (; level > now; level--) output[at++] = CLOSE
+    item(itemLevel, bytes, from, to, size) {
+      if (itemLevel > level) output[before] = OPEN
+      else for (; level > itemLevel; level--) output[at++] = CLOSE
       // A character takes at most six bytes, and each open level needs a closing bracket.
-      flush(ITEM_OVERHEAD_BYTES + 6 * (to - from) + now)
-      if (now > 0) put(COMMA)
+      flush(ITEM_OVERHEAD_BYTES + 6 * (to - from) + itemLevel)
+      if (itemLevel > 0) put(COMMA)
       else output[at++] = OPEN
       before = at - 1
-      level = now
+      level = itemLevel
       put(NAME)
       name(bytes, from, to)
       if (size > 0) {

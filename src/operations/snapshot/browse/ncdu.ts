@@ -1,14 +1,14 @@
 /* Exports to ncdu, either from a tree in memory or while streaming a snapshot. */
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
-import { required, type TreeSource } from '../../../znodes/source.ts'
+import { requireFound, type TreeSource } from '../../../znodes/source.ts'
 import { type NcduOptions, ncduFile, ncduItems, type WriteItem } from './ncdu-file.ts'
 
 const ROOT = Buffer.from('/')
 
 /** Throws the errors of `required` and `ncduFile`. */
 export async function writeNcdu(source: TreeSource, path: string, options: NcduOptions): Promise<void> {
-  const sizes = required(source, path, await source.sizes(path))
+  const sizes = requireFound(source, path, await source.sizes(path))
   const { root: top, firsts } = sizes
   await ncduFile(options, async (write) => {
     const items = ncduItems(write)

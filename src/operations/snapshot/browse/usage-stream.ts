@@ -15,11 +15,11 @@ import {
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import {
-  best,
   type DiskUsage,
   type DiskUsageOptions,
   type Omitted,
   TOP,
+  topEntries,
   type Usage,
   type WideParent,
 } from '../../../znodes/disk-usage.ts'
@@ -34,7 +34,7 @@ interface Listing {
 
 const NONE: Omitted = { children: 0, nodes: 0, dataBytes: 0 }
 /** The number of extra entries that may accumulate before the list is trimmed. */
-const SPARE = 1000
+const TRIM_SLACK = 1000
 
 export interface UsageStream {
   /** Returns false if the znodes are not in the order that servers write. The stream is then unusable. */
@@ -46,8 +46,8 @@ export interface UsageStream {
 export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream {
   const maxListed = top ?? Number.POSITIVE_INFINITY
   const target = Buffer.from(path === '/' ? '' : path)
-  const largest = best<{ path: string; dataBytes: number }>(top ?? TOP)
-  const widest = best<WideParent>(top ?? TOP)
+  const largest = topEntries<{ path: string; dataBytes: number }>(top ?? TOP)
+  const widest = topEntries<WideParent>(top ?? TOP)
   let counter: UsageCounter | undefined
   /** See USAGE. Levels are relative to the target. */
   let numbers: Float64Array = new Float64Array()
@@ -83,23 +83,25 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
       nodes: numbers[USAGE.nodes]! - numbers[open + USAGE_LEVEL.nodesBefore]!,
       dataBytes: numbers[USAGE.dataBytes]! - numbers[open + USAGE_LEVEL.bytesBefore]!,
     }
-    const above = level === 0 ? null : (listings[level - 1] ??= { listed: [], omitted: { ...NONE }, least: null })
-    if (above !== null && above.least !== null && bySize(subtreeSize, above.least) >= 0) {
-      addOmitted(above, subtreeSize)
+    const parentListing =
+      level === 0 ? null : (listings[level - 1] ??= { listed: [], omitted: { ...NONE }, least: null })
+    if (parentListing !== null && parentListing.least !== null && bySize(subtreeSize, parentListing.least) >= 0) {
+      addOmitted(parentListing, subtreeSize)
       return
     }
     const own = listings[level] ?? null
     if (own !== null) trim(own, maxListed)
     const path = pathText(paths[level]!, 0, numbers[open + USAGE_LEVEL.pathBytes]!)
     const closed = { path, ...subtreeSize, children: own?.listed ?? [], omitted: own?.omitted ?? NONE }
-    if (above === null) usage = closed
-    else if (above.listed.push(closed) > maxListed + SPARE) trim(above, maxListed)
+    if (parentListing === null) usage = closed
+    else if (parentListing.listed.push(closed) > maxListed + TRIM_SLACK) trim(parentListing, maxListed)
   }
 
   const openPrefix = (level: number, path: Uint8Array): void => {
     listings[level] = null
-    const kept = paths[level]
-    const pathBuffer = kept === undefined || kept.length < path.length ? Buffer.alloc(2 * path.length) : kept
+    const existing = paths[level]
+    const pathBuffer =
+      existing === undefined || existing.length < path.length ? Buffer.alloc(2 * path.length) : existing
     pathBuffer.set(path)
     paths[level] = pathBuffer
   }
@@ -112,16 +114,16 @@ export function usageStream({ path, depth, top }: DiskUsageOptions): UsageStream
     const flags = table[at + ROW.flags]!
     if (flags & NODE_FLAG.parentNotOpen) return false
     const length = dataAt - start
-    const deep = flags >>> 8
+    const nodeDepth = flags >>> 8
     if (base < 0) {
       if (usage !== undefined || length !== target.length || target.compare(bytes, start, dataAt) !== 0) return true
-      base = deep
-    } else if (deep <= base) {
+      base = nodeDepth
+    } else if (nodeDepth <= base) {
       closeTo(0)
       base = -1
       return true
     }
-    const level = deep - base
+    const level = nodeDepth - base
     closeTo(level)
     if (level > numbers[USAGE.level]! + 1 || level === USAGE_LEVELS) return false
     const open = levelAt(level)
@@ -198,11 +200,11 @@ function bySize(a: SubtreeSize, b: SubtreeSize): number {
 }
 
 /** Moves all but the `maxListed` largest entries to `omitted`. Earlier entries win ties. */
-function trim(of: Listing, maxListed: number): void {
-  of.listed.sort(bySize)
-  if (of.listed.length < maxListed) return
-  for (const one of of.listed.splice(maxListed)) addOmitted(of, one)
-  of.least = of.listed.at(-1) ?? null
+function trim(listing: Listing, maxListed: number): void {
+  listing.listed.sort(bySize)
+  if (listing.listed.length < maxListed) return
+  for (const one of listing.listed.splice(maxListed)) addOmitted(listing, one)
+  listing.least = listing.listed.at(-1) ?? null
 }
 
 function addOmitted({ omitted }: Listing, { nodes, dataBytes }: SubtreeSize): void {

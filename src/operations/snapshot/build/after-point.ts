@@ -37,7 +37,7 @@ export async function afterPoint(restored: Restored, zxid: bigint, options: Draf
     known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
   return {
     loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
-    risks: [...beforeFirst(restored, zxid), ...(endedEarly ? [] : unreachedRisks(zxid, known, options))],
+    risks: [...beforeFirstTxnRisks(restored, zxid), ...(endedEarly ? [] : unreachedRisks(zxid, known, options))],
     findings: maybeUncommitted(zxid, runs, snapshots),
   }
 }
@@ -51,7 +51,7 @@ async function snapshotZxids(path: string): Promise<readonly bigint[]> {
   }
 }
 
-function beforeFirst({ nextZxid, snapshot }: Restored, zxid: bigint): readonly RestoreRisk[] {
+function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): readonly RestoreRisk[] {
   if (nextZxid === null || counterOf(zxid) > 0n || (snapshot?.highestZxid ?? 0n) > 0n) return []
   const why = `the restore point is before the first transaction (${hex64(nextZxid)}), so the tree would be empty: check --at`
   return [{ code: 'refused.before-first', why, counterexample: { firstZxid: nextZxid }, missing: null }]

@@ -12,7 +12,7 @@ import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { obstacle } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
-import { needsOfTree, type RequiredProperty, requiredProperties } from '../../../datadir/write/server-needs.ts'
+import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
 import type { Compression } from '../../../io/decompress.ts'
@@ -107,7 +107,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const removed = joinLosses({ ...LOSES_NOTHING, ...ephemerals }, { ...LOSES_NOTHING, ...edited.removed })
   const removedTotals = { znodes: removed.znodes, bytes: removed.bytes }
   const exact = risks.length === 0 && proof.verdict === 'proved' && !hasEdits(options)
-  const proved = hasEdits(options) ? `before the edits, ${proof.text}` : proof.text
+  const proofText = hasEdits(options) ? `before the edits, ${proof.text}` : proof.text
   const accepted = options.acceptLoss ? risks.map(acceptedFinding) : []
   return {
     content,
@@ -119,12 +119,12 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
       last: lastTxnText(restored, zxid),
     },
     proof,
-    check: { check: 'digests', ok: VERIFIED_BY_VERDICT[proof.verdict], detail: proved },
-    detail: detailOf(content, exact, proved, dropped),
+    check: { check: 'digests', ok: VERIFIED_BY_VERDICT[proof.verdict], detail: proofText },
+    detail: detailOf(content, exact, proofText, dropped),
     loses: { ...missingTxns(risks), ...removedTotals },
     omitted: joinLosses({ ...missing, ...removedTotals }, after.loses),
     edits: edited.notes,
-    required: requiredProperties(needsOfTree(tree)),
+    required: requiredProperties(treeRequirements(tree)),
     refused,
     findings: [
       ...skippedSnapshots(restored),

@@ -1,7 +1,7 @@
 /* Determines what the replay verified, and why the result may not be the tree at the requested point in time. */
 
 import type { VerifiedRestore } from '../../../datadir/read/proved-restore.ts'
-import { type Restored, reachOf } from '../../../datadir/read/restore.ts'
+import { highestReflectedZxid, type Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { counterOf, epochOf, follows } from '../../../formats/zxid.ts'
@@ -157,7 +157,7 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
   if (!stopped && until.zxid !== undefined && until.zxid > zxid) {
     addRisk('refused.not-reached', `the logs end at ${hex64(zxid)}, before ${hex64(until.zxid)}`, { lastZxid: zxid })
   }
-  const reach = snapshot === null ? 0n : reachOf(snapshot)
+  const reach = snapshot === null ? 0n : highestReflectedZxid(snapshot)
   if (reach > zxid) {
     const why = `${snapshot!.file} is a fuzzy snapshot that contains changes up to ${hex64(reach)}, but the logs end at ${hex64(zxid)}`
     addRisk('refused.fuzzy', why, { file: snapshot!.file, zxid: reach })

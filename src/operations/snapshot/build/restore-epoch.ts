@@ -3,7 +3,7 @@
  * members reused them, zxids would repeat and clients that have seen a higher zxid would be rejected.
  */
 import { readMemberFiles } from '../../../datadir/member-files.ts'
-import { epochTexts, type MemberText, memberTexts } from '../../../datadir/write/member-texts.ts'
+import { epochTextFiles, type MemberTextFile, memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../../datadir/write/raised-epoch.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { maxOf } from '../../../support/bigint.ts'
@@ -19,7 +19,7 @@ export interface EpochChoice {
 }
 
 interface RestoredMember {
-  readonly texts: readonly MemberText[]
+  readonly texts: readonly MemberTextFile[]
   /** The consequences for the other members and for clients. */
   readonly notes: readonly string[]
   readonly refused: Refusal | null
@@ -32,7 +32,7 @@ export async function restoredMember(
   sourceZxid: bigint,
   { myid, epoch, keepEpoch }: EpochChoice,
 ): Promise<RestoredMember> {
-  const texts = await memberTexts(inputPath, myid, zxid)
+  const texts = await memberTextFiles(inputPath, myid, zxid)
   const { acceptedEpoch, currentEpoch } = await readMemberFiles(inputPath)
   const known = [acceptedEpoch ?? 0n, currentEpoch ?? 0n, epochOf(sourceZxid)].reduce(maxOf, epochOf(zxid))
   // A standalone server has no epoch to raise.
@@ -42,7 +42,7 @@ export async function restoredMember(
   }
   const { accepted, refused } = raisedEpoch(known, epoch)
   return {
-    texts: [...texts.filter(({ name }) => name === 'myid'), ...epochTexts(zxid, accepted)],
+    texts: [...texts.filter(({ name }) => name === 'myid'), ...epochTextFiles(zxid, accepted)],
     notes: [
       `acceptedEpoch is raised from ${known} to ${accepted} to avoid reusing zxids. Restore all members; a single member can rejoin a running ensemble only if it is built with --keep-epoch`,
       'restart the clients: running clients can reconnect in the new epoch and are not notified of lost writes',

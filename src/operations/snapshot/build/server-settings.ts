@@ -4,7 +4,7 @@ import type { JoinerFile } from '../../../config/joiner/joiner.ts'
 import { flagAssignment, flagFileName, type JvmEnv } from '../../../config/jvm-env.ts'
 import type { Member } from '../../../config/member.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
-import type { MemberText } from '../../../datadir/write/member-texts.ts'
+import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
 import { flagOf, type RequiredProperty } from '../../../datadir/write/server-needs.ts'
 
 function launcherLines(required: readonly RequiredProperty[], jvm: JvmEnv | null): string {
@@ -13,7 +13,7 @@ function launcherLines(required: readonly RequiredProperty[], jvm: JvmEnv | null
 }
 
 /** The `java.env` of a server that gets no other configuration. It is omitted if the defaults are enough. */
-export function launcherTexts(required: readonly RequiredProperty[]): readonly MemberText[] {
+export function launcherTexts(required: readonly RequiredProperty[]): readonly MemberTextFile[] {
   return required.length === 0 ? [] : [{ name: 'java.env', text: launcherLines(required, null) }]
 }
 

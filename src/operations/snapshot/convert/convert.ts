@@ -23,7 +23,7 @@ import { minorOf } from '../../../datadir/write/target.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -52,7 +52,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const selection: Selection = { ...options, dropSessions: sessions === 'drop' }
   const minor = zookeeper === undefined ? undefined : minorOf(zookeeper)
   selector(selection)
-  await keepStdin([options.location ?? ''], options.signal)
+  await spoolStdin([options.location ?? ''], options.signal)
   const { snapshot, logs, findings } = await usableSnapshot(await openInput(options, 'tree'))
   const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
   if (!isIntact || original.verdict === 'damaged') throw damaged(original)

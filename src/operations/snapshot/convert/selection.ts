@@ -102,15 +102,15 @@ function isWithin(bytes: Uint8Array, from: number, to: number, top: Buffer): boo
 function isParent(bytes: Uint8Array, from: number, to: number, below: Buffer): boolean {
   const length = to - from
   if (below.length < length || (below.length > length && below[length] !== SLASH)) return false
-  return isSame(below, bytes, from, length)
+  return equalsAt(below, bytes, from, length)
 }
 
 function isEqual(path: Buffer, bytes: Uint8Array, from: number, to: number): boolean {
-  return path.length === to - from && isSame(path, bytes, from, path.length)
+  return path.length === to - from && equalsAt(path, bytes, from, path.length)
 }
 
 /** Compares backwards, because the last bytes differ most often. */
-function isSame(path: Buffer, bytes: Uint8Array, from: number, length: number): boolean {
+function equalsAt(path: Buffer, bytes: Uint8Array, from: number, length: number): boolean {
   for (let i = length - 1; i >= 0; i--) if (bytes[from + i] !== path[i]) return false
   return true
 }

@@ -34,7 +34,7 @@ export async function* convertedBytes(
     else if (part.kind === 'sessions') sessions = dropSessions ? sessions : part.sessions
     else if (part.kind === 'acls') {
       const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
-      const start = { sessions: each(sessions), sessionCount: sessions.count, acls, aclCount: acls.length }
+      const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls, aclCount: acls.length }
       writer.begin({ ...start, ...(header === undefined ? {} : { header }) })
     } else if (part.kind === 'nodes') {
       const kept = gather(part)
@@ -48,7 +48,7 @@ export async function* convertedBytes(
   }
 }
 
-function* each(sessions: SessionTable): Generator<Session> {
+function* iterateSessions(sessions: SessionTable): Generator<Session> {
   for (let i = 0; i < sessions.count; i++) yield { id: sessions.id(i), timeoutMs: sessions.timeoutMs(i) }
 }
 

@@ -13,7 +13,7 @@ import { textOf } from '../../../formats/txnlog/filter.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { ADDED, DECLINED, FastComparison, type OnPair } from './fast-compare.ts'
-import { changed, type LeftSide } from './left-side.ts'
+import { fileChangedError, type LeftSide } from './left-side.ts'
 
 export const CHANGE_FIELDS = ['data', 'acl', 'owner', 'version', 'stat'] as const
 export type ChangeField = (typeof CHANGE_FIELDS)[number]
@@ -173,12 +173,12 @@ export class NodeComparison {
     const aclFrom = aclAt - at
     if (this.equal) return this.sameAcl(right, aclAt, aclAt) ? 0 : ACL
     const data = this.dataAt - at
-    if (leftBytes.length < data + 4) throw changed(this.options.leftFile, offset)
+    if (leftBytes.length < data + 4) throw fileChangedError(this.options.leftFile, offset)
     const dataDiffers = leftBytes.length < aclFrom || right.compare(leftBytes, data, aclFrom, this.dataAt, aclAt) !== 0
     if (!dataDiffers && leftBytes.length === length) return this.statDifferences(leftBytes, aclFrom, aclAt)
     const leftAcl = data + 4 + Math.max(0, leftBytes.readInt32BE(data))
     const rest = this.options.left.bytes(offset + leftAcl, AFTER_DATA_BYTES)
-    if (rest.length < AFTER_DATA_BYTES) throw changed(this.options.leftFile, offset)
+    if (rest.length < AFTER_DATA_BYTES) throw fileChangedError(this.options.leftFile, offset)
     return (dataDiffers ? DATA : 0) | this.statDifferences(rest, 0, aclAt)
   }
 

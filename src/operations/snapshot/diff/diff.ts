@@ -13,7 +13,7 @@ import { type ReadSnapshotOptions, readSnapshot } from '../../../datadir/read/re
 import { type UsableSnapshot, usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import type { DataInput } from '../../../datadir/resolve/input.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { type ChangeCounts, type NodeChange, NodeComparison } from './compare.ts'
@@ -53,7 +53,7 @@ export interface DiffSnapshotsResult extends ChangeCounts {
 export async function diffSnapshots(options: DiffSnapshotsOptions): Promise<DiffSnapshotsResult> {
   const before = await openInput({ ...options, ...options.before }, 'tree')
   const after = await openInput({ ...options, ...options.after }, 'tree')
-  if (before.location === '-' && after.location === '-') await keepStdin(['-'], options.signal)
+  if (before.location === '-' && after.location === '-') await spoolStdin(['-'], options.signal)
   const { left, ...a } = await readLeft(before, options)
   try {
     const right = await usableSnapshot(after)

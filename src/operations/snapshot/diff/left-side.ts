@@ -87,7 +87,7 @@ function nodeReader(
         const node = nodeIn(bytes)
         if (node !== undefined) return node
         const wanted = bytes.length < 4 ? 0 : lengthOf(bytes)
-        if (wanted <= bytes.length || bytes.length < length || wanted > MAX_BYTES) throw changed(file, offset)
+        if (wanted <= bytes.length || bytes.length < length || wanted > MAX_BYTES) throw fileChangedError(file, offset)
         length = wanted
       }
     },
@@ -101,7 +101,7 @@ function lengthOf(bytes: Buffer): number {
   return dataAt + 4 + Math.max(0, bytes.readInt32BE(dataAt)) + AFTER_DATA_BYTES
 }
 
-export function changed(file: string, offset: number): ZkopsError {
+export function fileChangedError(file: string, offset: number): ZkopsError {
   return new ZkopsError('input.changed', `${file} changed while it was being read`, {
     file,
     offset,

@@ -11,7 +11,7 @@ import { SessionSizes, sessionFinding } from '../../../datadir/startup/session-s
 import { NodeChecks } from '../../../formats/snapshot/node-checks.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
@@ -41,7 +41,7 @@ export interface LintSnapshotResult {
 
 /** Throws `input.damaged-snapshot` for a damaged snapshot, and `input.*` for a missing or unreadable one. */
 export async function lintSnapshot(options: LintSnapshotOptions): Promise<LintSnapshotResult> {
-  await keepStdin([options.location ?? ''], options.signal)
+  await spoolStdin([options.location ?? ''], options.signal)
   const { snapshot, logs, findings: inputFindings } = await usableSnapshot(await openInput(options, 'tree'))
   const { file, nameZxid } = snapshot
   const found = new FindingCollector()

@@ -6,7 +6,7 @@ import { textOf } from '../../../formats/txnlog/filter.ts'
 import { permsText } from '../../../formats/txnlog/perms.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { plural } from '../../../support/plural.ts'
-import { permsOfAnyone } from './anyone.ts'
+import { worldPerms } from './anyone.ts'
 import type { FindingCollector } from './collector.ts'
 
 /** The overhead of a value in a response: xid, zxid, error, length and stat. */
@@ -126,9 +126,9 @@ export class NodeLint {
   }
 
   private nearOverflow(batch: NodeBatch, row: number, counter: number): void {
-    const over = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE
+    const isCritical = counter < 0 || counter >= LAST_SEQUENCE * CRITICAL_SEQUENCE
     this.found.add('tree.sequence-near-overflow', () => ({
-      severity: over ? 'error' : 'warning',
+      severity: isCritical ? 'error' : 'warning',
       message:
         counter < 0
           ? `the sequence counter has overflowed (${counter}): new sequential children get negative numbers`
@@ -161,7 +161,7 @@ export class NodeLint {
     const low = view.getUint32(aclAt + 4)
     if (this.lastPerms !== -1 && this.lastRef[0] === high && this.lastRef[1] === low) return this.lastPerms
     this.lastRef = [high, low]
-    this.lastPerms = permsOfAnyone(acls.list(view.getBigInt64(aclAt))) & MODIFYING_PERMS
+    this.lastPerms = worldPerms(acls.list(view.getBigInt64(aclAt))) & MODIFYING_PERMS
     return this.lastPerms
   }
 

@@ -48,10 +48,10 @@ export class Quotas {
       const path = textOf(pathAt(batch, row))
       if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.quotas.size === MAX_QUOTAS) continue
       const quota = readQuota(path, nodeAt(batch, row).data ?? new Uint8Array())
-      const of = path.slice(PREFIX.length, -LIMITS_SUFFIX.length)
+      const quotaPath = path.slice(PREFIX.length, -LIMITS_SUFFIX.length)
       if (quota === null || !('limits' in quota)) continue
-      this.quotas.set(of, { path: of, limits: quota.limits, count: 0, bytes: 0 })
-      this.lengths.add(Buffer.byteLength(of))
+      this.quotas.set(quotaPath, { path: quotaPath, limits: quota.limits, count: 0, bytes: 0 })
+      this.lengths.add(Buffer.byteLength(quotaPath))
     }
   }
 
@@ -91,13 +91,13 @@ export class Quotas {
           remedy: 'Remove the quota with delquota.',
         }))
       }
-      for (const [name, of, severity] of LIMITS) {
+      for (const [name, unit, severity] of LIMITS) {
         const limit = Number(limits[name] ?? -1)
-        const used = of === 'count' ? count : bytes
+        const used = unit === 'count' ? count : bytes
         if (limit < 0 || used <= limit) continue
         found.add('tree.quota-exceeded', () => ({
           severity,
-          message: `${used} ${of === 'count' ? 'znodes' : 'bytes'}, the ${severity === 'error' ? 'hard ' : ''}quota is ${limit}`,
+          message: `${used} ${unit === 'count' ? 'znodes' : 'bytes'}, the ${severity === 'error' ? 'hard ' : ''}quota is ${limit}`,
           file,
           path,
           evidence: { limit: name, quota: limit, used },

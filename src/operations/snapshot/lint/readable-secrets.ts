@@ -4,13 +4,13 @@ import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { nodeAt } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
-import { permsOfAnyone } from './anyone.ts'
+import { worldPerms } from './anyone.ts'
 import type { FindingCollector } from './collector.ts'
 
 const CODE = 'tree.secret-readable'
 const READ = 1
 /** Thousands of ledgers or jobs must not crowd out the other kinds of secrets. */
-const MAX_OF_A_KIND = 10
+const MAX_PER_KIND = 10
 
 /** Returns a function that reports the readable secrets of each batch. */
 export function readableSecrets(found: FindingCollector, file: string): (batch: NodeBatch) => void {
@@ -21,11 +21,11 @@ export function readableSecrets(found: FindingCollector, file: string): (batch: 
       const at = table[row * ROW_WORDS + ROW.at]!
       if (!isSecretPath(bytes, at + 4, table[row * ROW_WORDS + ROW.dataAt]!)) continue
       const { path, data, aclRef } = nodeAt(batch, row)
-      const secret = (permsOfAnyone(acls.list(aclRef)) & READ) !== 0 ? secretIn(path, data) : undefined
+      const secret = (worldPerms(acls.list(aclRef)) & READ) !== 0 ? secretIn(path, data) : undefined
       if (secret === undefined) continue
       const count = (counts.get(secret) ?? 0) + 1
       counts.set(secret, count)
-      if (count > MAX_OF_A_KIND) {
+      if (count > MAX_PER_KIND) {
         found.omit(CODE)
         continue
       }

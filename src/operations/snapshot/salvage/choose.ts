@@ -106,9 +106,9 @@ async function fill(
   intactOnly: SalvagedContent,
   intact: Intact,
   older: OlderReplay,
-  known: FillContext,
+  context: FillContext,
 ): Promise<Choice | string> {
-  const { zxid, ofLog: loggedDigest, options } = known
+  const { zxid, ofLog: loggedDigest, options } = context
   const comparison = await compareWith(older, intact, zxid, options.signal)
   const { restored, risk } = older
   if (risk === null) {
@@ -146,7 +146,7 @@ async function fill(
   const preview = await previewOf(content, options)
   const proof = digestProof(intact, preview, zxid, loggedDigest)
   if (proof === null) return `${risk}, and no stored digest matches after copying the missing znodes`
-  const added = [...rows.values()].reduce((sum, of) => sum + of.length, root === null ? 0 : 1)
+  const added = [...rows.values()].reduce((sum, rangeRows) => sum + rangeRows.length, root === null ? 0 : 1)
   const filled = { older, comparison, replayed: false, added, replaced: comparison.changed.size }
   return { content: withBlocks(content, intact, preview, proof, zxid), preview, proof, filled, notFilled: null }
 }
@@ -195,7 +195,7 @@ function digestProof(
     ? `stored in the snapshot for ${hex64(storedDigest.zxid)}`
     : `of ${hex64(zxid)} in ${loggedDigest!.file}`
   const by = stored ? 'digest' : 'log-digest'
-  if (survey.lost.some(nearExcluded)) {
+  if (survey.lost.some(mayContainSystemZnodes)) {
     const text = `the digest ${where} matches these ${nodes} znodes, but it does not cover znodes under /zookeeper, such as quotas, which may be lost`
     return { verdict: 'unproved', by, text }
   }
@@ -207,7 +207,7 @@ function digestProof(
 }
 
 /** Whether the range may contain descendants of /zookeeper, which servers write directly after it. */
-function nearExcluded({ after, before }: LostRange): boolean {
+function mayContainSystemZnodes({ after, before }: LostRange): boolean {
   return `${after}/`.startsWith('/zookeeper/') || before?.startsWith('/zookeeper/') === true
 }
 

@@ -6,7 +6,7 @@
 import { openSalvage } from '../../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
 import { nodePieces } from '../../../datadir/write/node-pieces.ts'
-import { releaseKernel, takeKernel } from '../../../formats/snapshot/kernel/pool.ts'
+import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { AFTER_DATA_BYTES } from '../../../formats/snapshot/node.ts'
 import type { Session } from '../../../formats/snapshot/sessions.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../formats/snapshot/writer.ts'
@@ -45,22 +45,22 @@ export interface OlderTree {
 /** Each chunk is valid until the next one is requested. Throws `input.*` and `stopped.*`. */
 export async function* contentBytes(content: SalvagedContent, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   let pieces: Uint8Array[] = []
-  const take = (): Uint8Array[] => {
-    const taken = pieces
+  const drain = (): Uint8Array[] => {
+    const drained = pieces
     pieces = []
-    return taken
+    return drained
   }
   const { sessions, lists, blocks } = content
-  const kernel = takeKernel()
+  const kernel = acquireKernel()
   try {
     const writer = snapshotWriter(kernel, (piece) => pieces.push(piece))
     writer.begin({ sessions, sessionCount: sessions.length, acls: lists, aclCount: lists.length })
     for await (const nodes of partNodes(content, signal)) {
       writer.rawNodes(nodes)
-      yield* take()
+      yield* drain()
     }
     writer.end(blocks)
-    yield* take()
+    yield* drain()
   } finally {
     releaseKernel(kernel)
   }

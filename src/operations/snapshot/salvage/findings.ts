@@ -8,7 +8,7 @@ import type { Intact } from './intact.ts'
 /** The maximum number of ranges that are reported individually. */
 const MAX_REPORTED = 100
 
-export function salvageFindings(intact: Intact, choice: Choice, closed: ReadonlyMap<bigint, number>): Finding[] {
+export function salvageFindings(intact: Intact, choice: Choice, lostAcls: ReadonlyMap<bigint, number>): Finding[] {
   const { survey, snapshot } = intact
   const { file } = snapshot
   const isComplete = choice.proof.verdict === 'complete'
@@ -20,7 +20,7 @@ export function salvageFindings(intact: Intact, choice: Choice, closed: Readonly
   ]
   return [
     ...(isComplete ? damage.map(asRecovered) : damage),
-    ...aclFindings(closed, file),
+    ...aclFindings(lostAcls, file),
     ...sessionFindings(survey, choice, file),
     ...repairFindings(intact),
     ...filledFindings(choice),
@@ -132,15 +132,15 @@ function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choic
   ]
 }
 
-function aclFindings(closed: ReadonlyMap<bigint, number>, file: string): Finding[] {
-  if (closed.size === 0) return []
-  const nodes = [...closed.values()].reduce((sum, count) => sum + count, 0)
-  const refs = [...closed.keys()].slice(0, 10).map(hex64)
+function aclFindings(lostAcls: ReadonlyMap<bigint, number>, file: string): Finding[] {
+  if (lostAcls.size === 0) return []
+  const nodes = [...lostAcls.values()].reduce((sum, count) => sum + count, 0)
+  const refs = [...lostAcls.keys()].slice(0, 10).map(hex64)
   return [
     {
       code: 'snapshot.acl-lost',
       severity: 'error',
-      message: `${closed.size} ACLs are lost: ${nodes} znodes get an ACL that admits only the superuser`,
+      message: `${lostAcls.size} ACLs are lost: ${nodes} znodes get an ACL that admits only the superuser`,
       file,
       evidence: { lists: refs, nodes },
       remedy: 'Set their ACLs again as the superuser, or pass an older snapshot and the logs that follow it.',

@@ -5,7 +5,7 @@ import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts
 import { type CompressionDamage, openSalvage } from '../../../datadir/salvage-source.ts'
 import type { SnapshotFile } from '../../../datadir/snapshot-files.ts'
 import { adler32 } from '../../../formats/checksum/adler32.ts'
-import { releaseKernel, takeKernel } from '../../../formats/snapshot/kernel/pool.ts'
+import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { type SnapshotSurvey, surveySnapshot } from '../../../formats/snapshot/salvage/survey.ts'
 import {
   type DigestBlock,
@@ -52,18 +52,18 @@ const LATER_EPOCHS = 16n
 const MAX_EPOCH = 0x7fffffffn
 
 /** Throws `input.*` if the snapshot cannot be opened or read. */
-export async function intactOf(snapshot: SnapshotFile, options: ReadSnapshotOptions): Promise<Intact> {
-  const first = await surveyed(snapshot, options, false)
+export async function findIntactParts(snapshot: SnapshotFile, options: ReadSnapshotOptions): Promise<Intact> {
+  const first = await runSurvey(snapshot, options, false)
   const hasDamage = first.survey.lost.length > 0 || first.survey.front.sessions !== 'whole'
   // Data that the checksum verifies is correct, however implausible it looks.
-  if (first.checksums.tree && hasDamage) return surveyed(snapshot, options, true)
+  if (first.checksums.tree && hasDamage) return runSurvey(snapshot, options, true)
   return first
 }
 
-async function surveyed(snapshot: SnapshotFile, options: ReadSnapshotOptions, trusted: boolean): Promise<Intact> {
+async function runSurvey(snapshot: SnapshotFile, options: ReadSnapshotOptions, trusted: boolean): Promise<Intact> {
   const { juteMaxbuffer, signal, progress } = options
   const source = await openSalvage(snapshot.file, snapshot.namedForm, signal)
-  const kernel = takeKernel()
+  const kernel = acquireKernel()
   try {
     startReading(progress, snapshot.file, source)
     let bytesRead = 0
@@ -100,15 +100,15 @@ function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'tra
   if (after === null || trailer === null) return NOTHING_VERIFIED
   const bytes = after.bytes.slice(0, trailer.bytes)
   let repaired: Trailer = trailer
-  let proved = -1
+  let lastVerified = -1
   let wrong = 0
   for (let i = 0; i < repaired.checksums.length; i++) {
     const checksum = repaired.checksums[i]!
-    if (isValidChecksum(checksum)) proved = i
+    if (isValidChecksum(checksum)) lastVerified = i
     else {
       wrong++
       // The lower half matches, so only the upper half or the "/" after it is damaged.
-      if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) proved = i
+      if (BigInt.asUintN(32, checksum.stored) === BigInt(checksum.computed)) lastVerified = i
       writeChecksum(bytes, checksum.at, after.adler)
       repaired = readTrailer(bytes, after.adler)
     }
@@ -116,10 +116,10 @@ function verifyChecksums({ after, trailer }: Pick<SnapshotSurvey, 'after' | 'tra
   const digestAt = repaired.digest === null ? Number.POSITIVE_INFINITY : 1
   const lastAt = repaired.lastZxid === null ? Number.POSITIVE_INFINITY : repaired.checksums.length - 1
   return {
-    tree: proved >= 0,
+    tree: lastVerified >= 0,
     wrong: wrong + (repaired.cut ? 1 : 0),
-    digest: proved >= digestAt ? repaired.digest : null,
-    lastZxid: proved >= lastAt ? repaired.lastZxid : null,
+    digest: lastVerified >= digestAt ? repaired.digest : null,
+    lastZxid: lastVerified >= lastAt ? repaired.lastZxid : null,
     storedDigest: repaired.digest,
     hasLastZxid: repaired.lastZxid !== null,
   }

@@ -45,8 +45,9 @@ export async function olderTree(zxid: bigint, { from, logs, ...options }: OlderO
     const restored = await restoreVerified({ ...options, snapshots: from, logs, until }, true)
     const { toZxid } = restored.proof
     const risks = restoreRisks(restored, { until, zxid: toZxid })
-    const short = toZxid < until.zxid && logs.length === 0 ? `the older snapshot only reaches ${hex64(toZxid)}` : null
-    return { restored, risk: risks[0]?.why ?? short, proof: proofOf(restored, toZxid) }
+    const shortfall =
+      toZxid < until.zxid && logs.length === 0 ? `the older snapshot only reaches ${hex64(toZxid)}` : null
+    return { restored, risk: risks[0]?.why ?? shortfall, proof: proofOf(restored, toZxid) }
   } catch (error) {
     if (isCode(error, 'input.no-snapshots')) return error.message
     throw error
@@ -88,7 +89,7 @@ export async function compareWith(
   let other = 0
   let firstOther: string | null = null
   const last = BigInt.asIntN(64, zxid)
-  const one = (bytes: Uint8Array, view: DataView, at: number, end: number, offset: number): void => {
+  const compareNode = (bytes: Uint8Array, view: DataView, at: number, end: number, offset: number): void => {
     const dataAt = at + 4 + view.getUint32(at)
     const aclAt = end - AFTER_DATA_BYTES
     const path = bytes.subarray(at + 4, dataAt)
@@ -126,7 +127,7 @@ export async function compareWith(
       for await (const bytes of reader.nodes(run)) {
         const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
         for (let at = 0, end = endOfNode(view, 0); end !== undefined; at = end, end = endOfNode(view, at)) {
-          one(bytes, view, at, end, offset + at)
+          compareNode(bytes, view, at, end, offset + at)
         }
         offset += bytes.length
       }
@@ -173,9 +174,9 @@ export function missingRows({ restored }: OlderReplay, { survey }: Intact, seen:
     const range = seen[parent] || kernel.parentOf(parent) === 0 ? open.get(parent) : rangeOf.get(parent)
     if (range === undefined) continue
     rangeOf.set(row, range)
-    const of = rows.get(range)
-    if (of === undefined) rows.set(range, [row])
-    else of.push(row)
+    const rangeRows = rows.get(range)
+    if (rangeRows === undefined) rows.set(range, [row])
+    else rangeRows.push(row)
   }
   return rows
 }

@@ -24,15 +24,15 @@ export function orphanParts(runs: readonly NodeRun[]): readonly Part[] {
 export function filledParts(
   runs: readonly NodeRun[],
   lost: readonly LostRange[],
-  filling: ReplacementRows,
+  replacements: ReplacementRows,
 ): readonly Part[] {
-  const parts: Part[] = filling.root === null ? [] : [{ kind: 'rows', rows: [filling.root] }]
-  const replaced = [...filling.replaced].sort(([a], [b]) => a - b)
+  const parts: Part[] = replacements.root === null ? [] : [{ kind: 'rows', rows: [replacements.root] }]
+  const replaced = [...replacements.replaced].sort(([a], [b]) => a - b)
   let nextLost = 0
   let nextReplaced = 0
   const fill = (until: number): void => {
     for (; nextLost < lost.length && lost[nextLost]!.from <= until; nextLost++) {
-      const rows = filling.rows.get(nextLost)
+      const rows = replacements.rows.get(nextLost)
       if (rows !== undefined) parts.push({ kind: 'rows', rows })
     }
   }

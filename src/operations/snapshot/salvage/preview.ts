@@ -3,13 +3,13 @@
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
-import { releaseKernel, takeKernel } from '../../../formats/snapshot/kernel/pool.ts'
+import { acquireKernel, releaseKernel } from '../../../formats/snapshot/kernel/pool.ts'
 import { STAT } from '../../../formats/snapshot/node.ts'
 import { nodeKind } from '../../../formats/snapshot/owner.ts'
 import { scanSnapshot } from '../../../formats/snapshot/scan.ts'
 import type { SessionTable } from '../../../formats/snapshot/sessions.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
-import { fromPieces } from '../../../io/pieces.ts'
+import { fromChunks } from '../../../io/pieces.ts'
 import { contentBytes, type SalvagedContent } from './content.ts'
 
 export interface Preview {
@@ -29,13 +29,13 @@ const MAX_SESSIONS = 1000
 
 export async function previewOf(content: SalvagedContent, options: ReadSnapshotOptions): Promise<Preview> {
   const { signal, juteMaxbuffer } = options
-  const read = fromPieces(contentBytes(content, signal))
+  const read = fromChunks(contentBytes(content, signal))
   const undefinedAcls = new Map<bigint, number>()
   const unknownSessions = new Map<bigint, number>()
   const known = new Set([OPEN_ACL_REF, ...content.lists.map(([ref]) => ref)])
   let sessions: SessionTable | undefined
   let ephemerals = 0
-  const kernel = takeKernel()
+  const kernel = acquireKernel()
   const parts = scanSnapshot(kernel, read, { limit: payloadLimit(juteMaxbuffer), digest: true })
   for (;;) {
     const next = await parts.next()

@@ -45,8 +45,8 @@ export function quarantineOf({
   ]
 }
 
-function fileName(kind: string, from: number, to: number, of: string): string {
-  return join('quarantine', `${kind}-${from}-${to}.${of}`)
+function fileName(kind: string, from: number, to: number, snapshotName: string): string {
+  return join('quarantine', `${kind}-${from}-${to}.${snapshotName}`)
 }
 
 /** The ranges must be copied in order. Throws `input.*`. */

@@ -16,8 +16,8 @@ import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { obstacle } from '../../../datadir/target-checks.ts'
-import { memberTexts } from '../../../datadir/write/member-texts.ts'
-import { keepStdin } from '../../../io/stdin-copy.ts'
+import { memberTextFiles } from '../../../datadir/write/member-texts.ts'
+import { spoolStdin } from '../../../io/stdin-copy.ts'
 import {
   type Change,
   emptyPlan,
@@ -35,7 +35,7 @@ import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import { type Choice, choose, restrictLostAcls } from './choose.ts'
 import { salvageFindings } from './findings.ts'
-import { type Intact, intactOf } from './intact.ts'
+import { findIntactParts, type Intact } from './intact.ts'
 import type { OlderOptions } from './older.ts'
 import { orphanParts } from './parts.ts'
 import { quarantineOf } from './quarantine.ts'
@@ -55,27 +55,27 @@ const MAX_ZNODES = 1000
 /** Throws `input.*` if an input file is missing or unreadable. */
 export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Promise<Change> {
   const { file, output } = options
-  await keepStdin([file], options.signal)
+  await spoolStdin([file], options.signal)
   if (file !== '-' && (await isDirectory(file))) {
     throw new ZkopsError('usage', `${file} is a directory: pass the damaged snapshot file`)
   }
   const snapshot = snapshotFile(file)
   const examined = await examineSnapshot(snapshot, { ...options, digest: true })
   if (examined.isIntact) return nothingToDo(options, examined.result.findings)
-  const intact = await intactOf(snapshot, options)
+  const intact = await findIntactParts(snapshot, options)
   const zxid = snapshotZxid({ ...snapshot, ...intact.checksums })
   const choice = await choose(intact, zxid, options)
-  const closed = lostAcls(intact, choice, zxid)
+  const undefinedAcls = lostAcls(intact, choice, zxid)
   const draft: SalvageDraft = {
-    content: restrictLostAcls(choice.content, closed.keys()),
+    content: restrictLostAcls(choice.content, undefinedAcls.keys()),
     name: makeSnapshotName(zxid),
     nodes: choice.preview.nodes,
     zxid,
-    texts: await memberTexts(file === '-' ? '-' : dirname(file), options.myid, zxid),
+    texts: await memberTextFiles(file === '-' ? '-' : dirname(file), options.myid, zxid),
     quarantined: quarantineOf(intact),
     orphans: orphansOf(intact, choice),
   }
-  const findings = salvageFindings(intact, choice, closed)
+  const findings = salvageFindings(intact, choice, undefinedAcls)
   const plan = makePlan({
     kind: 'snapshot salvage',
     base: {
@@ -91,7 +91,7 @@ export async function planSnapshotSalvage(options: SalvageSnapshotOptions): Prom
     loses: lossOf(intact, choice),
     undo: `The input files are not changed; remove ${output}.`,
   })
-  const refused = await refusalOf(intact, choice, closed, options)
+  const refused = await refusalOf(intact, choice, undefinedAcls, options)
   if (refused !== null) return refusedChange(plan, refused, findings)
   return outputChange(plan, findings, async () => {
     const verified = await writeSalvaged(draft, options)
@@ -124,7 +124,7 @@ function orphansOf({ snapshot, survey }: Intact, { content, filled }: Choice): S
 async function refusalOf(
   { survey }: Intact,
   { filled }: Choice,
-  closed: ReadonlyMap<bigint, number>,
+  undefinedAcls: ReadonlyMap<bigint, number>,
   { output, acceptLoss }: SalvageSnapshotOptions,
 ): Promise<Refusal | null> {
   const blocked = await obstacle(output)
@@ -138,9 +138,9 @@ async function refusalOf(
       'the root znode is lost, and a server cannot start without it: pass --accept-loss to create a default root'
     return { code: 'refused.root-lost', why, counterexample: { path: '/' } }
   }
-  if (closed.size > 0) {
-    const [ref] = closed.keys()
-    const why = `${closed.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
+  if (undefinedAcls.size > 0) {
+    const [ref] = undefinedAcls.keys()
+    const why = `${undefinedAcls.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
     return { code: 'refused.acls-lost', why, counterexample: { acl: ref } }
   }
   return null

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { accessOf, newDirectory } from '../../../datadir/new-directory.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
-import type { MemberText } from '../../../datadir/write/member-texts.ts'
+import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import type { Check } from '../../../support/change.ts'
 import { contentBytes, type SalvagedContent } from './content.ts'
@@ -15,7 +15,7 @@ export interface SalvageDraft {
   readonly name: string
   readonly nodes: number
   readonly zxid: bigint
-  readonly texts: readonly MemberText[]
+  readonly texts: readonly MemberTextFile[]
   readonly quarantined: readonly Quarantined[]
   /** Intact nodes whose parents are lost, as a snapshot that no server loads. */
   readonly orphans: { readonly name: string; readonly content: SalvagedContent } | null

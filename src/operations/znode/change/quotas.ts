@@ -55,10 +55,10 @@ export async function quotaFindings({ connection, data, edits }: PlanContext): P
 /** The quotas at or below `path` that overlap the subtree `changed`. Quotas cannot be nested. */
 async function overlappingQuotas(session: Session, changed: string, path: string): Promise<Quota[]> {
   const directory = `${QUOTA_ROOT}${path}`
-  const names = (await session.children(directory).catch(unlessHidden))?.names ?? []
+  const names = (await session.children(directory).catch(ignoreInaccessible))?.names ?? []
   if (path !== '' && names.includes('zookeeper_limits')) {
     const read = async (name: string): Promise<Values> => {
-      const bytes = await session.get(`${directory}/${name}`).catch(unlessHidden)
+      const bytes = await session.get(`${directory}/${name}`).catch(ignoreInaccessible)
       const decoded = bytes == null ? null : readQuota(`${directory}/${name}`, bytes)
       if (decoded?.kind !== 'quota') return {}
       return 'limits' in decoded ? decoded.limits : decoded.usage
@@ -71,7 +71,7 @@ async function overlappingQuotas(session: Session, changed: string, path: string
   return (await Promise.all(overlapping.map((one) => overlappingQuotas(session, changed, one)))).flat()
 }
 
-function unlessHidden(error: unknown): undefined {
+function ignoreInaccessible(error: unknown): undefined {
   if (isCode(error, 'server.no-node', 'server.no-auth')) return undefined
   throw error
 }

@@ -11,7 +11,7 @@ function gapText({ path, version, wanted }: VersionGap): string {
   return `${path} would have data version ${version} instead of ${wanted}`
 }
 
-function wrongText({ count, first }: Tally<VersionGap>): string {
+function mismatchText({ count, first }: Tally<VersionGap>): string {
   const gap = first[0]!
   const why =
     gap.version > gap.wanted
@@ -25,14 +25,14 @@ export function versionRefusal({ planner: { versions }, accept }: PlanContext): 
   if (versions.wrong.count === 0 || accept.includes('data-version')) return undefined
   const choice =
     'Restore the whole tree with "zkops backup restore" or "zkops snapshot build", or pass --accept data-version'
-  return refusal('data-version', `${wrongText(versions.wrong)}. ${choice}`)
+  return refusal('data-version', `${mismatchText(versions.wrong)}. ${choice}`)
 }
 
 export function versionFindings({ planner: { versions }, accept }: PlanContext): Finding[] {
   const { wrong, unknown } = versions
   const findings: Finding[] = []
   if (wrong.count > 0 && accept.includes('data-version')) {
-    findings.push(znodeFinding('znode.data-version', 'warning', wrongText(wrong), { path: wrong.first[0]!.path }))
+    findings.push(znodeFinding('znode.data-version', 'warning', mismatchText(wrong), { path: wrong.first[0]!.path }))
   }
   if (unknown.count > 0) {
     const message = `the file does not record the data version of ${tallyText(unknown)}, which its application may depend on`

@@ -54,13 +54,17 @@ export async function kindOf(location: string): Promise<SideKind> {
   return (await looksLikeExport(location)) ? 'export' : 'directory'
 }
 
-async function* moved(records: AsyncIterable<ZnodeRecord>, from: string, to: string): AsyncGenerator<ZnodeRecord> {
+async function* rebaseRecords(
+  records: AsyncIterable<ZnodeRecord>,
+  from: string,
+  to: string,
+): AsyncGenerator<ZnodeRecord> {
   for await (const one of records) {
     if (isWithin(one.path, from)) yield from === to ? one : { ...one, path: rebase(one.path, from, to) }
   }
 }
 
-function liveOf(location: string, live: LiveOptions): LiveOptions {
+function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
   if (location === 'live') return live
   const name = location.replace(/^live:/, '')
   const selected = ADDRESS.test(name) ? { connect: name } : { ensemble: name }
@@ -75,10 +79,10 @@ export async function withSide<T>(
 ): Promise<T> {
   const { location: name } = tree
   if (kind === 'live') {
-    return withConnection(liveOf(name, options.live), { ...options, readOnly: true }, (connection) => {
+    return withConnection(liveOptionsFor(name, options.live), { ...options, readOnly: true }, (connection) => {
       const { target, chroot, signal } = connection
       const rate = rateLimiter(options.rate, signal)
-      const records: Side['records'] = (path, _, as) => moved(liveRecords(connection, path, rate), path, as)
+      const records: Side['records'] = (path, _, as) => rebaseRecords(liveRecords(connection, path, rate), path, as)
       return work({
         kind,
         name: targetName(target),
@@ -108,11 +112,11 @@ export async function withSide<T>(
   const file = await openExport(name, options)
   const { path: root, chroot, zxid } = file.header
   const records: Side['records'] = (path, _, as) => {
-    if (isWithin(path, root)) return moved(file.records, path, as)
+    if (isWithin(path, root)) return rebaseRecords(file.records, path, as)
     throw new ZkopsError('usage', `cannot compare ${path}: ${name} holds only ${root}`, {
       hint: 'Pass a path in that subtree. To compare two different paths, also pass --path-b.',
     })
   }
-  const known = zxid !== null && /^0x[\da-f]{1,16}$/.test(zxid) ? BigInt(zxid) : null
-  return work({ kind, name, zxid: known, chroot, root, hasTypes: zxid !== null, findings: [], records })
+  const parsedZxid = zxid !== null && /^0x[\da-f]{1,16}$/.test(zxid) ? BigInt(zxid) : null
+  return work({ kind, name, zxid: parsedZxid, chroot, root, hasTypes: zxid !== null, findings: [], records })
 }

@@ -6,8 +6,8 @@
  * snapshot writes the lists first. If a later transaction assigns that id to another list, the znode gets that list.
  * Lists are stored and compared as bytes: the count, then perms, scheme and id of each element.
  */
-import { give, take } from './heap'
-import { hash, same } from './hash'
+import { deallocate, allocate } from './heap'
+import { hash, bytesEqual } from './hash'
 
 const ENTRY: u32 = 40
 // Offsets in an entry.
@@ -22,7 +22,7 @@ const HASH: u32 = 24
 const NEXT_BY_ID: u32 = 28
 const NEXT_BY_LIST: u32 = 32
 /** Whether a lookup by list content finds this entry. */
-const KNOWN: u32 = 36
+const IS_INDEXED: u32 = 36
 
 let byId: u32 = 0
 let byList: u32 = 0
@@ -33,8 +33,8 @@ let last: u32 = 0
 
 export function openAcls(): void {
   buckets = 1024
-  byId = take(buckets << 2)
-  byList = take(buckets << 2)
+  byId = allocate(buckets << 2)
+  byList = allocate(buckets << 2)
   memory.fill(byId, 0, buckets << 2)
   memory.fill(byList, 0, buckets << 2)
   entries = 0
@@ -63,13 +63,13 @@ function listBucket(h: u32): u32 {
   return byList + (h & (buckets - 1)) * 4
 }
 
-function grown(): void {
+function growBuckets(): void {
   const oldById = byId
   const oldByList = byList
   const old = buckets
   buckets <<= 2
-  byId = take(buckets << 2)
-  byList = take(buckets << 2)
+  byId = allocate(buckets << 2)
+  byList = allocate(buckets << 2)
   memory.fill(byId, 0, buckets << 2)
   memory.fill(byList, 0, buckets << 2)
   for (let i: u32 = 0; i < old; i++) {
@@ -79,25 +79,25 @@ function grown(): void {
       const bucket = idBucket(load<i64>(entry + ID))
       store<u32>(entry + NEXT_BY_ID, load<u32>(bucket))
       store<u32>(bucket, entry)
-      if (load<u32>(entry + KNOWN)) link(entry)
+      if (load<u32>(entry + IS_INDEXED)) link(entry)
       entry = next
     }
   }
-  give(oldById, old << 2)
-  give(oldByList, old << 2)
+  deallocate(oldById, old << 2)
+  deallocate(oldByList, old << 2)
 }
 
 function link(entry: u32): void {
   const bucket = listBucket(load<u32>(entry + HASH))
   store<u32>(entry + NEXT_BY_LIST, load<u32>(bucket))
   store<u32>(bucket, entry)
-  store<u32>(entry + KNOWN, 1)
+  store<u32>(entry + IS_INDEXED, 1)
 }
 
 function findList(at: u32, length: u32, h: u32): u32 {
   let entry = load<u32>(listBucket(h))
   while (entry != 0) {
-    if (load<u32>(entry + HASH) == h && load<u32>(entry + LENGTH) == length && same(load<u32>(entry + LIST), at, length)) {
+    if (load<u32>(entry + HASH) == h && load<u32>(entry + LENGTH) == length && bytesEqual(load<u32>(entry + LIST), at, length)) {
       return entry
     }
     entry = load<u32>(entry + NEXT_BY_LIST)
@@ -111,7 +111,7 @@ function unlinkList(entry: u32): void {
   for (let one = load<u32>(at); one != 0; one = load<u32>(at)) {
     if (one == entry) {
       store<u32>(at, load<u32>(entry + NEXT_BY_LIST))
-      store<u32>(entry + KNOWN, 0)
+      store<u32>(entry + IS_INDEXED, 0)
       return
     }
     at = one + NEXT_BY_LIST
@@ -125,9 +125,9 @@ export function aclOfId(id: i64): u32 {
   let entry = load<u32>(idBucket(id))
   while (entry != 0 && load<i64>(entry + ID) != id) entry = load<u32>(entry + NEXT_BY_ID)
   if (entry == 0) {
-    if (entries == buckets << 1) grown()
+    if (entries == buckets << 1) growBuckets()
     entries++
-    entry = take(ENTRY)
+    entry = allocate(ENTRY)
     memory.fill(entry, 0, ENTRY)
     store<i64>(entry + ID, id)
     const bucket = idBucket(id)
@@ -155,7 +155,7 @@ export function addAcl(id: i64, at: u32, length: u32): void {
 }
 
 function fill(entry: u32, at: u32, length: u32, h: u32): void {
-  const list = take(length)
+  const list = allocate(length)
   memory.copy(list, at, length)
   store<u32>(entry + LIST, list)
   store<u32>(entry + LENGTH, length)
@@ -166,39 +166,39 @@ function fill(entry: u32, at: u32, length: u32, h: u32): void {
 }
 
 /** Drops the list. The entry stays for the znodes that refer to its id. */
-function forget(entry: u32): void {
+function evictAcl(entry: u32): void {
   clear(entry)
-  drop(entry)
+  freeIfUnused(entry)
 }
 
 function clear(entry: u32): void {
   const list = load<u32>(entry + LIST)
   if (list == 0) return
   const length = load<u32>(entry + LENGTH)
-  const known = findList(list, length, load<u32>(entry + HASH))
-  if (known != 0) unlinkList(known)
-  give(list, length)
+  const indexedEntry = findList(list, length, load<u32>(entry + HASH))
+  if (indexedEntry != 0) unlinkList(indexedEntry)
+  deallocate(list, length)
   store<u32>(entry + LIST, 0)
   store<u32>(entry + LENGTH, 0)
   store<u32>(entry + REFS, 0)
 }
 
 /** Frees an entry that has no list and is no longer referenced. */
-function drop(entry: u32): void {
+function freeIfUnused(entry: u32): void {
   if (load<u32>(entry + LIST) != 0 || load<u32>(entry + USERS) != 0) return
   let at = idBucket(load<i64>(entry + ID))
   for (let one = load<u32>(at); one != entry; one = load<u32>(at)) at = one + NEXT_BY_ID
   store<u32>(at, load<u32>(entry + NEXT_BY_ID))
   if (last == entry) last = 0
   entries--
-  give(entry, ENTRY)
+  deallocate(entry, ENTRY)
 }
 
 /** ReferenceCountedACLCache.convertAcls: returns the list's entry and counts a reference. `at` 0 is a null list. */
 export function convertAcl(at: u32, length: u32): u32 {
   if (at == 0) return 0
   let entry = last
-  if (entry == 0 || load<u32>(entry + KNOWN) == 0 || load<u32>(entry + LENGTH) != length || !same(load<u32>(entry + LIST), at, length)) {
+  if (entry == 0 || load<u32>(entry + IS_INDEXED) == 0 || load<u32>(entry + LENGTH) != length || !bytesEqual(load<u32>(entry + LIST), at, length)) {
     const h = <u32>hash(at, length)
     entry = findList(at, length, h)
     if (entry == 0) {
@@ -217,7 +217,7 @@ export function useAcl(entry: u32): void {
 }
 
 /** Reserves the entry's id, so that no new list gets it. */
-export function keepAclId(entry: u32): void {
+export function reserveAclId(entry: u32): void {
   if (entry != 0 && load<i64>(entry + ID) > lastId) lastId = load<i64>(entry + ID)
 }
 
@@ -226,18 +226,18 @@ export function releaseAcl(entry: u32): void {
   if (entry == 0 || load<u32>(entry + LIST) == 0) return
   const refs = load<i32>(entry + REFS) - 1
   store<i32>(entry + REFS, refs)
-  if (refs <= 0) forget(entry)
+  if (refs <= 0) evictAcl(entry)
 }
 
-/** Counts a znode that points at the entry. `leaveAcl` reverses this. */
-export function pointAtAcl(entry: u32): void {
+/** Counts a znode that points at the entry. `detachAcl` reverses this. */
+export function attachAcl(entry: u32): void {
   if (entry != 0) store<u32>(entry + USERS, load<u32>(entry + USERS) + 1)
 }
 
-export function leaveAcl(entry: u32): void {
+export function detachAcl(entry: u32): void {
   if (entry == 0) return
   store<u32>(entry + USERS, load<u32>(entry + USERS) - 1)
-  drop(entry)
+  freeIfUnused(entry)
 }
 
 /** Mirrors purgeUnused, which runs after a snapshot is loaded. */
@@ -246,7 +246,7 @@ export function purgeAcls(): void {
     let entry = load<u32>(byId + (i << 2))
     while (entry != 0) {
       const next = load<u32>(entry + NEXT_BY_ID)
-      if (load<u32>(entry + LIST) != 0 && load<i32>(entry + REFS) <= 0) forget(entry)
+      if (load<u32>(entry + LIST) != 0 && load<i32>(entry + REFS) <= 0) evictAcl(entry)
       entry = next
     }
   }

@@ -14,7 +14,7 @@ const STEPS: u32 = 3
 /** Snapshot nodes per prefetch: few enough to still be in the L1 cache when they are loaded. */
 const NODES: u32 = 32
 /** The bytes after the value of a node: its ACL id and stat. */
-export const NODE_REST: u32 = 68
+export const NODE_TRAILER_BYTES: u32 = 68
 
 const hashes = memory.data(256 * 8, 16)
 const rows = memory.data(256 * 4, 16)
@@ -88,7 +88,7 @@ export function lookAheadNodes(at: u32, to: u32): u32 {
     const length = int(at)
     const value = <u64>at + 8 + length
     if (value > <u64>to) break
-    const end = value + max<i32>(int(<u32>value - 4), 0) + NODE_REST
+    const end = value + max<i32>(int(<u32>value - 4), 0) + NODE_TRAILER_BYTES
     if (end > <u64>to) break
     store<u64>(<u32>hashes + (count << 3), hash(at + 4, length))
     at = <u32>end

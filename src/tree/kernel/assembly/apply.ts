@@ -2,7 +2,7 @@
  * Applies a transaction like a restoring server (FileTxnSnapLog.processTransaction, DataTree.processTxn). A fuzzy
  * snapshot already has changes of later transactions, so failures are expected. They are ignored and counted by kind.
  */
-import { here, int, left, openFields, skip } from '../../../formats/kernel/assembly/fields'
+import { fieldPosition, int, bytesLeft, openFields, skip } from '../../../formats/kernel/assembly/fields'
 import {
   BAD,
   CLOSE_BY_FLAG,
@@ -21,8 +21,8 @@ import {
 } from './nodes'
 import { hasInt, readAcl, readData, readPath, readText, setPath } from './operand'
 import { pathAt, writePath } from './paths'
-import { unlist } from './rows'
-import { firstOf, putSession, removeSession } from './sessions'
+import { unlinkEphemeral } from './rows'
+import { firstEphemeral, putSession, removeSession } from './sessions'
 
 /** The ignored failures of the whole replay, by kind. */
 export let ignoredNoNode: u32 = 0
@@ -42,23 +42,23 @@ export function openApply(): void {
  * bytes, version 2) is not a list, and a truncated list counts as absent (SerializeUtils.deserializeTxn).
  */
 function closeSession(end: u32): void {
-  const start = here()
-  const bare = !hasInt() || (left() == 12 && bswap<u32>(load<u32>(start)) == 2)
-  if (!bare) {
+  const start = fieldPosition()
+  const hasNoPathList = !hasInt() || (bytesLeft() == 12 && bswap<u32>(load<u32>(start)) == 2)
+  if (!hasNoPathList) {
     let count = int()
     while (count > 0 && readText()) count--
     if (count > 0) openFields(end, end)
     else {
-      const behind = here()
+      const bodyEnd = fieldPosition()
       openFields(start, end)
       if (rules & CLOSE_LIST) {
-        for (count = int(); count > 0; count--) counted(readPath() ? deleteNode() : BAD)
+        for (count = int(); count > 0; count--) countOutcome(readPath() ? deleteNode() : BAD)
       }
-      openFields(behind, end)
+      openFields(bodyEnd, end)
     }
   } else if (rules & CLOSE_LIST && rules & CLOSE_BY_FLAG) openFields(end, end)
   if (!(rules & CLOSE_LIST) && rules & CLOSE_BY_FLAG) openFields(start, end)
-  killRest(session)
+  deleteRemainingEphemerals(session)
 }
 
 /** Deletes a row as a transaction of that zxid would. */
@@ -69,29 +69,29 @@ export function deleteRow(row: u32, zxid: i64): void {
   deleteNode()
 }
 
-function killRest(id: i64): void {
-  for (let row = firstOf(id); row != 0; row = firstOf(id)) {
+function deleteRemainingEphemerals(id: i64): void {
+  for (let row = firstEphemeral(id); row != 0; row = firstEphemeral(id)) {
     const length = writePath(row)
     setPath(pathAt(), length)
-    counted(deleteNode())
+    countOutcome(deleteNode())
     // An ephemeral whose parent is gone stays in the tree, but leaves its session.
-    if (firstOf(id) == row) unlist(row)
+    if (firstEphemeral(id) == row) unlinkEphemeral(row)
   }
 }
 
-function counted(outcome: u32): void {
+function countOutcome(outcome: u32): void {
   if (outcome == NO_NODE) ignoredNoNode++
   else if (outcome == NODE_EXISTS) ignoredNodeExists++
   else if (outcome == BAD) ignoredBad++
 }
 
 /** Applies one operation. Its body must have been opened with openFields. */
-function operation(type: i32): u32 {
+function applyOperation(type: i32): u32 {
   switch (type) {
     case 1:
     case 15: {
-      if (!readPath() || !readData() || !readAcl() || left() == 0) return BAD
-      const ephemeral = load<u8>(here()) != 0
+      if (!readPath() || !readData() || !readAcl() || bytesLeft() == 0) return BAD
+      const ephemeral = load<u8>(fieldPosition()) != 0
       skip(1)
       if (type == 15 && !hasInt()) return BAD
       return create(ephemeral ? session : 0, hasInt() ? int() : -1, type == 1)
@@ -101,9 +101,9 @@ function operation(type: i32): u32 {
       return create(i64.MIN_VALUE, int(), false)
     }
     case 21: {
-      if (!readPath() || !readData() || !readAcl() || left() < 12) return BAD
+      if (!readPath() || !readData() || !readAcl() || bytesLeft() < 12) return BAD
       const cversion = int()
-      const ttl = bswap<i64>(load<i64>(here()))
+      const ttl = bswap<i64>(load<i64>(fieldPosition()))
       skip(8)
       return create(ttl | <i64>0xff00000000000000, cversion, false)
     }
@@ -121,7 +121,7 @@ function operation(type: i32): u32 {
 }
 
 /** Whether the release supports this type in a multi. At any other type, it drops the rest of the multi. */
-function inMulti(type: i32): bool {
+function isSupportedInMulti(type: i32): bool {
   switch (type) {
     case 1:
     case 2:
@@ -140,7 +140,7 @@ function inMulti(type: i32): bool {
 }
 
 function multi(end: u32): void {
-  const start = here()
+  const start = fieldPosition()
   const count = int()
   let failed = false
   for (let i = count; i > 0; i--) {
@@ -148,28 +148,28 @@ function multi(end: u32): void {
     const length = int()
     if (length > 0) skip(length)
   }
-  const behind = here()
+  const bodyEnd = fieldPosition()
   let at = start + 4
   // If any operation failed, none is applied.
   for (let i = count; i > 0 && !failed; i--) {
     openFields(at, end)
     const type = int()
     const length = int()
-    const body = here()
+    const body = fieldPosition()
     at = body + max<i32>(length, 0)
-    if (length < 0 || !inMulti(type)) {
+    if (length < 0 || !isSupportedInMulti(type)) {
       ignoredRest += i
       break
     }
     openFields(body, at)
-    const done = operation(type)
-    counted(done)
-    if (done == BAD) {
+    const result = applyOperation(type)
+    countOutcome(result)
+    if (result == BAD) {
       ignoredRest += i - 1
       break
     }
   }
-  openFields(behind, end)
+  openFields(bodyEnd, end)
 }
 
 /** Applies the payload in [from, to), which `frame` accepted. Returns the end of its body; a digest may follow. */
@@ -193,7 +193,7 @@ export function applyTxn(from: u32, to: u32): u32 {
       skip(4)
       break
     default:
-      counted(operation(type))
+      countOutcome(applyOperation(type))
   }
-  return here()
+  return fieldPosition()
 }

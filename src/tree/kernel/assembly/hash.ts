@@ -18,7 +18,7 @@ export function hash(at: u32, length: u32): u64 {
   return h ^ (h >>> 29)
 }
 
-export function same(a: u32, b: u32, length: u32): bool {
+export function bytesEqual(a: u32, b: u32, length: u32): bool {
   while (length >= 8) {
     if (load<u64>(a) != load<u64>(b)) return false
     a += 8
@@ -31,7 +31,7 @@ export function same(a: u32, b: u32, length: u32): bool {
 }
 
 /** Whether any byte has its high bit set. */
-export function notAscii(at: u32, length: u32): bool {
+export function hasNonAscii(at: u32, length: u32): bool {
   const end = at + length
   while (end - at >= 16) {
     if (i8x16.bitmask(v128.load(at)) != 0) return true

@@ -7,10 +7,10 @@
  */
 const SMALL: u32 = 1024
 const SMALL_CLASSES: u32 = 129
-const MOST_GROW_PAGES: u32 = 1024
+const MAX_GROW_PAGES: u32 = 1024
 
 /** The first free block of each size: by eight bytes up to SMALL, then by powers of two. */
-const free = memory.data((129 + 32) * 4, 8)
+const freeLists = memory.data((129 + 32) * 4, 8)
 
 let top: u32 = 0
 let spare: u32 = 0
@@ -23,7 +23,7 @@ export function openHeap(at: u32): void {
   top = (at + 7) & ~7
   spare = 0
   spareEnd = 0
-  memory.fill(free, 0, (129 + 32) * 4)
+  memory.fill(freeLists, 0, (129 + 32) * 4)
 }
 
 /** The address after the last byte in use. */
@@ -34,13 +34,13 @@ export function heapEnd(): u32 {
 function grow(bytes: u32): u32 {
   const at = top
   // The sum needs 64 bits, because it may overflow. Vector loads read up to 32 bytes past a block.
-  const need = <u64>at + bytes + 64
-  if (need > 0xffff0000) return fail()
-  const have = <u64>memory.size() << 16
-  if (need > have) {
+  const requiredBytes = <u64>at + bytes + 64
+  if (requiredBytes > 0xffff0000) return fail()
+  const currentBytes = <u64>memory.size() << 16
+  if (requiredBytes > currentBytes) {
     // Grow in large steps: every growth triggers a garbage collection, and untouched pages cost nothing.
-    const pages = max<u32>(<u32>((need - have + 0xffff) >> 16), min<u32>(memory.size(), MOST_GROW_PAGES))
-    if (memory.grow(pages) < 0 && memory.grow(<u32>((need - have + 0xffff) >> 16)) < 0) return fail()
+    const pages = max<u32>(<u32>((requiredBytes - currentBytes + 0xffff) >> 16), min<u32>(memory.size(), MAX_GROW_PAGES))
+    if (memory.grow(pages) < 0 && memory.grow(<u32>((requiredBytes - currentBytes + 0xffff) >> 16)) < 0) return fail()
   }
   top = at + bytes
   return at
@@ -56,19 +56,19 @@ function fail(): u32 {
 // @ts-ignore: decorator
 @inline
 function slotOf(bytes: u32): u32 {
-  return bytes <= SMALL ? <u32>free + ((bytes >>> 3) << 2) : <u32>free + ((SMALL_CLASSES + 31 - clz(bytes)) << 2)
+  return bytes <= SMALL ? <u32>freeLists + ((bytes >>> 3) << 2) : <u32>freeLists + ((SMALL_CLASSES + 31 - clz(bytes)) << 2)
 }
 
 // @ts-ignore: decorator
 @inline
-function rounded(bytes: u32): u32 {
+function blockSize(bytes: u32): u32 {
   if (bytes <= SMALL) return (max<u32>(bytes, 8) + 7) & ~7
   if (bytes > 0x80000000) fail()
   return bytes & (bytes - 1) ? 1 << (32 - clz(bytes)) : bytes
 }
 
-export function take(bytes: u32): u32 {
-  const size = rounded(bytes)
+export function allocate(bytes: u32): u32 {
+  const size = blockSize(bytes)
   const slot = slotOf(size)
   const found = load<u32>(slot)
   if (found != 0) {
@@ -83,8 +83,8 @@ export function take(bytes: u32): u32 {
   return grow(size)
 }
 
-export function give(at: u32, bytes: u32): void {
-  const size = rounded(bytes)
+export function deallocate(at: u32, bytes: u32): void {
+  const size = blockSize(bytes)
   if (size > SMALL && size > spareEnd - spare) {
     spare = at
     spareEnd = at + size

@@ -6,14 +6,14 @@
  *   end  => ustring "/"
  */
 import { isConfig } from '../../../formats/kernel/assembly/system-paths'
-import { aclOfId, keepAclId, useAcl } from './acls'
-import { lookAheadNodes, NODE_REST } from './ahead'
-import { copyShort, give, take } from './heap'
-import { hash, same } from './hash'
-import { ACL, CTIME, CZXID, LONGEST_NAME, MTIME, MZXID, OWNER, PZXID, VERSION } from './layout'
+import { aclOfId, reserveAclId, useAcl } from './acls'
+import { lookAheadNodes, NODE_TRAILER_BYTES } from './ahead'
+import { copyShort, deallocate, allocate } from './heap'
+import { hash, bytesEqual } from './hash'
+import { ACL, CTIME, CZXID, MAX_NAME_BYTES, MTIME, MZXID, OWNER, PZXID, VERSION } from './layout'
 import { find, findPath } from './lookup'
 import { OWN_LIST_IDS, rules } from './nodes'
-import { insert, owned, remove, valued } from './rows'
+import { insert, registerOwner, remove, storeValue } from './rows'
 
 /** Why `loadNodes` stopped. LOAD in ../tree-kernel.ts has the same values. */
 const NEED_MORE: u32 = 0
@@ -37,7 +37,7 @@ export function openLoad(): void {
   parent = 0
   parentLength = 0
   parentBytes = 4096
-  parentPath = take(parentBytes)
+  parentPath = allocate(parentBytes)
   highestZxid = highestTime = 0
 }
 
@@ -53,7 +53,7 @@ export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32
     loadStop = NEED_MORE
     if (to - at < 4) return at
     const length = bswap<u32>(load<u32>(at))
-    if (length > limit || length > LONGEST_NAME) return stop(BAD_LENGTH, at)
+    if (length > limit || length > MAX_NAME_BYTES) return stop(BAD_LENGTH, at)
     if (<u64>at + 4 + length > <u64>to) return at
     const path = at + 4
     if (length == 1 && load<u8>(path) == 0x2f) return stop(END, path + 1)
@@ -63,14 +63,14 @@ export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32
     data += 4
     if (dataLength != -1 && <u32>dataLength > limit) return stop(BAD_LENGTH, data - 4)
     const rest = data + max<i32>(dataLength, 0)
-    if (<u64>data + max<i32>(dataLength, 0) + NODE_REST > <u64>to) return at
+    if (<u64>data + max<i32>(dataLength, 0) + NODE_TRAILER_BYTES > <u64>to) return at
 
-    const above = parentOf(path, length)
-    if (above == 0 && length > 0) return stop(loadStop, at)
+    const parentRow = parentOf(path, length)
+    if (parentRow == 0 && length > 0) return stop(loadStop, at)
     const h = hash(path, length)
     const acl = aclOfId(bswap<i64>(load<i64>(rest)))
     useAcl(acl)
-    if (rules & OWN_LIST_IDS) keepAclId(acl)
+    if (rules & OWN_LIST_IDS) reserveAclId(acl)
     // A repeated path replaces the first, whose ACL stays counted.
     const found = find(path, length, h)
     if (found != 0) {
@@ -79,30 +79,30 @@ export function loadNodes(from: u32, to: u32, limit: u32, base: u64, source: u32
       useAcl(load<u32>(found + ACL))
       remove(found, path, length, h)
     }
-    const row = insert(above, path, length, h, acl)
+    const row = insert(parentRow, path, length, h, acl)
     const stat = rest + 8
     v128.store(row + CZXID, v128.load(stat))
     v128.store(row + CTIME, v128.load(stat, 16))
     v128.store(row + VERSION, v128.load(stat, 32))
     store<i64>(row + OWNER, load<i64>(stat, 44))
     store<i64>(row + PZXID, load<i64>(stat, 52))
-    owned(row)
-    valued(row, path, length, data, dataLength, base + data, source)
-    at = rest + NODE_REST
+    registerOwner(row)
+    storeValue(row, path, length, data, dataLength, base + data, source)
+    at = rest + NODE_TRAILER_BYTES
     if (isConfig(path, length)) continue
-    highestZxid = higher(row + CZXID, highestZxid)
-    highestZxid = higher(row + MZXID, highestZxid)
-    highestZxid = higher(row + PZXID, highestZxid)
-    highestTime = higher(row + CTIME, highestTime)
-    highestTime = higher(row + MTIME, highestTime)
+    highestZxid = maxStoredLong(row + CZXID, highestZxid)
+    highestZxid = maxStoredLong(row + MZXID, highestZxid)
+    highestZxid = maxStoredLong(row + PZXID, highestZxid)
+    highestTime = maxStoredLong(row + CTIME, highestTime)
+    highestTime = maxStoredLong(row + MTIME, highestTime)
   }
 }
 
 // @ts-ignore: decorator
 @inline
-function higher(at: u32, than: i64): i64 {
+function maxStoredLong(at: u32, current: i64): i64 {
   const value = bswap<i64>(load<i64>(at))
-  return value > than ? value : than
+  return value > current ? value : current
 }
 
 function stop(kind: u32, at: u32): u32 {
@@ -120,16 +120,16 @@ function parentOf(path: u32, length: u32): u32 {
     return 0
   }
   const size = end - 1 - path
-  if (parent != 0 && size == parentLength && same(path, parentPath, size)) return parent
+  if (parent != 0 && size == parentLength && bytesEqual(path, parentPath, size)) return parent
   const found = findPath(path, size)
   if (found == 0) {
     loadStop = NO_PARENT
     return 0
   }
   if (size > parentBytes) {
-    give(parentPath, parentBytes)
+    deallocate(parentPath, parentBytes)
     parentBytes = size << 1
-    parentPath = take(parentBytes)
+    parentPath = allocate(parentBytes)
   }
   copyShort(parentPath, path, size)
   parentLength = size

@@ -1,6 +1,6 @@
 /* The hash table from path to row. A slot holds the row and 32 bits of the hash, which also give its index. */
-import { give, take } from './heap'
-import { hash, same } from './hash'
+import { deallocate, allocate } from './heap'
+import { hash, bytesEqual } from './hash'
 import { HASH2, NAME_BYTES, nameLength, PARENT } from './layout'
 
 let slots: u32 = 0
@@ -8,7 +8,7 @@ let mask: u32 = 0
 
 export function openSlots(): void {
   mask = 1023
-  slots = take((mask + 1) << 3)
+  slots = allocate((mask + 1) << 3)
   memory.fill(slots, 0, (mask + 1) << 3)
 }
 
@@ -41,7 +41,7 @@ function isAt(row: u32, path: u32, length: u32): bool {
     if (parent == 0) return end == path
     const size = nameLength(row)
     if (end - path < size + 1) return false
-    if (!same(row + NAME_BYTES, end - size, size)) return false
+    if (!bytesEqual(row + NAME_BYTES, end - size, size)) return false
     end -= size + 1
     if (load<u8>(end) != 0x2f) return false
     row = parent
@@ -83,13 +83,13 @@ function growSlots(): void {
   const old = slots
   const count = mask + 1
   mask = (mask << 1) | 1
-  slots = take((mask + 1) << 3)
+  slots = allocate((mask + 1) << 3)
   memory.fill(slots, 0, (mask + 1) << 3)
   for (let at = old; at < old + (count << 3); at += 8) {
     const row = load<u32>(at, 4)
     if (row != 0) insertSlot(load<u32>(at), row)
   }
-  give(old, count << 3)
+  deallocate(old, count << 3)
 }
 
 export function removeSlot(h: u32, row: u32): void {

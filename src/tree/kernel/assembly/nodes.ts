@@ -5,12 +5,12 @@
  * One case is simpler than in the server. An ephemeral that is replaced as an orphan (or, up to 3.5.4, deleted without
  * a parent) leaves its session's list. The server keeps it there, and may delete that path again with the session.
  */
-import { convertAcl, leaveAcl, pointAtAcl, releaseAcl, useAcl } from './acls'
+import { convertAcl, detachAcl, attachAcl, releaseAcl, useAcl } from './acls'
 import { hash } from './hash'
 import { acl, aclLength, data, dataLength, nameStart, path, pathLength } from './operand'
 import { ACL, AVERSION, CTIME, CVERSION, CZXID, MTIME, MZXID, OWNER, PARENT, PZXID, STAT, VERSION } from './layout'
 import { find, findPath } from './lookup'
-import { changed, insert, listMissing, owned, remove, unvalued, valued } from './rows'
+import { updateDigest, insert, isAclUndefined, registerOwner, remove, subtractValueSize, storeValue } from './rows'
 
 export const OK: u32 = 0
 export const NO_NODE: u32 = 1
@@ -59,10 +59,10 @@ export function setSource(number: u32, offset: u64): void {
 }
 
 /** Sets the zxid and time of the current transaction, in stored byte order. */
-export function setTxn(ofZxid: i64, ofTime: i64): void {
-  rawZxid = ofZxid
-  zxid = bswap<i64>(ofZxid)
-  rawTime = ofTime
+export function setTxn(storedZxid: i64, storedTime: i64): void {
+  rawZxid = storedZxid
+  zxid = bswap<i64>(storedZxid)
+  rawTime = storedTime
 }
 
 function setLong(row: u32, field: u32, value: i64): void {
@@ -77,17 +77,17 @@ function long(row: u32, field: u32): i64 {
 
 // @ts-ignore: decorator
 @inline
-function checkList(row: u32): void {
-  if (listMissing(row) && listMissingAt == 0) listMissingAt = zxid
+function checkAclDefined(row: u32): void {
+  if (isAclUndefined(row) && listMissingAt == 0) listMissingAt = zxid
 }
 
-/** DataTree.createNode. For type create (`first`), it also applies setCversionPzxid after NodeExists. */
-export function create(owner: i64, parentCversion: i32, first: bool): u32 {
+/** DataTree.createNode. For type create (`isPlainCreate`), it also applies setCversionPzxid after NodeExists. */
+export function create(owner: i64, parentCversion: i32, isPlainCreate: bool): u32 {
   const name = nameStart()
   if (name == 0) return BAD
   const parent = findPath(path, name - 1 - path)
   if (parent == 0) return NO_NODE
-  checkList(parent)
+  checkAclDefined(parent)
   let list: u32 = 0
   if (rules & ACL_FIRST) list = convertAcl(acl, aclLength)
   const h = hash(path, pathLength)
@@ -95,17 +95,17 @@ export function create(owner: i64, parentCversion: i32, first: bool): u32 {
   const child = found != 0 && load<u32>(found + PARENT) == parent
   if (rules & EXISTS_BY_PATH ? found != 0 : child) {
     if (rules & ACL_REPAIR) {
-      leaveAcl(load<u32>(found + ACL))
+      detachAcl(load<u32>(found + ACL))
       store<u32>(found + ACL, list)
-      pointAtAcl(list)
+      attachAcl(list)
     }
-    if (first || rules & ADJUST_ALL) raise(parent, parentCversion)
+    if (isPlainCreate || rules & ADJUST_ALL) raiseCversion(parent, parentCversion)
     return NODE_EXISTS
   }
-  if (rules & CVERSION_UP) raise(parent, parentCversion)
+  if (rules & CVERSION_UP) raiseCversion(parent, parentCversion)
   else {
     setCversion(parent, parentCversion)
-    changed(parent)
+    updateDigest(parent)
   }
   if (!(rules & ACL_FIRST)) list = convertAcl(acl, aclLength)
   // An orphan is replaced, and its ACL stays counted.
@@ -121,18 +121,18 @@ export function create(owner: i64, parentCversion: i32, first: bool): u32 {
   store<i64>(row + CTIME, rawTime)
   store<i64>(row + MTIME, rawTime)
   setLong(row, OWNER, owner)
-  owned(row)
-  valued(row, path, pathLength, data, dataLength, base + data, source)
+  registerOwner(row)
+  storeValue(row, path, pathLength, data, dataLength, base + data, source)
   return OK
 }
 
 /** Updates a parent's cversion and pzxid only if the cversion increases. -1 means the current cversion plus one. */
-function raise(parent: u32, parentCversion: i32): void {
+function raiseCversion(parent: u32, parentCversion: i32): void {
   const cversion = <i32>bswap<u32>(load<u32>(parent + CVERSION))
   if (parentCversion == -1) parentCversion = cversion + 1
   if (parentCversion <= cversion) return
   setCversion(parent, parentCversion)
-  changed(parent)
+  updateDigest(parent)
 }
 
 function setCversion(parent: u32, cversion: i32): void {
@@ -151,12 +151,12 @@ export function deleteNode(): u32 {
     if (parent == 0) return NO_NODE
     if (zxid > long(parent, PZXID)) {
       store<i64>(parent + PZXID, rawZxid)
-      changed(parent)
+      updateDigest(parent)
     }
     const row = find(path, pathLength, h)
     if (row == 0) return NO_NODE
-    checkList(row)
-    checkList(parent)
+    checkAclDefined(row)
+    checkAclDefined(parent)
     remove(row, path, pathLength, h)
     return OK
   }
@@ -165,7 +165,7 @@ export function deleteNode(): u32 {
   remove(row, path, pathLength, h)
   if (parent == 0) return NO_NODE
   store<i64>(parent + PZXID, rawZxid)
-  changed(parent)
+  updateDigest(parent)
   return OK
 }
 
@@ -173,12 +173,12 @@ export function deleteNode(): u32 {
 export function setData(version: i32): u32 {
   const row = findPath(path, pathLength)
   if (row == 0) return NO_NODE
-  checkList(row)
-  unvalued(row)
+  checkAclDefined(row)
+  subtractValueSize(row)
   store<i64>(row + MTIME, rawTime)
   store<i64>(row + MZXID, rawZxid)
   store<u32>(row + VERSION, bswap<u32>(version))
-  valued(row, path, pathLength, data, dataLength, base + data, source)
+  storeValue(row, path, pathLength, data, dataLength, base + data, source)
   return OK
 }
 
@@ -190,9 +190,9 @@ export function setAcl(version: i32): u32 {
   releaseAcl(old)
   store<u32>(row + AVERSION, bswap<u32>(version))
   const list = convertAcl(acl, aclLength)
-  leaveAcl(old)
-  pointAtAcl(list)
+  detachAcl(old)
+  attachAcl(list)
   store<u32>(row + ACL, list)
-  changed(row)
+  updateDigest(row)
   return OK
 }

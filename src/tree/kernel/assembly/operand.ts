@@ -1,6 +1,6 @@
 /* The most recently read operands of a transaction. The contents of a multi have not been validated earlier. */
-import { BAD, here, int, left, sized, skip } from '../../../formats/kernel/assembly/fields'
-import { LONGEST_NAME } from './layout'
+import { BAD_FIELD_LENGTH, fieldPosition, int, bytesLeft, readLength, skip } from '../../../formats/kernel/assembly/fields'
+import { MAX_NAME_BYTES } from './layout'
 
 export let path: u32 = 0
 export let pathLength: u32 = 0
@@ -16,9 +16,9 @@ export function setPath(from: u32, length: u32): void {
 }
 
 export function readPath(): bool {
-  const length = sized()
-  if (length < 0 || <u32>length > LONGEST_NAME) return false
-  path = here()
+  const length = readLength()
+  if (length < 0 || <u32>length > MAX_NAME_BYTES) return false
+  path = fieldPosition()
   pathLength = length
   skip(length)
   // "/" is an alias of the root.
@@ -27,16 +27,16 @@ export function readPath(): bool {
 }
 
 export function readData(): bool {
-  dataLength = sized()
-  if (dataLength == BAD) return false
-  data = here()
+  dataLength = readLength()
+  if (dataLength == BAD_FIELD_LENGTH) return false
+  data = fieldPosition()
   if (dataLength > 0) skip(dataLength)
   return true
 }
 
 export function readAcl(): bool {
   if (!hasInt()) return false
-  acl = here()
+  acl = fieldPosition()
   let count = int()
   if (count == -1) {
     acl = 0
@@ -47,7 +47,7 @@ export function readAcl(): bool {
     skip(4)
     if (!readText() || !readText()) return false
   }
-  aclLength = here() - acl
+  aclLength = fieldPosition() - acl
   return true
 }
 
@@ -60,13 +60,13 @@ export function nameStart(): u32 {
 
 /** Skips a string, which may be null. */
 export function readText(): bool {
-  const length = sized()
+  const length = readLength()
   if (length > 0) skip(length)
-  return length != BAD
+  return length != BAD_FIELD_LENGTH
 }
 
 // @ts-ignore: decorator
 @inline
 export function hasInt(): bool {
-  return left() >= 4
+  return bytesLeft() >= 4
 }

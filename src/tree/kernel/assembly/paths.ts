@@ -1,6 +1,6 @@
 /* Assembles the path of a row, and encodes paths for the digest. */
 import { CRC_START, crc32, crc32Byte } from '../../../formats/kernel/assembly/crc32'
-import { copyShort, give, take } from './heap'
+import { copyShort, deallocate, allocate } from './heap'
 import { NAME_BYTES, nameLength, NOT_ASCII, PARENT } from './layout'
 
 /** The buffer in which a path is assembled. */
@@ -9,7 +9,7 @@ let scratchBytes: u32 = 0
 
 export function openPaths(): void {
   scratchBytes = 4096
-  scratch = take(scratchBytes)
+  scratch = allocate(scratchBytes)
 }
 
 /** Writes a row's path at pathAt() and returns its length. The root's path is empty. */
@@ -17,9 +17,9 @@ export function writePath(row: u32): u32 {
   let length: u32 = 0
   for (let one = row; load<u32>(one + PARENT) != 0; one = load<u32>(one + PARENT)) length += nameLength(one) + 1
   if (length + 8 > scratchBytes) {
-    give(scratch, scratchBytes)
+    deallocate(scratch, scratchBytes)
     scratchBytes = length << 1
-    scratch = take(scratchBytes)
+    scratch = allocate(scratchBytes)
   }
   let end = scratch + length
   for (let one = row; load<u32>(one + PARENT) != 0; one = load<u32>(one + PARENT)) {
@@ -35,9 +35,9 @@ export function pathAt(): u32 {
   return scratch
 }
 
-/** The CRC register after a path encoded in the JVM charset `set`. Unmappable characters become question marks. */
-export function pathState(path: u32, length: u32, flags: u32, set: u32): u32 {
-  if (set == 0 || !(flags & NOT_ASCII)) return crc32(CRC_START, path, length)
+/** The CRC register after a path encoded in the JVM charset `charsetId`. Unmappable characters become question marks. */
+export function pathState(path: u32, length: u32, flags: u32, charsetId: u32): u32 {
+  if (charsetId == 0 || !(flags & NOT_ASCII)) return crc32(CRC_START, path, length)
   let state = CRC_START
   for (let at = path; at < path + length; ) {
     const lead = load<u8>(at)
@@ -50,14 +50,14 @@ export function pathState(path: u32, length: u32, flags: u32, set: u32): u32 {
       code = ((lead & 0x1f) << 6) | (load<u8>(at, 1) & 0x3f)
     } else if (lead >= 0x80) code = 0x100
     if (size > 2) code = 0x100
-    state = crc32Byte(state, code < 0x80 || (set == 2 && code < 0x100) ? code : 0x3f)
+    state = crc32Byte(state, code < 0x80 || (charsetId == 2 && code < 0x100) ? code : 0x3f)
     at += size
   }
   return state
 }
 
 /** UTF-16 units, as Java counts a path's length. */
-export function units(path: u32, length: u32): u64 {
+export function utf16Length(path: u32, length: u32): u64 {
   let count: u64 = 0
   for (let at = path; at < path + length; at++) {
     const byte = load<u8>(at)

@@ -1,9 +1,9 @@
 /* Creates, updates and removes rows, and maintains the totals derived from them: kinds, sizes and the tree digest. */
-import { carried, crc32 } from '../../../formats/kernel/assembly/crc32'
+import { advanceDifference, crc32 } from '../../../formats/kernel/assembly/crc32'
 import { isSystem } from '../../../formats/kernel/assembly/system-paths'
-import { aclMissing, leaveAcl, pointAtAcl, releaseAcl } from './acls'
-import { copyShort, give, take } from './heap'
-import { notAscii } from './hash'
+import { aclMissing, detachAcl, attachAcl, releaseAcl } from './acls'
+import { copyShort, deallocate, allocate } from './heap'
+import { hasNonAscii } from './hash'
 import {
   ACL,
   DIGEST,
@@ -19,7 +19,7 @@ import {
   OFFSET,
   OWNER,
   PARENT,
-  PLACE,
+  LOCATION,
   PREVIOUS,
   PZXID,
   REFS,
@@ -28,8 +28,8 @@ import {
   STATE,
 } from './layout'
 import { addSlot, openSlots, removeSlot, slotCount, slotTable } from './lookup'
-import { openPaths, pathAt, pathState, units, writePath } from './paths'
-import { firstOf, setFirstOf } from './sessions'
+import { openPaths, pathAt, pathState, utf16Length, writePath } from './paths'
+import { firstEphemeral, setFirstEphemeral } from './sessions'
 
 const CONTAINER: i64 = i64.MIN_VALUE
 
@@ -62,15 +62,15 @@ export function openRows(): void {
   charset = 0
 }
 
-/** Creates and links a row below `parent` (0 for the root). The caller sets its stat and then calls `valued`. */
+/** Creates and links a row below `parent` (0 for the root). The caller sets its stat and then calls `storeValue`. */
 export function insert(parent: u32, path: u32, length: u32, h: u64, acl: u32): u32 {
   let size: u32 = 0
   // The root has no name.
   if (parent != 0) while (size < length && load<u8>(path + length - size - 1) != 0x2f) size++
-  const row = take(NAME_BYTES + size)
+  const row = allocate(NAME_BYTES + size)
   copyShort(row + NAME_BYTES, path + length - size, size)
   let flags = size
-  if (notAscii(path, length)) {
+  if (hasNonAscii(path, length)) {
     flags |= NOT_ASCII
     notAsciiNodes++
   }
@@ -83,37 +83,37 @@ export function insert(parent: u32, path: u32, length: u32, h: u64, acl: u32): u
   store<u32>(row + NEXT, 0)
   store<u32>(row + PREVIOUS, 0)
   store<u32>(row + DIGEST, 0)
-  pointAtAcl(acl)
+  attachAcl(acl)
   if (parent != 0) store<u32>(parent + REFS, load<u32>(parent + REFS) + 1)
   addSlot(<u32>h, row, nodes)
   nodes++
-  pathUnits += flags & NOT_ASCII ? units(path, length) : length
+  pathUnits += flags & NOT_ASCII ? utf16Length(path, length) : length
   return row
 }
 
 /** Records the location of a row's value and recomputes its digest. `path` must be the row's path. */
-export function valued(row: u32, path: u32, length: u32, data: u32, dataLength: i32, offset: u64, source: u32): void {
+export function storeValue(row: u32, path: u32, length: u32, data: u32, dataLength: i32, offset: u64, source: u32): void {
   store<i32>(row + LENGTH, dataLength)
   store<u32>(row + OFFSET, <u32>offset)
-  store<u32>(row + PLACE, (<u32>(offset >>> 32) & 0xff) | (source << 8))
+  store<u32>(row + LOCATION, (<u32>(offset >>> 32) & 0xff) | (source << 8))
   if (dataLength > 0) valueBytes += dataLength
   if (load<u32>(row + NAME) & EXCLUDED) return
   let state = pathState(path, length, load<u32>(row + NAME), charset)
   if (dataLength > 0) state = crc32(state, data, dataLength)
   store<u32>(row + STATE, state)
-  changed(row)
+  updateDigest(row)
 }
 
 /** Subtracts the row's old value from the total size. */
 // @ts-ignore: decorator
 @inline
-export function unvalued(row: u32): void {
+export function subtractValueSize(row: u32): void {
   const length = load<i32>(row + LENGTH)
   if (length > 0) valueBytes -= length
 }
 
 /** Updates the digests of the row and the tree after a change to the row's stat. */
-export function changed(row: u32): void {
+export function updateDigest(row: u32): void {
   if (load<u32>(row + NAME) & EXCLUDED) return
   const digest = ~crc32(load<u32>(row + STATE), row + STAT, STAT_BYTES)
   treeDigest += <u64>digest - <u64>load<u32>(row + DIGEST)
@@ -121,7 +121,7 @@ export function changed(row: u32): void {
 }
 
 /** Counts a new row by kind once its stat is set, and adds an ephemeral to its session's list. */
-export function owned(row: u32): void {
+export function registerOwner(row: u32): void {
   const owner = ownerOf(row)
   if (owner == 0) return
   const kind = kindOf(owner)
@@ -129,10 +129,10 @@ export function owned(row: u32): void {
   else if (kind == TTL_KIND) ttlNodes++
   else {
     ephemeralNodes++
-    const first = firstOf(owner)
+    const first = firstEphemeral(owner)
     if (first != 0) store<u32>(first + PREVIOUS, row)
     store<u32>(row + NEXT, first)
-    setFirstOf(owner, row)
+    setFirstEphemeral(owner, row)
   }
 }
 
@@ -159,12 +159,12 @@ export function nextOf(row: u32): u32 {
 }
 
 /** Removes the row from its session's list. */
-export function unlist(row: u32): void {
+export function unlinkEphemeral(row: u32): void {
   const owner = ownerOf(row)
   const next = load<u32>(row + NEXT)
   const previous = load<u32>(row + PREVIOUS)
   if (previous != 0) store<u32>(previous + NEXT, next)
-  else if (firstOf(owner) == row) setFirstOf(owner, next)
+  else if (firstEphemeral(owner) == row) setFirstEphemeral(owner, next)
   if (next != 0) store<u32>(next + PREVIOUS, previous)
   store<u32>(row + NEXT, 0)
   store<u32>(row + PREVIOUS, 0)
@@ -175,13 +175,13 @@ export function remove(row: u32, path: u32, length: u32, h: u64): void {
   removeSlot(<u32>h, row)
   nodes--
   const flags = load<u32>(row + NAME)
-  pathUnits -= flags & NOT_ASCII ? units(path, length) : length
+  pathUnits -= flags & NOT_ASCII ? utf16Length(path, length) : length
   if (flags & NOT_ASCII) notAsciiNodes--
-  unvalued(row)
+  subtractValueSize(row)
   treeDigest -= load<u32>(row + DIGEST)
   const acl = load<u32>(row + ACL)
   releaseAcl(acl)
-  leaveAcl(acl)
+  detachAcl(acl)
   const owner = ownerOf(row)
   if (owner != 0) {
     const kind = kindOf(owner)
@@ -189,7 +189,7 @@ export function remove(row: u32, path: u32, length: u32, h: u64): void {
     else if (kind == TTL_KIND) ttlNodes--
     else {
       ephemeralNodes--
-      unlist(row)
+      unlinkEphemeral(row)
     }
   }
   store<u32>(row + NAME, flags | GHOST)
@@ -200,14 +200,14 @@ export function remove(row: u32, path: u32, length: u32, h: u64): void {
 function release(row: u32): void {
   while (row != 0 && load<u32>(row + REFS) == 0 && load<u32>(row + NAME) & GHOST) {
     const parent = load<u32>(row + PARENT)
-    give(row, NAME_BYTES + nameLength(row))
+    deallocate(row, NAME_BYTES + nameLength(row))
     if (parent != 0) store<u32>(parent + REFS, load<u32>(parent + REFS) - 1)
     row = parent
   }
 }
 
 /** Whether the server would fail with "Failed to fetch acls for" when it looks up this znode's ACL. */
-export function listMissing(row: u32): bool {
+export function isAclUndefined(row: u32): bool {
   return aclMissing(load<u32>(row + ACL))
 }
 
@@ -215,7 +215,7 @@ export function listMissing(row: u32): bool {
  * Computes the tree digest with paths encoded in another charset. With `keep`, the rows are updated too. Values are not
  * read: the XOR of the old and new path CRC registers is advanced by the length of the value.
  */
-export function digestIn(set: u32, keep: bool): u64 {
+export function digestIn(charsetId: u32, keep: bool): u64 {
   let sum = treeDigest
   for (let i: u32 = 0; i < slotCount(); i++) {
     const row = load<u32>(slotTable() + (i << 3), 4)
@@ -224,9 +224,9 @@ export function digestIn(set: u32, keep: bool): u64 {
     if (!(flags & NOT_ASCII) || flags & EXCLUDED) continue
     const length = writePath(row)
     const before = pathState(pathAt(), length, flags, charset)
-    const after = pathState(pathAt(), length, flags, set)
+    const after = pathState(pathAt(), length, flags, charsetId)
     const value = load<i32>(row + LENGTH)
-    const state = load<u32>(row + STATE) ^ carried(before ^ after, value > 0 ? <u32>value : 0)
+    const state = load<u32>(row + STATE) ^ advanceDifference(before ^ after, value > 0 ? <u32>value : 0)
     const digest = ~crc32(state, row + STAT, STAT_BYTES)
     sum += <u64>digest - <u64>load<u32>(row + DIGEST)
     if (keep) {
@@ -236,7 +236,7 @@ export function digestIn(set: u32, keep: bool): u64 {
   }
   if (keep) {
     treeDigest = sum
-    charset = set
+    charset = charsetId
   }
   return sum
 }
@@ -244,9 +244,9 @@ export function digestIn(set: u32, keep: bool): u64 {
 /** Computes the digest that a row would have with this pzxid. */
 export function digestWithPzxid(row: u32, pzxid: i64): u32 {
   if (load<u32>(row + NAME) & EXCLUDED) return 0
-  const kept = load<i64>(row + PZXID)
+  const savedPzxid = load<i64>(row + PZXID)
   store<i64>(row + PZXID, bswap<i64>(pzxid))
   const digest = ~crc32(load<u32>(row + STATE), row + STAT, STAT_BYTES)
-  store<i64>(row + PZXID, kept)
+  store<i64>(row + PZXID, savedPzxid)
   return digest
 }

@@ -2,7 +2,7 @@
  * Stores sessions with their timeouts, and each session's ephemerals (DataTree.ephemerals) as a list linked through the
  * rows. An entry exists while the session is in the table or has ephemerals.
  */
-import { give, take } from './heap'
+import { deallocate, allocate } from './heap'
 
 /** key:8 timeout:4 head:4 inTable:4 used:4 */
 const ENTRY: u32 = 24
@@ -19,7 +19,7 @@ export let sessionCount: u32 = 0
 
 export function openSessions(): void {
   capacity = 1024
-  table = take(capacity * ENTRY)
+  table = allocate(capacity * ENTRY)
   memory.fill(table, 0, capacity * ENTRY)
   used = 0
   sessionCount = 0
@@ -51,29 +51,29 @@ export function findSession(id: i64): u32 {
   return 0
 }
 
-function makeSession(id: i64): u32 {
+function getOrCreateSession(id: i64): u32 {
   const found = findSession(id)
   if (found != 0) return found
   if (used >= capacity - (capacity >>> 2)) {
     const old = table
     const oldCapacity = capacity
     capacity <<= 1
-    table = take(capacity * ENTRY)
+    table = allocate(capacity * ENTRY)
     memory.fill(table, 0, capacity * ENTRY)
     for (let i: u32 = 0; i < oldCapacity; i++) {
       const entry = old + i * ENTRY
-      if (load<u32>(entry + USED)) memory.copy(place(load<i64>(entry)), entry, ENTRY)
+      if (load<u32>(entry + USED)) memory.copy(findFreeEntry(load<i64>(entry)), entry, ENTRY)
     }
-    give(old, oldCapacity * ENTRY)
+    deallocate(old, oldCapacity * ENTRY)
   }
   used++
-  const entry = place(id)
+  const entry = findFreeEntry(id)
   store<i64>(entry, id)
   store<u32>(entry + USED, 1)
   return entry
 }
 
-function place(id: i64): u32 {
+function findFreeEntry(id: i64): u32 {
   let i = home(id)
   while (load<u32>(table + i * ENTRY + USED)) i = (i + 1) & (capacity - 1)
   return table + i * ENTRY
@@ -85,9 +85,9 @@ function drop(entry: u32): void {
   used--
   let hole = (entry - table) / ENTRY
   for (let i = (hole + 1) & (capacity - 1); load<u32>(table + i * ENTRY + USED); i = (i + 1) & (capacity - 1)) {
-    const wanted = home(load<i64>(table + i * ENTRY))
+    const homeSlot = home(load<i64>(table + i * ENTRY))
     // An entry may move into the vacated slot unless its home slot comes after that.
-    if (((i - wanted) & (capacity - 1)) >= ((i - hole) & (capacity - 1))) {
+    if (((i - homeSlot) & (capacity - 1)) >= ((i - hole) & (capacity - 1))) {
       memory.copy(table + hole * ENTRY, table + i * ENTRY, ENTRY)
       hole = i
     }
@@ -96,7 +96,7 @@ function drop(entry: u32): void {
 }
 
 export function putSession(id: i64, timeoutMs: i32): void {
-  const entry = makeSession(id)
+  const entry = getOrCreateSession(id)
   if (!load<u32>(entry + IN_TABLE)) sessionCount++
   store<i32>(entry + TIMEOUT, timeoutMs)
   store<u32>(entry + IN_TABLE, 1)
@@ -111,14 +111,14 @@ export function removeSession(id: i64): void {
 }
 
 /** The first ephemeral of a session, or 0. */
-export function firstOf(id: i64): u32 {
+export function firstEphemeral(id: i64): u32 {
   const entry = findSession(id)
   return entry == 0 ? 0 : load<u32>(entry + HEAD)
 }
 
-export function setFirstOf(id: i64, row: u32): void {
+export function setFirstEphemeral(id: i64, row: u32): void {
   if (row != 0) {
-    store<u32>(makeSession(id) + HEAD, row)
+    store<u32>(getOrCreateSession(id) + HEAD, row)
     return
   }
   const entry = findSession(id)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { forecastOf } from '../../../../src/operations/health/forecast/forecast.ts'
-import { trendOf, writtenSince } from '../../../../src/operations/health/forecast/trend.ts'
+import { cumulativeTransactions, trendOf } from '../../../../src/operations/health/forecast/trend.ts'
 import { snapshotBytes, syncMs, treeHeapBytes } from '../../../../src/tree/needs.ts'
 
 const DAY = 86_400_000
@@ -26,7 +26,7 @@ test('fits a line through the points and rates its confidence', () => {
 
 test('the transaction count continues across elections', () => {
   const at = (atMs: number, epoch: bigint, counter: bigint) => ({ atMs, zxid: (epoch << 32n) | counter })
-  const written = writtenSince([at(3, 2n, 10n), at(1, 1n, 100n), at(2, 1n, 150n), at(4, 2n, 30n)])
+  const written = cumulativeTransactions([at(3, 2n, 10n), at(1, 1n, 100n), at(2, 1n, 150n), at(4, 2n, 30n)])
   expect(written.map(({ value }) => value)).toEqual([0, 50, 60, 80])
 })
 

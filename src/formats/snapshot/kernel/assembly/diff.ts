@@ -7,7 +7,7 @@
  */
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, moveTo, position, put } from '../../../kernel/assembly/output'
-import { ANY_WIDTH, printable, shownValue } from '../../../kernel/assembly/printable'
+import { ANY_WIDTH, printable, writeValue } from '../../../kernel/assembly/printable'
 import { int, isTtl, jsonFields, long, typeName } from './lines'
 
 /** The fields that differ; ../node-pair.ts has the same list. */
@@ -133,7 +133,7 @@ function zxidChange(a: u32, b: u32): void {
 
 function valueText(node: u32, width: u32): void {
   const data = dataOf(node)
-  shownValue(data + 4, int(data), width)
+  writeValue(data + 4, int(data), width)
 }
 
 function aclText(acl: u32): void {

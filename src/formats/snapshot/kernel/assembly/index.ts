@@ -40,9 +40,9 @@ const OWNED: u32 = 16
 const FIRST_USE: u32 = 32
 
 /** Direct-mapped caches of the ACL references and owners seen so far. */
-const MET_BITS: u32 = 12
-const metAcls: usize = memory.data(8 << 12, 8)
-const metOwners: usize = memory.data(8 << 12, 8)
+const SEEN_BITS: u32 = 12
+const seenAcls: usize = memory.data(8 << 12, 8)
+const seenOwners: usize = memory.data(8 << 12, 8)
 
 export let stopKind: u32 = 0
 export let stopAt: u32 = 0
@@ -63,14 +63,14 @@ export function begin(): void {
   maxZxid = i64.MIN_VALUE
   maxTimeMs = i64.MIN_VALUE
   resetDigest()
-  memory.fill(metAcls, 0, 8 << MET_BITS)
-  memory.fill(metOwners, 0, 8 << MET_BITS)
+  memory.fill(seenAcls, 0, 8 << SEEN_BITS)
+  memory.fill(seenOwners, 0, 8 << SEEN_BITS)
   // Slot 0 must not appear to contain reference 0. The value 1 hashes to another slot.
-  store<u64>(metAcls, 1)
+  store<u64>(seenAcls, 1)
 }
 
 /**
- * Frames the znodes in [from, to). A string longer than `most` is invalid, and one longer than `limit` is too long for
+ * Frames the znodes in [from, to). A string longer than `maxLength` is invalid, and one longer than `limit` is too long for
  * a server. `before` is the start of the previous znode, or 0. Writes at most `capacity` rows at `table` and returns
  * their count.
  */
@@ -79,7 +79,7 @@ export function frame(
   to: u32,
   before: u32,
   limit: u32,
-  most: u32,
+  maxLength: u32,
   digest: bool,
   table: u32,
   capacity: u32,
@@ -96,7 +96,7 @@ export function frame(
       break
     }
     const pathLength = bswap<u32>(load<u32>(at))
-    if (pathLength > most) {
+    if (pathLength > maxLength) {
       kind = pathLength == 0xffffffff ? NULL_PATH : BAD_PATH_LENGTH
       break
     }
@@ -117,7 +117,7 @@ export function frame(
     }
     let dataLength = bswap<u32>(load<u32>(dataAt))
     if (dataLength == 0xffffffff) dataLength = 0
-    if (dataLength > most) {
+    if (dataLength > maxLength) {
       kind = BAD_DATA_LENGTH
       break
     }
@@ -135,15 +135,15 @@ export function frame(
     } else if (!isOpen(path, lastSlash, before)) flags = PARENT_NOT_OPEN
     if (isSystem(path, pathLength)) flags |= SYSTEM
     const owner = load<u64>(statAt, 44)
-    if (owner != 0) flags |= OWNED | meet(metOwners, owner)
-    flags |= meet(metAcls, load<u64>(aclAt))
+    if (owner != 0) flags |= OWNED | markSeen(seenOwners, owner)
+    flags |= markSeen(seenAcls, load<u64>(aclAt))
     if (pathLength > limit || dataLength > limit) flags |= OVER_LIMIT
 
     // czxid and mzxid, ctime and mtime, ephemeralOwner and pzxid
     if (!isConfig(path, pathLength)) {
-      zxids = larger(zxids, v128.load(statAt))
-      times = larger(times, v128.load(statAt, 16))
-      last = larger(last, v128.load(statAt, 44))
+      zxids = laneMax(zxids, v128.load(statAt))
+      times = laneMax(times, v128.load(statAt, 16))
+      last = laneMax(last, v128.load(statAt, 44))
     }
 
     if (digest && !(flags & SYSTEM)) addToDigest(path, pathLength, dataAt + 4, dataLength, statAt)
@@ -168,17 +168,17 @@ export function frame(
 /** Caches `value`, and returns FIRST_USE if it was not cached yet. */
 // @ts-ignore: decorator
 @inline
-function meet(met: usize, value: u64): u32 {
-  const place = met + (<u32>((value * 0x9e3779b97f4a7c15) >>> (64 - MET_BITS)) << 3)
-  if (load<u64>(place) == value) return 0
-  store<u64>(place, value)
+function markSeen(cache: usize, value: u64): u32 {
+  const slot = cache + (<u32>((value * 0x9e3779b97f4a7c15) >>> (64 - SEEN_BITS)) << 3)
+  if (load<u64>(slot) == value) return 0
+  store<u64>(slot, value)
   return FIRST_USE
 }
 
 /** The lane-wise maximum of two pairs of longs. `stored` is big-endian, as in the file. */
 // @ts-ignore: decorator
 @inline
-function larger(a: v128, stored: v128): v128 {
+function laneMax(a: v128, stored: v128): v128 {
   const b = v128.shuffle<u8>(stored, stored, 7, 6, 5, 4, 3, 2, 1, 0, 15, 14, 13, 12, 11, 10, 9, 8)
   return v128.bitselect(a, b, i64x2.gt_s(a, b))
 }
@@ -227,8 +227,8 @@ function hash(path: u32, length: u32, to: u32): void {
   let hash: u64 = 0x9e3779b97f4a7c15 ^ <u64>length
   let at = path
   const end = path + length
-  for (; end - at >= 8; at += 8) hash = mixed(hash ^ load<u64>(at))
-  store<u64>(to, mixed(hash ^ (load<u64>(at) & ((<u64>1 << ((end - at) << 3)) - 1))))
+  for (; end - at >= 8; at += 8) hash = mix(hash ^ load<u64>(at))
+  store<u64>(to, mix(hash ^ (load<u64>(at) & ((<u64>1 << ((end - at) << 3)) - 1))))
 }
 
 /**
@@ -238,7 +238,7 @@ function hash(path: u32, length: u32, to: u32): void {
  */
 // @ts-ignore: decorator
 @inline
-function mixed(value: u64): u64 {
+function mix(value: u64): u64 {
   value = (value ^ (value >>> 33)) * 0xff51afd7ed558ccd
   value = (value ^ (value >>> 33)) * 0xc4ceb9fe1a85ec53
   return value ^ (value >>> 33)

@@ -10,7 +10,7 @@ import { base64 } from '../../../kernel/assembly/base64'
 import { csvText, csvValue, setRawCsv } from '../../../kernel/assembly/csv-field'
 import { jsonString } from '../../../kernel/assembly/json-string'
 import { byte, copy, decimal, hex, milliseconds, moveTo, position, put } from '../../../kernel/assembly/output'
-import { ANY_WIDTH, printable, shownValue } from '../../../kernel/assembly/printable'
+import { ANY_WIDTH, printable, writeValue } from '../../../kernel/assembly/printable'
 import { isUtf8 } from '../../../kernel/assembly/utf8'
 
 /** Why the writer stopped; ../lines.ts has the same list. */
@@ -221,7 +221,7 @@ function jsonTime(ms: i64): bool {
   }
   if (ms < 0 || ms > LAST_MS) return false
   byte(0x22)
-  moment(ms, 0x54)
+  writeTimestamp(ms, 0x54)
   put('Z"')
   return true
 }
@@ -262,7 +262,7 @@ function csvHex(value: i64): void {
 function csvTime(ms: i64): bool {
   byte(0x2c)
   if (ms <= 0 || ms > LAST_MS) return ms == 0
-  moment(ms, 0x54)
+  writeTimestamp(ms, 0x54)
   byte(0x5a)
   return true
 }
@@ -271,12 +271,12 @@ function csvTime(ms: i64): bool {
 let day: i64 = -1
 const dayText: usize = memory.data(16, 16)
 
-function moment(ms: i64, between: u32): void {
+function writeTimestamp(ms: i64, separator: u32): void {
   const today = ms / DAY_MS
   if (today != day) writeDay(today)
   v128.store(position(), v128.load(<u32>dayText))
   moveTo(position() + 10)
-  byte(between)
+  byte(separator)
   const rest = <u32>(ms - today * DAY_MS)
   twoDigits(rest / 3600000)
   byte(0x3a)
@@ -305,7 +305,7 @@ function writeDay(today: i64): void {
   const dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
   const month = (5 * dayOfYear + 2) / 153
   const year = yearOfEra + era * 400 + (month >= 10 ? 1 : 0)
-  const back = position()
+  const savedPosition = position()
   moveTo(<u32>dayText)
   twoDigits(year / 100)
   twoDigits(year % 100)
@@ -313,7 +313,7 @@ function writeDay(today: i64): void {
   twoDigits(month < 10 ? month + 3 : month - 9)
   byte(0x2d)
   twoDigits(dayOfYear - (153 * month + 2) / 5 + 1)
-  moveTo(back)
+  moveTo(savedPosition)
 }
 
 function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: u32, aclLength: u32): bool {
@@ -322,7 +322,7 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   if (mtime < 0 || mtime > LAST_MS) return false
   const start = position()
   if (mtime == 0) byte(0x2d)
-  else moment(mtime, 0x20)
+  else writeTimestamp(mtime, 0x20)
   padTo(start + 24)
   put('0x')
   hex(<u64>long(stat + 8))
@@ -334,7 +334,7 @@ function textLine(at: u32, dataAt: u32, stat: u32, data: bool, width: u32, acl: 
   put('  version ')
   decimal(int(stat + 32))
   put('  ')
-  shownValue(dataAt + 4, int(dataAt), data ? width : 0)
+  writeValue(dataAt + 4, int(dataAt), data ? width : 0)
   if (isTtl(owner)) {
     put('  ttl ')
     decimal(owner & 0xffffffffff)

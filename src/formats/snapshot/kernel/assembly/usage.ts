@@ -33,8 +33,8 @@ export function countQuiet(
   count: u32,
   base: i32,
   depth: i32,
-  mostChildren: f64,
-  mostBytes: f64,
+  maxChildren: f64,
+  maxBytes: f64,
 ): u32 {
   let nodes = load<f64>(numbers)
   let dataBytes = load<f64>(numbers, 8)
@@ -42,18 +42,18 @@ export function countQuiet(
   for (; row < count; row++) {
     const at = table + row * 24
     const flags = load<u32>(at, 12)
-    const now = <i32>(flags >>> 8) - base
+    const rowLevel = <i32>(flags >>> 8) - base
     // Flag 1 is PARENT_NOT_OPEN.
-    if ((flags & 1) != 0 || now <= depth || now > level + 1 || now >= LEVELS) break
+    if ((flags & 1) != 0 || rowLevel <= depth || rowLevel > level + 1 || rowLevel >= LEVELS) break
     const dataAt = load<u32>(at, 4)
     const size = <f64>(load<u32>(at, 8) - dataAt - 4)
-    const own = levelAt(now)
+    const own = levelAt(rowLevel)
     const parent = own - LEVEL_BYTES
     const children = load<f64>(parent, 24) + 1
-    if (size > mostBytes || (children > mostChildren && load<f64>(parent, 56) == 0)) break
+    if (size > maxBytes || (children > maxChildren && load<f64>(parent, 56) == 0)) break
     let closed = level
-    while (closed >= now && load<f64>(levelAt(closed), 56) == 0) closed--
-    if (closed >= now) break
+    while (closed >= rowLevel && load<f64>(levelAt(closed), 56) == 0) closed--
+    if (closed >= rowLevel) break
 
     const length = <f64>(dataAt - load<u32>(at) - 4)
     store<f64>(parent, children, 24)
@@ -68,7 +68,7 @@ export function countQuiet(
     add(own + 48, size)
     nodes += 1
     dataBytes += size
-    level = now
+    level = rowLevel
   }
   store<f64>(numbers, nodes)
   store<f64>(numbers, dataBytes, 8)

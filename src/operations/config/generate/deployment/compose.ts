@@ -23,12 +23,12 @@ import {
 
 export function composeDeployment(inputs: DeploymentInputs): Deployment {
   const { output, generated, release, target } = inputs
-  const [old, now] = [servicesIn(output.before), servicesIn(output.after)]
+  const [old, current] = [servicesIn(output.before), servicesIn(output.after)]
   const lists = serverLists(output, generated)
-  const isDeployed = [...old.values()].some(({ project }) => project === [...now.values()][0]?.project)
+  const isDeployed = [...old.values()].some(({ project }) => project === [...current.values()][0]?.project)
   const [from, to] = [isDeployed ? lists.from : undefined, lists.to]
   const compose = shell('docker', 'compose', '-f', join(output.directory, COMPOSE_FILE))
-  const names = (ids: readonly number[]): string[] => ids.flatMap((id) => (now.get(id) ?? old.get(id))?.name ?? [])
+  const names = (ids: readonly number[]): string[] => ids.flatMap((id) => (current.get(id) ?? old.get(id))?.name ?? [])
   const containers = (ids: readonly number[]): string[] => ids.flatMap((id) => old.get(id)?.container ?? [])
   const recreate = (service: string, wait = ' --wait'): string =>
     `${compose} up --detach${wait} --no-deps --force-recreate ${service}`
@@ -46,20 +46,20 @@ export function composeDeployment(inputs: DeploymentInputs): Deployment {
     containers(ids).map((name) => `Remove ${name}, whose volumes stay: docker stop ${name} && docker rm ${name}`)
   /** After a rename, zkops.yaml has the new names, so "zkops roll" cannot run commands in the old containers. */
   const isRenamed = ({ staying }: ListChange): boolean =>
-    staying.some((id) => old.get(id)?.container !== now.get(id)?.container)
+    staying.some((id) => old.get(id)?.container !== current.get(id)?.container)
 
   const update = (change: ListChange): string[] => {
     if (isRenamed(change)) return recreateEach(change.staying)
     const files = confFileNames(release).filter((name) => name !== 'zoo.cfg.dynamic' || !change.from.reconfig)
     const changed = change.staying.filter(
       (id) =>
-        old.get(id)?.definition !== now.get(id)?.definition ||
+        old.get(id)?.definition !== current.get(id)?.definition ||
         [...files.map((name) => `${id}/${name}`), `compose/start-${id}.sh`, `compose/probe-${id}.sh`].some((name) =>
           isChanged(output, name),
         ),
     )
     const kind = isUpgrade(inputs, change) ? ['upgrade', '--to', release.name] : ['restart']
-    const exec = recreate([...now.values()][0]?.namePattern ?? '', '')
+    const exec = recreate([...current.values()][0]?.namePattern ?? '', '')
     return stepIf(changed, rollStep('Recreate the containers', to, [...kind, ...target, '--exec', exec]))
   }
 
@@ -70,14 +70,14 @@ export function composeDeployment(inputs: DeploymentInputs): Deployment {
     update,
     obstacle: () => containerObstacle(from, to),
     install: () => [
-      `Allow the first start, for a new ensemble only: ${allowFirstStart([...now.keys()])}`,
+      `Allow the first start, for a new ensemble only: ${allowFirstStart([...current.keys()])}`,
       `Start the ensemble: ${compose} up --detach --wait --no-recreate`,
       check,
     ],
     redeploy: (change) => [
       `Remove all containers, whose volumes stay: ${compose} down --remove-orphans`,
       ...volumeSteps(change),
-      `Install the new server list: ${prepare([...now.keys()], acceptVoters(to))}`,
+      `Install the new server list: ${prepare([...current.keys()], acceptVoters(to))}`,
       `Start the ensemble: ${compose} up --detach --wait`,
       ...retire(change),
       check,

@@ -33,8 +33,10 @@ export function servicesIn(read: ReadFile): ReadonlyMap<number, Service> {
     if (id === undefined) return []
     const pattern = (text: string): string =>
       text === service.hostname ? '{host}' : text.replace(new RegExp(`${id}(?=\\D*$)`), '{id}')
-    const containerOf = (of: (text: string) => string): string =>
-      service.container_name === undefined ? `${project}-${of(name)}-1` : of(String(service.container_name))
+    const containerOf = (formatName: (text: string) => string): string =>
+      service.container_name === undefined
+        ? `${project}-${formatName(name)}-1`
+        : formatName(String(service.container_name))
     const port = /"ports":\["(?:[^"]*:)?(\d+):\d+"/.exec(definition)?.[1]
     const names = {
       name,

@@ -55,7 +55,7 @@ export const kubernetes: MakeExtra = (inputs) => {
   const files = block([...configFiles, ...scripts].map(entry))
   const peerPorts = { quorumPort: ports.quorum, electionPort: ports.election }
   const named = [...Object.entries(ports), ...(inputs.metrics ? [['metrics', metricsPort(one)] as const] : [])]
-  const open = named.flatMap(([port, number]) => (['client', 'metrics'].includes(port) ? [number] : []))
+  const publicPorts = named.flatMap(([port, number]) => (['client', 'metrics'].includes(port) ? [number] : []))
   const manifests: Readonly<Record<Manifest, Readonly<Record<string, string | number>>>> = {
     configmap: { name, files },
     'first-start': { name },
@@ -64,7 +64,7 @@ export const kubernetes: MakeExtra = (inputs) => {
     'network-policy': {
       name,
       ...peerPorts,
-      openPorts: block(open.map((number) => `        - port: ${number}`)),
+      openPorts: block(publicPorts.map((number) => `        - port: ${number}`)),
     },
     statefulset: {
       name,
@@ -85,10 +85,10 @@ export const kubernetes: MakeExtra = (inputs) => {
       claims: claimsOf(inputs),
     },
   }
-  return Object.entries(manifests).map(([manifest, texts]) =>
+  return Object.entries(manifests).map(([manifest, templateValues]) =>
     file(
       manifest === 'first-start' ? firstStartPath() : `kubernetes/${manifest}.yaml`,
-      rendered(`kubernetes/${manifest}.yaml`, texts),
+      rendered(`kubernetes/${manifest}.yaml`, templateValues),
     ),
   )
 }

@@ -38,40 +38,41 @@ export function kubectlFor({ namespace }: StatefulSet): string {
   return namespace === undefined ? 'kubectl' : `kubectl -n ${quoted(namespace)}`
 }
 
-export interface KeptFields {
+export interface PreservedFields {
   readonly files: readonly NewFile[]
   readonly findings: readonly Finding[]
 }
 
 /** Without this, `kubectl apply` would accept a ConfigMap with a larger heap and then reject the StatefulSet. */
-export function withImmutableFields(files: readonly NewFile[], before: ReadFile): KeptFields {
+export function withImmutableFields(files: readonly NewFile[], before: ReadFile): PreservedFields {
   const file = files.find(({ name }) => name === STATEFUL_SET)
   const oldText = before(STATEFUL_SET)
   if (file === undefined || oldText === undefined) return { files, findings: [] }
-  const [old, now] = [parseDocument(oldText), parseDocument(file.text)]
-  const [oldSizes, sizes] = [claimSizes(old), claimSizes(now)]
+  const [old, updated] = [parseDocument(oldText), parseDocument(file.text)]
+  const [oldSizes, sizes] = [claimSizes(old), claimSizes(updated)]
   // The pods can mount only the claims of their template.
   const identity = (manifest: Document): string =>
     [manifest.getIn(['metadata', 'name']), ...claimSizes(manifest).keys()].join()
-  if (old.errors.length + now.errors.length > 0 || identity(old) !== identity(now)) return { files, findings: [] }
-  const fields = IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], now.toJS().spec?.[field]))
+  if (old.errors.length + updated.errors.length > 0 || identity(old) !== identity(updated))
+    return { files, findings: [] }
+  const fields = IMMUTABLE.filter((field) => !isDeepStrictEqual(old.toJS().spec?.[field], updated.toJS().spec?.[field]))
   if (fields.length === 0) return { files, findings: [] }
 
   for (const field of fields) {
     const node = old.getIn(['spec', field], true)
-    if (node === undefined) now.deleteIn(['spec', field])
-    else now.setIn(['spec', field], node)
+    if (node === undefined) updated.deleteIn(['spec', field])
+    else updated.setIn(['spec', field], node)
   }
   const larger = [...sizes].filter(([claim, size]) => bytesOf(size) > bytesOf(oldSizes.get(claim)!))
   const wanted = larger.map(([claim, size]) => `${claim} ${size}`).join(', ')
   const comment = ` These templates are immutable. Expand the claims of each pod to: ${wanted}.`
-  const claims = now.getIn(['spec', CLAIMS], true)
+  const claims = updated.getIn(['spec', CLAIMS], true)
   if (isNode(claims)) claims.commentBefore = larger.length > 0 ? comment : null
-  const text = now.toString({ lineWidth: 0, flowCollectionPadding: false })
+  const text = updated.toString({ lineWidth: 0, flowCollectionPadding: false })
   const evidence = { fields, claims: Object.fromEntries(oldSizes), wanted: Object.fromEntries(sizes) }
   const kept = `the StatefulSet keeps its ${fields.join(', ')}, which an update cannot change`
   const statefulSet = statefulSetIn(() => text, '')
-  const pods = Array.from({ length: Number(now.getIn(['spec', 'replicas'])) }, (_, i) => `${statefulSet.name}-${i}`)
+  const pods = Array.from({ length: Number(updated.getIn(['spec', 'replicas'])) }, (_, i) => `${statefulSet.name}-${i}`)
   const expand = larger.map(([claim, storage]) => {
     const patch = quoted(JSON.stringify({ spec: { resources: { requests: { storage } } } }))
     return `${kubectlFor(statefulSet)} patch pvc ${pods.map((pod) => `${claim}-${pod}`).join(' ')} -p ${patch}`

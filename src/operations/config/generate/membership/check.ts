@@ -50,9 +50,9 @@ export function checkMembership(inputs: MembershipInputs): MembershipChange | un
     ...(statefulSet === null ? [] : [podList(read) ?? []].flat()),
     ...memberLists(read, ids),
   ]
-  const written = listsIn(output.after)
+  const generatedLists = listsIn(output.after)
   const existing = listsIn(output.before)
-  const [to] = written
+  const [to] = generatedLists
   if (to === undefined) return undefined
   const [from, ...alsoRunning] = existing.filter((list) => listText(list) !== listText(to))
   if (from === undefined) return undefined
@@ -93,10 +93,10 @@ export function checkMembership(inputs: MembershipInputs): MembershipChange | un
     if (verdict.outage === null) return allowed('info', '', rollout)
     return allowed('warning', ', and the ensemble has no quorum during some of the restarts', rollout)
   }
-  const reason = splitText(verdict.counterexample)
+  const reason = splitBrainText(verdict.counterexample)
   if (verdict.lists === null) return unsafe(reason, USE_RECONFIG)
   // The members' directories come last, and have the hosts that the user passed instead of the names of pods.
-  const lines = new Map([...existing, ...written].flatMap((list) => [...list.lines]))
+  const lines = new Map([...existing, ...generatedLists].flatMap((list) => [...list.lines]))
   const steps = verdict.lists.map(
     (list) => `Generate with ${serverFlags(list, lines)}, and complete the steps that the command prints.`,
   )
@@ -109,7 +109,7 @@ export function canJoin(from: Membership, to: Membership): boolean {
   return quorumSystem(to, universe).isQuorum(membersOf(universe, votersOf(from)))
 }
 
-function splitText({ quorums: [old, other] }: Counterexample): string {
+function splitBrainText({ quorums: [old, other] }: Counterexample): string {
   return `during the restarts, ${old} can elect one leader with the old files and ${other} another with the new files, which loses acknowledged writes`
 }
 

@@ -15,7 +15,9 @@ export function hostOf({ lines }: ServerList, id: number): string {
 }
 
 function sharesHost(one: ServerLine, other: ServerLine): boolean {
-  return one.addresses.some(({ host }) => other.addresses.some((two) => two.host.toLowerCase() === host.toLowerCase()))
+  return one.addresses.some(({ host }) =>
+    other.addresses.some((otherAddress) => otherAddress.host.toLowerCase() === host.toLowerCase()),
+  )
 }
 
 /** The ids whose host changes. The files do not show whether that is another machine or only another name. */
