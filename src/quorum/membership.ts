@@ -9,13 +9,13 @@ import { readEnsemble, type ServerLine } from '../config/ensemble.ts'
 import { ZkopsError } from '../support/errors.ts'
 import type { Membership, Role } from './quorum.ts'
 
-export interface GivenMembership extends Membership {
+export interface ParsedMembership extends Membership {
   /** The server.N entries of the members that were given with an address. */
   readonly lines: ReadonlyMap<number, ServerLine>
 }
 
 /** Throws `usage` for an invalid entry, a duplicate id, groups that servers reject, or a list without voters. */
-export function parseMembership(entries: readonly string[]): GivenMembership {
+export function parseMembership(entries: readonly string[]): ParsedMembership {
   const servers = new Map<number, Role>()
   const lines = new Map<number, ServerLine>()
   const groups = new Map<number, readonly number[]>()
@@ -87,7 +87,7 @@ function checkMembership({ servers, groups, weights }: Membership, entries: read
 }
 
 /** Names members by host if all hosts differ, and otherwise as `server.N`. */
-export function memberNames(memberships: readonly GivenMembership[]): (id: number) => string {
+export function memberNames(memberships: readonly ParsedMembership[]): (id: number) => string {
   const hosts = new Map<number, string>()
   for (const { lines } of memberships) {
     for (const [id, { addresses }] of lines) if (addresses[0] !== undefined) hosts.set(id, addresses[0].host)

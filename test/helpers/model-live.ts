@@ -6,7 +6,7 @@ import { expect } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
 import { entriesOf, lineOf } from '../../src/operations/reconfig/current-state.ts'
 import { checkPlan, type QuorumPlan } from '../../src/quorum/check-plan.ts'
-import { type GivenMembership, parseMembership } from '../../src/quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
 import { votersOf } from '../../src/quorum/quorum.ts'
 import type { TestEnsemble } from './ensemble.ts'
 
@@ -16,13 +16,13 @@ const SERVES = ['leading', 'following', 'observing']
 type Open = <T>(work: (session: Session) => Promise<T>) => Promise<T>
 
 export interface RandomChange {
-  readonly from: GivenMembership
-  readonly to: GivenMembership
+  readonly from: ParsedMembership
+  readonly to: ParsedMembership
   readonly down: readonly number[]
 }
 
 /** A role for each server, one of them down in half of the cases; now and then by groups and weights. */
-export function randomChange(from: GivenMembership, random: () => number): RandomChange {
+export function randomChange(from: ParsedMembership, random: () => number): RandomChange {
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
   const ids = [...from.servers.keys()].sort((a, b) => a - b)
   let roles: string[]

@@ -4,7 +4,7 @@ import { entriesOf } from '../../src/operations/reconfig/current-state.ts'
 import { type Present, planReconfig, type Wanted } from '../../src/operations/reconfig/plan.ts'
 import { checkPlan } from '../../src/quorum/check-plan.ts'
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
-import { type GivenMembership, parseMembership } from '../../src/quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
 import type { SandboxStatus } from '../../src/sandbox/observe.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
 
@@ -54,7 +54,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : 
     async function carryOut(wanted: Wanted, ready: (step: number) => Promise<void> = async () => {}) {
       const { requests, refused } = planReconfig(wanted, await present())
       expect(refused).toBe(null)
-      let last: GivenMembership | undefined
+      let last: ParsedMembership | undefined
       for (const [i, { joining, leaving, members, to }] of requests.entries()) {
         await ready(i)
         const { version } = await open((session) => session.config())

@@ -1,4 +1,5 @@
-/** Facts from outside the configuration files. A rule reports nothing if a fact that it needs is missing. */
+/* Facts from outside the configuration files. A rule reports nothing if a fact that it needs is missing. */
+
 export interface DirectoryFacts {
   readonly exists: boolean
   /** Directories with the same device number are on the same file system. */

@@ -17,11 +17,11 @@ import type { LogBatch, ReadLogsOptions } from '../read/read-logs.ts'
 import type { AuditInfo, AuditJoin } from './audit.ts'
 import { pathRows } from './path-rows.ts'
 import {
+  emptyResultFinding,
   type HistoryLogEnd,
   type HistoryRange,
   type HistoryWindow,
   inWindow,
-  nothingFinding,
   omittedFinding,
   readLogHistory,
 } from './read-history.ts'
@@ -93,12 +93,12 @@ export async function* logHistory(
       continue
     }
     const batch = next.value
-    const gapRows = [...batch.holes]
+    const gapRows = [...batch.gapRows]
     let events: HistoryEvent[] = []
     for (const row of rowsToRead(batch, findPathRows(batch), sessions, znodes)) {
       const at = batch.table[2 * row]!
       const txn = decodeTxn(batch.bytes, at + 12, at + 12 + batch.table[2 * row + 1]!)
-      for (; gapRows.length > 0 && gapRows[0]! <= row; gapRows.shift()) znodes.hole()
+      for (; gapRows.length > 0 && gapRows[0]! <= row; gapRows.shift()) znodes.recordGap()
       for (const event of znodes.apply(txn, { file: batch.log.file, offset: at + batch.base })) {
         if (!isInWindow(event.zxid, event.timeMs) || count++ >= limit) continue
         events.push(join === undefined ? event : { ...event, audited: join(event) })
@@ -108,7 +108,7 @@ export async function* logHistory(
       events = []
     }
     if (events.length > 0) yield { kind: 'events', events, ...decoder }
-    if (gapRows.length > 0) znodes.hole()
+    if (gapRows.length > 0) znodes.recordGap()
   }
 }
 
@@ -175,7 +175,10 @@ function endFindings(
 ): Finding[] {
   const findings: Finding[] = []
   if (events === 0)
-    findings.push({ ...nothingFinding(`no matching change to ${path}${recursive ? ' or below' : ''}`, range), path })
+    findings.push({
+      ...emptyResultFinding(`no matching change to ${path}${recursive ? ' or below' : ''}`, range),
+      path,
+    })
   if (unlisted > 0) {
     findings.push({
       code: 'story.unlisted-ephemerals',
@@ -185,7 +188,7 @@ function endFindings(
       evidence: { sessions: unlisted },
     })
   }
-  const regression = znodes.goneBack()
+  const regression = znodes.versionRegression()
   if (regression !== null) {
     findings.push({
       code: 'story.taken-back',
@@ -196,7 +199,7 @@ function endFindings(
       remedy: 'Run zkops log diff on the logs of two members to find the transactions that were never committed.',
     })
   }
-  const evictedCount = znodes.forgotten()
+  const evictedCount = znodes.evictedCount()
   if (evictedCount > 0) {
     findings.push({
       code: 'story.values-forgotten',

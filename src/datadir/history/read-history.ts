@@ -22,7 +22,7 @@ export interface HistoryWindow {
 
 export interface HistoryBatch extends LogBatch {
   /** The rows that follow a gap. */
-  readonly holes: readonly number[]
+  readonly gapRows: readonly number[]
 }
 
 /** Marks the end of one log. */
@@ -80,7 +80,7 @@ export async function* readLogHistory(
     fromZxid ??= zxidAt(batch, 0)
     highest = zxidAt(batch, batch.count - 1)
     highestZxidFile = file
-    yield { ...batch, holes: gapRows }
+    yield { ...batch, gapRows }
   }
   return { fromZxid, toZxid: highest }
 }
@@ -104,7 +104,7 @@ export function inWindow({ fromZxid, toZxid, since, until }: HistoryWindow): (zx
 }
 
 /** The finding for an empty result. */
-export function nothingFinding(what: string, { fromZxid, toZxid }: HistoryRange): Finding {
+export function emptyResultFinding(what: string, { fromZxid, toZxid }: HistoryRange): Finding {
   const coverage =
     fromZxid === null || toZxid === null ? 'they have no records' : `they cover ${hex64(fromZxid)} to ${hex64(toZxid)}`
   return { code: 'story.nothing', severity: 'info', message: `the logs contain ${what}: ${coverage}` }

@@ -44,7 +44,7 @@ interface Node extends ZnodeState {
   readonly owner?: bigint
   readonly ttlMs?: bigint
   /** The number of gaps seen when this state was recorded. */
-  readonly holes?: number
+  readonly gapCount?: number
 }
 
 /** A data version that did not increase, which means that the logs contain changes that the servers discarded. */
@@ -81,7 +81,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
 
   const put = (name: string, node: Node) => {
     drop(name)
-    nodes.set(name, { ...node, holes: gapCount })
+    nodes.set(name, { ...node, gapCount })
     if (node.owner !== undefined) {
       const sessionPaths = owned.get(node.owner)
       if (sessionPaths === undefined) owned.set(node.owner, new Set([name]))
@@ -104,7 +104,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
 
   /** Returns what is still known about the znode. */
   const current = (name: string): Node => {
-    const { holes: before, ...node } = nodes.get(name) ?? {}
+    const { gapCount: before, ...node } = nodes.get(name) ?? {}
     return before === undefined || before === gapCount ? node : immutableFields(node)
   }
 
@@ -217,15 +217,15 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
       return events
     },
     /** The first version that did not increase. */
-    goneBack: (): VersionRegression | null => versionRegression,
+    versionRegression: (): VersionRegression | null => versionRegression,
     /** Records a gap in the logs at the current position. */
-    hole(): void {
+    recordGap(): void {
       gapCount++
     },
     owns: (session: bigint): boolean => owned.has(session),
     /** Whether any znode below the path may be an ephemeral that was created before these logs. */
     mayHoldUnknown: (): boolean => recursive || !isStateKnown,
-    forgotten: (): number => evictedCount,
+    evictedCount: (): number => evictedCount,
   }
 }
 

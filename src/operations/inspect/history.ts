@@ -80,7 +80,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
       complete &&= part.readable
       continue
     }
-    const gapSet = new Set(part.holes)
+    const gapSet = new Set(part.gapRows)
     for (let row = 0; row < part.count; row++) {
       const zxid = zxidAt(part, row)
       if (lastZxid !== undefined && zxid > lastZxid) break

@@ -5,10 +5,10 @@
 
 import type { TxnPoint } from '../../datadir/history/ephemerals.ts'
 import {
+  emptyResultFinding,
   type HistoryRange,
   type HistoryWindow,
   inWindow,
-  nothingFinding,
   omittedFinding,
   readLogHistory,
 } from '../../datadir/history/read-history.ts'
@@ -59,7 +59,7 @@ export async function listSessions(
   for (;;) {
     const next = await history.next()
     if (next.done) {
-      if (table.count === 0) findings.push(nothingFinding('no sessions', next.value))
+      if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
       const shown = Math.min(table.count, maxSessions)
       const omitted = table.count - shown
       findings.push(...omittedFinding(omitted, 'sessions'))

@@ -10,11 +10,11 @@
 
 import { type Ephemeral, type TxnPoint, trackEphemerals } from '../../datadir/history/ephemerals.ts'
 import {
+  emptyResultFinding,
   type HistoryLogEnd,
   type HistoryRange,
   type HistoryWindow,
   inWindow,
-  nothingFinding,
   omittedFinding,
   readLogHistory,
 } from '../../datadir/history/read-history.ts'
@@ -168,7 +168,7 @@ function trackSession(session: bigint) {
     result(range: HistoryRange, recordsOmitted: number): SessionSummary {
       const { ephemerals: listed, omitted } = ephemerals.result()
       const findings: Finding[] = []
-      if (txns === 0) findings.push(nothingFinding(`no transactions of session ${hex64(session)}`, range))
+      if (txns === 0) findings.push(emptyResultFinding(`no transactions of session ${hex64(session)}`, range))
       if (unlisted) findings.push(unlistedFinding(session))
       return {
         kind: 'life',

@@ -12,7 +12,7 @@
 
 import { unescapeEntry } from '../../config/entries.ts'
 import type { QuorumPlan, Step } from '../../quorum/check-plan.ts'
-import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { PLAN_FORMAT } from '../../quorum/plan-format.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
@@ -21,16 +21,16 @@ import { readTextInput } from '../../support/read-file.ts'
 export type Method = 'reconfig' | 'files'
 
 export interface ParsedPlan extends QuorumPlan {
-  readonly from: GivenMembership
+  readonly from: ParsedMembership
   /** All memberships, including the initial one. */
-  readonly memberships: readonly GivenMembership[]
+  readonly memberships: readonly ParsedMembership[]
   /** Whether some steps specify only a membership, without the method that applies it. */
   readonly open: boolean
 }
 
 interface PlanParts {
-  now?: GivenMembership
-  readonly memberships: GivenMembership[]
+  now?: ParsedMembership
+  readonly memberships: ParsedMembership[]
   readonly steps: Step[]
   readonly down: number[]
   readonly behind: number[]

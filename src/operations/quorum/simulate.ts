@@ -7,7 +7,7 @@
  */
 import { type Counterexample, checkPlan, type Step, type StepOutcome, type Verdict } from '../../quorum/check-plan.ts'
 import { counterexampleText, type Names, neededText } from '../../quorum/counterexample.ts'
-import { type GivenMembership, memberNames, parseMembership } from '../../quorum/membership.ts'
+import { memberNames, type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { oneByOne } from '../../quorum/one-by-one.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Count, Int } from '../../support/json-types.ts'
@@ -136,7 +136,7 @@ function exampleOf({ kind, step, phase, lost, away, quorums }: Counterexample): 
   return { kind, step, phase, lost, away, quorums }
 }
 
-function namesOf(memberships: readonly GivenMembership[], names: Names): Record<string, string> {
+function namesOf(memberships: readonly ParsedMembership[], names: Names): Record<string, string> {
   const ids = new Set(memberships.flatMap(({ servers }) => [...servers.keys()]))
   return Object.fromEntries([...ids].sort((a, b) => a - b).map((id) => [String(id), names(id)]))
 }

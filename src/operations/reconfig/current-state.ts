@@ -1,7 +1,7 @@
 /* The planner's input: the newest configuration and the observed state of each server. */
 
 import { canonicalServer, type ServerLine } from '../../config/ensemble.ts'
-import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 
 export interface MemberObservation {
   readonly runs: boolean
@@ -15,7 +15,7 @@ export interface CurrentState {
   readonly ensemble: string
   /** The configuration version, on which every request is conditional. */
   readonly version: bigint
-  readonly membership: GivenMembership
+  readonly membership: ParsedMembership
   /** Members and joiners by id. A server that is absent was not observed. */
   readonly seen: ReadonlyMap<number, MemberObservation>
   /** The ids of former members. */
@@ -31,12 +31,12 @@ export interface CurrentState {
 }
 
 /** The `server.N=…` entry with role and client address, as servers print it. */
-export function lineOf({ lines }: GivenMembership, id: number): string {
+export function lineOf({ lines }: ParsedMembership, id: number): string {
   return `server.${id}=${canonicalServer(lines.get(id)!)}`
 }
 
 /** The servers, groups and weights, in the form that a reconfig request takes. */
-export function entriesOf(membership: GivenMembership): readonly string[] {
+export function entriesOf(membership: ParsedMembership): readonly string[] {
   const { servers, groups, weights } = membership
   const ids = [...servers.keys()].sort((a, b) => a - b)
   return [
@@ -49,10 +49,10 @@ export function entriesOf(membership: GivenMembership): readonly string[] {
 export const leaderOf = ({ seen }: CurrentState): number | undefined =>
   [...seen].find(([, { connectedAs }]) => connectedAs === 'leader')?.[0]
 
-export const isHierarchical = ({ groups }: GivenMembership): boolean => groups.size > 0
+export const isHierarchical = ({ groups }: ParsedMembership): boolean => groups.size > 0
 
 /** Replaces the servers of a membership, and drops removed servers from its groups and weights. */
-export function withEntries(membership: GivenMembership, lines: ReadonlyMap<number, ServerLine>): GivenMembership {
+export function withEntries(membership: ParsedMembership, lines: ReadonlyMap<number, ServerLine>): ParsedMembership {
   const servers = new Map([...lines].map(([id, { role }]) => [id, role] as const))
   const groups = [...membership.groups]
     .map(([id, members]) => [id, members.filter((one) => servers.has(one))] as const)
@@ -70,11 +70,11 @@ export function linesOf(entries: readonly string[]): ReadonlyMap<number, ServerL
 }
 
 /** Compares memberships semantically, ignoring differences in notation. */
-export function sameMembership(a: GivenMembership, b: GivenMembership): boolean {
+export function sameMembership(a: ParsedMembership, b: ParsedMembership): boolean {
   return comparable(a) === comparable(b)
 }
 
-function comparable(membership: GivenMembership): string {
+function comparable(membership: ParsedMembership): string {
   const { servers, groups, weights } = membership
   const ids = [...servers.keys()].sort((one, other) => one - other)
   const grouped = [...groups.values()].map((members) => [...members].sort((one, other) => one - other).join(':')).sort()

@@ -11,7 +11,7 @@ import { epochOf } from '../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { neededText } from '../../quorum/counterexample.ts'
-import { type GivenMembership, memberNames } from '../../quorum/membership.ts'
+import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { hex64 } from '../../support/hex.ts'
 import { checkAuthorization } from './authorised.ts'
@@ -31,7 +31,7 @@ export interface PreOptions {
 export interface PlannedChange {
   readonly committed: CommittedConfig
   /** The membership after each step; empty if there is no plan. */
-  readonly path: readonly GivenMembership[]
+  readonly path: readonly ParsedMembership[]
   /** The ids that the change removes. */
   readonly leaving: ReadonlySet<number>
   readonly joiners: readonly JoinerObservation[]

@@ -25,7 +25,7 @@ import { surveyHost } from '../../ensemble/survey/survey.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import type { GivenMembership } from '../../quorum/membership.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import type { Check } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type PreflightMember, preflight } from '../ensemble/preflight.ts'
@@ -62,7 +62,7 @@ async function surveyOf(
 export async function preflightChecks(
   { target, overview, sessions }: ObservedParts,
   { committed, path, joiners }: Pick<PlannedChange, 'committed' | 'path' | 'joiners'>,
-  last: GivenMembership | undefined,
+  last: ParsedMembership | undefined,
   accept: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly PreCheck[]> {
@@ -94,7 +94,7 @@ export async function preflightChecks(
     }),
   )
   const ids = members.map(({ id }) => id)
-  const rank = ({ servers }: GivenMembership, id: number): number =>
+  const rank = ({ servers }: ParsedMembership, id: number): number =>
     [undefined, 'observer', 'participant'].indexOf(servers.get(id))
   const { credentials } = sessions
   const { answers } = await preflight({

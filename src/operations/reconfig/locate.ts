@@ -16,10 +16,10 @@ type ObservationContext = Pick<EnsembleObservation, 'target' | 'sessions' | 'ove
 /** Queries servers that are not members. An address other than the expected one counts only if the id matches. */
 export async function observeJoiners(
   lines: ReadonlyMap<number, ServerLine>,
-  seen: ObservationContext,
+  context: ObservationContext,
   signal: AbortSignal,
 ): Promise<readonly JoinerObservation[]> {
-  const { target, sessions } = seen
+  const { target, sessions } = context
   const listed = new Map(memberAddressesOf(target).map((endpoint) => [endpoint.id, endpoint]))
   const query = async (endpoint: MemberAddress): Promise<ObservedMember> => {
     const member = await observeMember(endpoint, { ...sessions.access, signal })
@@ -30,7 +30,7 @@ export async function observeJoiners(
   }
   return Promise.all(
     [...lines].map(async ([id, line]) => {
-      const [expected, ...alternatives] = listed.has(id) ? [listed.get(id)!] : candidates(id, line, seen)
+      const [expected, ...alternatives] = listed.has(id) ? [listed.get(id)!] : candidates(id, line, context)
       const member = await query(expected!)
       if (member.answer?.id === id) return { id, line, member }
       const others = await Promise.all(alternatives.map(query))
@@ -96,8 +96,9 @@ export function addressesAfter(
     if (old === undefined) return endpoint
     if (!isMoved(access.committed?.membership.lines.get(id), line)) return old
     const hasClientAddress = line.client !== null && (target.tls === null || old.clientPort !== null)
-    const stays = old.host === endpoint.host && (!hasClientAddress || old.clientPort === endpoint.clientPort)
-    return stays
+    const isAddressUnchanged =
+      old.host === endpoint.host && (!hasClientAddress || old.clientPort === endpoint.clientPort)
+    return isAddressUnchanged
       ? old
       : { ...endpoint, admin: old.admin === null ? null : { host: endpoint.host, port: old.admin.port } }
   })

@@ -20,7 +20,7 @@ import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemb
 import { observeMember } from '../../net/observe/member.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
-import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess } from './access-probes.ts'
@@ -34,7 +34,7 @@ import { isMoved } from './wanted.ts'
 /** The committed configuration. */
 export interface CommittedConfig {
   readonly version: bigint
-  readonly membership: GivenMembership
+  readonly membership: ParsedMembership
   /** The membership as canonical text, which is equal for equal memberships. */
   readonly text: string
 }

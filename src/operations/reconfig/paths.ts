@@ -15,7 +15,7 @@ import {
 import { nameList } from '../../ensemble/network/text.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import type { GivenMembership } from '../../quorum/membership.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
@@ -63,8 +63,8 @@ export async function pathChecks(
 }
 
 interface Context {
-  readonly before: GivenMembership
-  readonly after: GivenMembership
+  readonly before: ParsedMembership
+  readonly after: ParsedMembership
   readonly target: Target
   readonly signal: AbortSignal
 }

@@ -12,7 +12,7 @@
 import type { Journal } from '../../change/ensemble/journal.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { counterexampleText } from '../../quorum/counterexample.ts'
-import { type GivenMembership, memberNames } from '../../quorum/membership.ts'
+import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { LOSES_NOTHING, makePlan, type Plan, type PlanBase, type Refusal } from '../../support/change.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
@@ -31,7 +31,7 @@ export interface ReconfigStep {
   readonly leaving: string | null
   /** The complete membership, used instead of `joining` and `leaving`. */
   readonly members: string | null
-  readonly to: GivenMembership
+  readonly to: ParsedMembership
 }
 
 export interface ReconfigPlan {
@@ -144,7 +144,7 @@ function membersDown(path: Path, { membership, seen }: CurrentState) {
   return { down, behind: ids.filter((id) => !down.includes(id) && seen.get(id)?.synced !== true) }
 }
 
-function requestsOf(path: Path, from: GivenMembership): readonly ReconfigStep[] {
+function requestsOf(path: Path, from: ParsedMembership): readonly ReconfigStep[] {
   let now = from
   return path.flatMap((to): readonly ReconfigStep[] => {
     const before = now

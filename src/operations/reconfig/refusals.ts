@@ -4,7 +4,7 @@
  */
 
 import { canonicalServer, normalizeHost, type ServerLine } from '../../config/ensemble.ts'
-import type { GivenMembership } from '../../quorum/membership.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { type Refusal, refusal as refuse } from '../../support/change.ts'
 import { type CurrentState, isHierarchical, leaderOf, linesOf } from './current-state.ts'
@@ -142,7 +142,7 @@ function refusedEntry(id: number, line: ServerLine, hasPort: boolean): Refusal |
 }
 
 /** Refuses a new or moved server that shares an address with another, unless the same request removes the other. */
-function refusedAddress(before: GivenMembership, { lines }: GivenMembership): Refusal | undefined {
+function refusedAddress(before: ParsedMembership, { lines }: ParsedMembership): Refusal | undefined {
   for (const [id, { addresses }] of lines) {
     const old = before.lines.get(id)
     if (old !== undefined && !isMoved(old, lines.get(id)!)) continue

@@ -3,7 +3,7 @@
 import { canonicalServer, type ServerLine } from '../../config/ensemble.ts'
 import { serverLineOf } from '../../config/inventory/server-line.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import type { GivenMembership } from '../../quorum/membership.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import type { Role } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { linesOf } from './current-state.ts'
@@ -22,7 +22,11 @@ export type Request =
 type InventoryServers = Pick<Target, 'servers'>
 
 /** Throws `usage` for an argument that is neither an id nor an entry, or an id that is not in the inventory. */
-export function resolveRequest(request: Request, membership: GivenMembership, target: InventoryServers): DesiredChange {
+export function resolveRequest(
+  request: Request,
+  membership: ParsedMembership,
+  target: InventoryServers,
+): DesiredChange {
   switch (request.kind) {
     case 'add':
       return {
@@ -49,7 +53,7 @@ export function resolveRequest(request: Request, membership: GivenMembership, ta
 }
 
 /** Returns whether the request adds an id that has no entry in the request, the membership or the inventory. */
-export function namesUnlisted(request: Request, { lines }: GivenMembership, { servers }: InventoryServers): boolean {
+export function namesUnlisted(request: Request, { lines }: ParsedMembership, { servers }: InventoryServers): boolean {
   if (request.kind !== 'add' || request.specs.length > 0) return false
   const ids = splitValues(request.servers).flatMap((argument) => (ID_OF_ENTRY.test(argument) ? [] : [idOf(argument)]))
   return ids.some((id) => !lines.has(id) && !servers.some((server) => server.id === id))
@@ -65,7 +69,7 @@ const splitValues = (rawValues: readonly string[]): readonly string[] =>
 function entriesToAdd(
   servers: readonly string[],
   specs: readonly string[],
-  membership: GivenMembership,
+  membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
   const named = specs.filter((spec) => ID_OF_ENTRY.test(spec))
@@ -91,7 +95,7 @@ function entriesToAdd(
 }
 
 /** Expands `4` and `4:observer` to entries. A member keeps its client address. Groups and weights are unchanged. */
-function entryOf(entry: string, membership: GivenMembership, target: InventoryServers): string {
+function entryOf(entry: string, membership: ParsedMembership, target: InventoryServers): string {
   const [, id, role] = /^((?:server\.)?\d+)(?::(participant|observer))?$/i.exec(entry) ?? []
   if (id === undefined) return ID_OF_ENTRY.test(entry) ? withClient(entry, membership) : entry
   const text = lineOf(id, membership, target)
@@ -101,7 +105,7 @@ function entryOf(entry: string, membership: GivenMembership, target: InventorySe
 }
 
 /** Without a client address, clients could not reach the member after its next start. */
-function withClient(entry: string, { lines }: GivenMembership): string {
+function withClient(entry: string, { lines }: ParsedMembership): string {
   const [id, line] = [...linesOf([entry])][0]!
   const client = line.client ?? lines.get(id)?.client ?? null
   return client === line.client ? entry : `server.${id}=${canonicalServer({ ...line, client })}`
@@ -124,7 +128,7 @@ function idOf(text: string): number {
 }
 
 /** A member's id resolves to its current entry, so that it is reported as an existing member. */
-function lineOf(text: string, { lines }: GivenMembership, { servers }: InventoryServers): string {
+function lineOf(text: string, { lines }: ParsedMembership, { servers }: InventoryServers): string {
   if (ID_OF_ENTRY.test(text)) return text
   const id = idOf(text)
   const member = lines.get(id)
@@ -137,7 +141,7 @@ function lineOf(text: string, { lines }: GivenMembership, { servers }: Inventory
 }
 
 /** Keeps the current role and client address unless the spec sets them. */
-function movedEntry(id: number, spec: string, { lines }: GivenMembership): string {
+function movedEntry(id: number, spec: string, { lines }: ParsedMembership): string {
   const text = ID_OF_ENTRY.test(spec) ? spec : `server.${id}=${spec}`
   if (idOf(text.slice(0, text.indexOf('='))) !== id) {
     throw new ZkopsError('usage', `--spec ${spec} is not for server ${id}`)
@@ -152,7 +156,7 @@ function movedEntry(id: number, spec: string, { lines }: GivenMembership): strin
 /** The named joiners, or by default the inventory's participants that are not members. */
 function joinersOf(
   rawValues: readonly string[],
-  membership: GivenMembership,
+  membership: ParsedMembership,
   target: InventoryServers,
 ): readonly string[] {
   if (rawValues.length > 0) return rawValues.map((one) => lineOf(one, membership, target))

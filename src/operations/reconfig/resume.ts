@@ -10,7 +10,7 @@
 import { type JournalOptions, unfinishedChange } from '../../change/ensemble/find.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
 import type { LiveContext } from '../../ensemble/session.ts'
-import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { emptyPlan, idleChange, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
 import {
@@ -76,7 +76,7 @@ export async function prepareResume(options: ResumeOptions, context: LiveContext
 }
 
 /** Servers that were already removed are not observed with the ensemble, so they are queried separately. */
-async function leavingOf(memberships: readonly GivenMembership[], seen: EnsembleObservation, signal: AbortSignal) {
+async function leavingOf(memberships: readonly ParsedMembership[], seen: EnsembleObservation, signal: AbortSignal) {
   const last = memberships.at(-1)!
   const lines = new Map([...memberships[0]!.lines].filter(([id]) => !last.servers.has(id)))
   return (await observeJoiners(lines, seen, signal)).map(({ member }) => member)

@@ -83,7 +83,7 @@ type Base = SavedPlan['plan']['base']
 function changesIn(before: Base, after: Base): readonly string[] {
   const text = (base: Base, key: string) => plainText(base[key])
   const differ = (key: string) => text(before, key) !== text(after, key)
-  const ids = (base: Base, key: 'down' | 'behind') => base[key].join(', ') || 'nobody'
+  const ids = (base: Base, key: 'down' | 'behind') => base[key].join(', ') || 'none'
   return [
     ...(differ('version') ? [`the version was ${plain(before.version)} and is now ${plain(after.version)}`] : []),
     ...(differ('memberships') ? [membershipDiffText(before.memberships[0]!, after.memberships[0]!)] : []),

@@ -1,12 +1,12 @@
 /* Derives the request that undoes a membership change, and its command line. */
-import type { GivenMembership } from '../../quorum/membership.ts'
+import type { ParsedMembership } from '../../quorum/membership.ts'
 import { entriesOf, lineOf, linesOf } from './current-state.ts'
 import type { DesiredChange } from './wanted.ts'
 
 export type UndoRequest = Exclude<DesiredChange, { readonly kind: 'scale' | 'resume' }>
 
 /** The undo is valid after any of the `steps`. It assumes that removed servers are still running. */
-export function undoRequestOf(wanted: DesiredChange, membership: GivenMembership, steps: number): UndoRequest {
+export function undoRequestOf(wanted: DesiredChange, membership: ParsedMembership, steps: number): UndoRequest {
   const fullMembership: UndoRequest = { kind: 'apply', entries: entriesOf(membership) }
   const idsIn = (lines: readonly string[]) => [...linesOf(lines).keys()]
   switch (wanted.kind) {

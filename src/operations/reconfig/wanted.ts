@@ -10,7 +10,7 @@
  */
 
 import { canonicalServer, type ServerLine } from '../../config/ensemble.ts'
-import { type GivenMembership, parseMembership } from '../../quorum/membership.ts'
+import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { oneByOne } from '../../quorum/one-by-one.ts'
 import { type Role, votersOf } from '../../quorum/quorum.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -30,7 +30,7 @@ export type DesiredChange =
   /** The memberships of an earlier plan, in order. */
   | { readonly kind: 'resume'; readonly memberships: readonly (readonly string[])[] }
 
-export type Path = readonly GivenMembership[]
+export type Path = readonly ParsedMembership[]
 
 /** Throws `usage` for an invalid entry. */
 export function pathsOf(wanted: DesiredChange, currentState: CurrentState): readonly Path[] {
@@ -115,7 +115,7 @@ function rolePaths(
 function scaledMembership(
   { voters, joiners }: Extract<DesiredChange, { kind: 'scale' }>,
   currentState: CurrentState,
-): GivenMembership {
+): ParsedMembership {
   const { membership } = currentState
   const all = new Map(membership.lines)
   const leader = leaderOf(currentState)
@@ -134,13 +134,13 @@ function scaledMembership(
   return withEntries(membership, all)
 }
 
-function bulkPaths(currentState: CurrentState, to: GivenMembership): readonly Path[] {
+function bulkPaths(currentState: CurrentState, to: ParsedMembership): readonly Path[] {
   const { membership } = currentState
   const moving = [...to.lines].filter(([id, line]) => isMoved(membership.lines.get(id), line)).map(([id]) => id)
   if (isHierarchical(membership) || isHierarchical(to)) return [[to]]
   const leader = leaderOf(currentState)
   const order = moving.toSorted((a, b) => Number(a === leader) - Number(b === leader) || a - b)
-  const steps: GivenMembership[] = []
+  const steps: ParsedMembership[] = []
   let now = membership
   for (const id of order) {
     const line = { ...to.lines.get(id)!, role: now.lines.get(id)!.role }

@@ -30,8 +30,8 @@ export function doctorText(result: DoctorResult, style: Style): string {
 const LISTED_LOGS = 3
 
 const MARKS = {
-  unicode: { used: '●', passed: '○', log: '│', 'ends-early': '╳', hole: '┆', end: '▶' },
-  ascii: { used: '*', passed: 'o', log: '|', 'ends-early': 'X', hole: ':', end: '>' },
+  unicode: { used: '●', passed: '○', log: '│', 'ends-early': '╳', gap: '┆', end: '▶' },
+  ascii: { used: '*', passed: 'o', log: '|', 'ends-early': 'X', gap: ':', end: '>' },
 } as const
 
 function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: Style): string {
@@ -41,7 +41,7 @@ function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: S
   const rows = runsOf(chain, isPlain).flatMap((run) => {
     if (!style.verbose && run.length > LISTED_LOGS) return [rowOf(mergeLogs(run), marks)]
     return run.flatMap((link) => [
-      ...(link.kind === 'log' ? gapsBefore(link, loss).map((text) => [`  ${marks.hole}`, '', text]) : []),
+      ...(link.kind === 'log' ? gapsBefore(link, loss).map((text) => [`  ${marks.gap}`, '', text]) : []),
       rowOf(link, marks),
     ])
   })

@@ -69,7 +69,7 @@ function prefixTable(rootUsage: Usage): Content {
   const { path, children } = rootUsage
   const rows = children.flatMap((child, i) => prefixRows(child, rootUsage, colorOf(i)))
   const right = [1, 2, 3]
-  const caption = `Below ${path}; what takes less than a share that can be seen is left out`
+  const caption = `Below ${path}; subtrees that are too small to see are omitted`
   return table({ caption, head: ['prefix', 'data', 'share', 'znodes'], rows, right })
 }
 

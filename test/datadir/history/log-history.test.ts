@@ -238,7 +238,7 @@ test('keeps values only up to the memory limit', () => {
   znodes.apply(create(1n, '/a', '12345'), place)
   znodes.apply(create(2n, '/b', '12345'), place)
   znodes.apply(create(3n, '/c', '12345'), place)
-  expect(znodes.forgotten()).toBe(1)
+  expect(znodes.evictedCount()).toBe(1)
   const [a] = znodes.apply(set(4n, '/a', 'new', 1), place)
   expect(a!.before).toEqual({ dataBytes: 5, version: 0 })
   const [c] = znodes.apply(set(5n, '/c', 'new', 1), place)

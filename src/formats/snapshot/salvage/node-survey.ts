@@ -156,7 +156,7 @@ export class NodeSurvey {
         const path = bytes.subarray(at + 4, dataAt)
         const length = parentLength(path)
         const attached = this.pathOf(attachedRow)
-        if (!isBelow(path, length, attached) && !isBelow(path, length, this.pathOf(beforeRow))) {
+        if (!isAncestorOrSelf(path, length, attached) && !isAncestorOrSelf(path, length, this.pathOf(beforeRow))) {
           kind = 'orphans'
           this.noteParents(path, attached)
         }
@@ -191,7 +191,8 @@ export class NodeSurvey {
   private noteParents(path: Uint8Array, attached: Uint8Array): void {
     const { orphan } = this
     for (let length = parentLength(path); length > 0; length = parentLength(path.subarray(0, length))) {
-      if (isBelow(path, length, attached) || (orphan !== null && isBelow(path, length, orphan))) return
+      if (isAncestorOrSelf(path, length, attached) || (orphan !== null && isAncestorOrSelf(path, length, orphan)))
+        return
       if (this.lostParents.size < MAX_NAMES) this.lostParents.add(textOf(path.subarray(0, length)))
     }
   }
@@ -284,7 +285,7 @@ function parentLength(path: Uint8Array): number {
 }
 
 /** Whether the first `length` bytes of `path` are `other` or one of its ancestors. */
-function isBelow(path: Uint8Array, length: number, other: Uint8Array): boolean {
+function isAncestorOrSelf(path: Uint8Array, length: number, other: Uint8Array): boolean {
   if (other.length < length) return false
   for (let i = 0; i < length; i++) if (path[i] !== other[i]) return false
   return other.length === length || other[length] === SLASH

@@ -1,4 +1,4 @@
-/* Evidence from the trees of members' directories, for the data verdict. */
+/* Compares the znode trees in the members' data directories, as evidence for the data verdict. */
 
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -123,7 +123,7 @@ function withSharedZnodes(tree: MemberTree, known: readonly MemberTree[]): Membe
 
 async function relate(behind: Side, ahead: Side, options: ReadOptions): Promise<Relation> {
   const [own, last] = [behind.restored, ahead.restored]
-  // After damage, only the stats of the later writes are known.
+  // After a damaged record, only the stats of later writes are known, so the trees cannot be compared.
   if (own === null || last === null || own.zxid < behind.znodes.zxid) return 'unknown'
   if (own.fingerprint === last.fingerprint && last.zxid === ahead.znodes.zxid) return 'equal'
   const otherAtZxid = last.zxid === own.zxid ? last : await restoreTree(ahead.location, options, own.zxid)

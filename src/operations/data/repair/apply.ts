@@ -1,5 +1,5 @@
 /*
- * Applies a treatment. New files are written outside version-2, checked by a simulated start, and then swapped in
+ * Applies a repair. New files are written outside version-2, checked by a simulated start, and then swapped in
  * together (change/files/swap-files.ts).
  */
 import { rm, rmdir } from 'node:fs/promises'
@@ -54,7 +54,7 @@ export async function applyTreatment(
       // Epoch files and short logs are repaired last, once the data is intact.
       if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) mustStartCleanly = false
       if (treated.mayLeaveDamage && !after.serves) mustStartCleanly = false
-      // The start must reach every transaction whose loss was not accepted.
+      // Startup must replay every transaction except those that the user agreed to lose.
       const lossless = treated.loses === LOSES_NOTHING && !treated.mustReachExactly
       const wanted = lossless ? highestIntactZxid(examination.start) : (treated.reaches ?? 0n)
       const misses = after.lastZxid! < wanted || (treated.mustReachExactly && after.lastZxid! > wanted)

@@ -6,7 +6,7 @@ export const nextStart = rule(
     code: 'health.next-start',
     summary: 'A running member would not start, rejoin or serve after a restart.',
     cause: 'Its zoo.cfg, server list, data directory or disk has changed since it was started.',
-    evidence: 'The fault, by its name for --accept in a roll or a membership change.',
+    evidence: 'The name of the fault, which --accept takes in a roll or a membership change.',
     remedy: 'Correct the fault before the member restarts.',
     source: 'the preflight, with exec or --local; see zkops help preflight',
     perMember: true,

@@ -3,7 +3,7 @@ import { parseDocument } from 'yaml'
 import { readEnsemble } from '../../../../config/ensemble.ts'
 import { parseProperties } from '../../../../config/java/properties.ts'
 import { type Setting, settingsOf } from '../../../../config/member.ts'
-import type { GivenMembership } from '../../../../quorum/membership.ts'
+import type { ParsedMembership } from '../../../../quorum/membership.ts'
 import { votersOf } from '../../../../quorum/quorum.ts'
 import { listText } from '../../../../quorum/rolling-change.ts'
 import type { GeneratedMember } from '../extras/extra.ts'
@@ -11,7 +11,7 @@ import type { Output, ReadFile } from '../output.ts'
 
 export const CONFIG_MAP = 'kubernetes/configmap.yaml'
 
-export interface ServerList extends GivenMembership {
+export interface ServerList extends ParsedMembership {
   readonly reconfig: boolean
   /** The same zoo.cfg has a dataLogDir. */
   readonly hasLogDir: boolean
