@@ -10,7 +10,7 @@ const REMEDY =
 
 export function departedMembers({ members, departures, end }: History): readonly Problem[] {
   const open = departures.filter((event) => end - event.time >= RESTART_MS && isFinalDeparture(event, members))
-  const hasLeader = members.some(({ states }) => states.at(-2)?.kind === 'leading')
+  const hasLeader = members.some((member) => transitionsOf(member).at(-2)?.kind === 'leading')
   return [...groupBy(open, ({ peer }) => peer)].flatMap(([peer, all]): Problem[] => {
     const confirmed = all.find(({ value }) => value === LEFT_LEADER)
     if (confirmed === undefined && hasLeader) return []
@@ -37,9 +37,14 @@ export function departedMembers({ members, departures, end }: History): readonly
   })
 }
 
+/** Every rotated file shows again that its server is serving. That is a transition only after another state. */
+function transitionsOf({ states }: Member): readonly MemberEvent[] {
+  return states.filter(({ kind }, i) => kind !== 'serving' || (states[i - 1]?.kind ?? kind) !== kind)
+}
+
 /** After an election, the members' connection errors show which peer is missing. */
 function isFinalDeparture({ member, peer, time }: MemberEvent, members: readonly Member[]): boolean {
-  const state = member.states.at(-1)
+  const state = transitionsOf(member).at(-1)
   if (state !== undefined && !(state.kind === 'serving' && state.time < time)) return false
   return members.every(({ id, votes, lastTime, states }) =>
     id === peer

@@ -167,6 +167,15 @@ test.each([
     expect(result.findings[0]!.message).toMatch(/^server 1 left the quorum at 2026-01-01 00:01:40/)
 })
 
+test.each([
+  ['with', { 'zk2.log.1': leads(0, 2) }],
+  ['without', {}],
+])("a follower's departure is found after the leader's log was rotated, %s the older file", async (_, older) => {
+  const current = broken(2) + GOODBYE + info(DAY, 2, 'Established session 0x2001 with negotiated timeout 30000')
+  const result = await diagnoseFiles({ ...older, 'zk1.log': follows(0, 1), 'zk2.log': current })
+  expect(graded(result)).toEqual(['warning diagnose.peer-unreachable'])
+})
+
 test('without the leader or INFO lines, a closed connection gives no warning', async () => {
   expect(graded(await diagnose(follows(0, 3) + broken(3) + idles(DAY, 3)))).toEqual(['info diagnose.peer-unreachable'])
   expect(graded(await diagnose(broken(2) + GOODBYE + warns([DAY], 2, 'Send worker leaving thread')))).toEqual([])
