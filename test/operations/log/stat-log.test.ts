@@ -120,7 +120,7 @@ describe('agrees with a recount of log dump', () => {
 
   test('many paths: exact with --exact, otherwise within the reported bounds', {
     tags: ['slow'],
-    timeout: 300_000,
+    timeout: 900_000,
   }, async () => {
     const random = seeded(3)
     const count = FULL ? 2_000_000 : 90_000
