@@ -22,7 +22,8 @@ const shared = {
   tags: [{ name: 'slow', description: 'Needs more than a quarter of a second, so `npm test` leaves it out.' }],
   // Every new or growing WebAssembly memory starts a full garbage collection. These flags make them rarer and cheaper.
   execArgv: ['--single-threaded-gc', '--no-incremental-marking', '--max-semi-space-size=64'],
-  testTimeout: 60_000,
+  // The full tier runs many more cases in the same tests.
+  testTimeout: process.env.ZKOPS_TEST_FULL === '1' ? 240_000 : 60_000,
   hookTimeout: 300_000,
   env: {
     NO_COLOR: '1',

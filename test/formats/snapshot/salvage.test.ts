@@ -58,7 +58,7 @@ test('an intact snapshot is one run of znodes, including large ones', async () =
 
 test('random access and buffered reading give the same result', {
   tags: ['slow'],
-  timeout: 600_000,
+  timeout: 1_200_000,
 }, async () => {
   const random = seeded(7)
   const below = (n: number) => Math.floor(random() * n)
