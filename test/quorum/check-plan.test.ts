@@ -80,7 +80,7 @@ describe('the verdict on', () => {
     ],
     ['a third member added by files', plan('1,2', [files('1,2,3')]), 'safe'],
     [
-      // operations 4.9, reproduced on real servers
+      // This was reproduced on real servers.
       'an amnesiac beside a member that was away',
       plan('1,2,3', [{ kind: 'start', ids: [2], empty: true }], { behind: [3], failures: 0 }),
       'zk2 and zk3 (2 of 3 voters) can elect a leader without writes that zk1 and zk2 acknowledged: zk2 has lost them',
@@ -123,31 +123,31 @@ const outcome = (given: QuorumPlan) => {
   return { safe, step: counterexample?.step ?? null, kind: counterexample?.kind ?? null }
 }
 
-test('every sequence of voter sets, up to renaming, gets the same verdict as brute force', {
-  tags: ['slow'],
-  timeout: 1_200_000,
-}, () => {
-  const most = FULL ? 7 : 4
-  let plans = 0
-  const visit = (patterns: readonly number[]) => {
-    const roles = patterns.map((bits) => [0, 1, 2, 3].map((n) => ((bits >> n) & 1 ? 'participant' : null)))
-    for (const kind of ['reconfig', 'files'] as const) {
-      const made = planOfPatterns(roles, [kind, kind, kind])
-      if (made === undefined) continue
-      const given = { ...NONE, ...made }
-      plans++
-      const expected = bruteForce(given)
-      const found = outcome(given)
-      if (found.safe !== expected.safe || found.step !== expected.step || found.kind !== expected.kind) {
-        expect({ patterns, way: kind, ...found }).toEqual({ patterns, way: kind, ...expected })
+test.each(['reconfig', 'files'] as const)(
+  'every sequence of voter sets by %s, up to renaming, gets the same verdict as brute force',
+  { tags: ['slow'], timeout: 1_200_000 },
+  (kind) => {
+    const maxServers = FULL ? 7 : 4
+    let plans = 0
+    const visit = (patterns: readonly number[]) => {
+      const roles = patterns.map((bits) => [0, 1, 2, 3].map((n) => ((bits >> n) & 1 ? 'participant' : null)))
+      const generated = planOfPatterns(roles, [kind, kind, kind])
+      if (generated !== undefined) {
+        const given = { ...NONE, ...generated }
+        plans++
+        const expected = bruteForce(given)
+        const found = outcome(given)
+        if (found.safe !== expected.safe || found.step !== expected.step || found.kind !== expected.kind) {
+          expect({ patterns, ...found }).toEqual({ patterns, ...expected })
+        }
       }
+      if (patterns.length === maxServers) return
+      for (let next = patterns.at(-1) ?? 1; next < 16; next++) visit([...patterns, next])
     }
-    if (patterns.length === most) return
-    for (let next = patterns.at(-1) ?? 1; next < 16; next++) visit([...patterns, next])
-  }
-  visit([])
-  expect(plans).toBeGreaterThan(FULL ? 100_000 : 3000)
-})
+    visit([])
+    expect(plans).toBeGreaterThan(FULL ? 50_000 : 1500)
+  },
+)
 
 const ROLES = fc.constantFrom<Role | null>('participant', 'participant', 'observer', null)
 const PLAN = fc
