@@ -7,8 +7,8 @@ import { counterexampleText } from '../../src/quorum/counterexample.ts'
 import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
 import type { SandboxStatus } from '../../src/sandbox/observe.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
+import { FULL } from '../helpers/fixtures.ts'
 
-const FULL = process.env.ZKOPS_TEST_FULL !== undefined
 const WAIT = { timeout: 60_000, interval: 200 }
 
 /** What planner and checker say, against what servers do. */

@@ -12,9 +12,9 @@ import {
   universeOf,
   votersOf,
 } from '../../src/quorum/quorum.ts'
+import { FULL } from '../helpers/fixtures.ts'
 import { runJava } from '../helpers/oracle.ts'
 
-const FULL = process.env.ZKOPS_TEST_FULL !== undefined
 const parse = (list: string) => parseMembership(list.split(','))
 
 /** Random servers, some of them observers, in groups of random weights or in none. */

@@ -3,9 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
+import { FULL } from '../../helpers/fixtures.ts'
 import { expectValid } from '../../helpers/schema.ts'
-
-const FULL = process.env.ZKOPS_TEST_FULL !== undefined
 
 const show = async (...args: string[]) => {
   const { exitCode, stdout, stderr } = await zkops(['reconfig', 'show', ...args, '--json'])

@@ -11,8 +11,7 @@ import {
 import { checkPlan } from '../../../src/quorum/check-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'
-
-const FULL = process.env.ZKOPS_TEST_FULL !== undefined
+import { FULL } from '../../helpers/fixtures.ts'
 
 const line = (id: number, role = 'participant', host = `zk${id}`) =>
   `server.${id}=${host}:2888:3888:${role};0.0.0.0:2181`
