@@ -7,6 +7,7 @@ import { divergence, loseTransactions, resync, session, underWrites } from '../.
 import { startEnsemble } from '../../helpers/ensemble.ts'
 import { FULL } from '../../helpers/fixtures.ts'
 import { health } from '../../helpers/health.ts'
+import { closeSession, log } from '../../helpers/log-builder.ts'
 import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
 
 vi.setConfig({ testTimeout: 400_000 })
@@ -84,8 +85,11 @@ test('ACLs, which digests omit, are compared in a small tree, and named as not c
     const nodes = [...BASE, node('/zookeeper/config', { aclRef: -1n }), node('/busy'), ...own]
     const blocks = { digest: { zxid: 0n, version: 2, value: 0n }, lastZxid: null }
     writeFileSync(join(dataDir, 'version-2/snapshot.100000001'), snapshot(nodes, { acls, blocks }))
+    // A leader without a logged transaction would replace the tree of a member that joins late.
+    writeFileSync(join(logDir, 'version-2/log.100000002'), log([closeSession(0x100000002n, [])]))
   }
-  await ensemble.start()
+  await ensemble.start(2, 3)
+  await ensemble.start(1)
   await write(connect, 135)
   const small = await divergence(connect)
   expect(small).toMatchObject({ exitCode: 1, codes: expect.arrayContaining(['divergence.unservable 1']) })
