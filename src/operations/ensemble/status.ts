@@ -10,6 +10,7 @@ import { withTargetFlags } from '../../ensemble/remedies.ts'
 import { idOf } from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
+import { recount } from '../health/count-spread.ts'
 import { dataFacts } from '../health/data.ts'
 import { type HealthDetails, NO_DETAILS } from '../health/details.ts'
 import { judge } from '../health/judge.ts'
@@ -43,8 +44,12 @@ export interface EnsembleStatus {
 /** Throws `usage.*` and `input.*`; members that do not answer are part of the result. */
 export async function ensembleStatus(options: LiveOptions, signal: AbortSignal): Promise<EnsembleStatus> {
   const observed = await assessEnsemble(await findTarget(options), { keeper: true, signal })
-  const data = await dataFacts(observed.overview.members, observed.target, signal)
-  return statusOf(observed, { ...NO_DETAILS, data })
+  const { members } = observed.overview
+  const [data, recounted] = await Promise.all([
+    dataFacts(members, observed.target, signal),
+    recount(members, observed.target, signal),
+  ])
+  return statusOf(observed, { ...NO_DETAILS, data, recounted })
 }
 
 export function statusOf(

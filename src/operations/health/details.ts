@@ -11,6 +11,7 @@ import type { ObservedMember } from '../../net/observe/model.ts'
 import { type TopClient, topClient } from '../../net/observe/top-client.ts'
 import { type BackupFacts, backupFacts } from './backup.ts'
 import type { CertificateValidity } from './certs/validity.ts'
+import { type CountSamples, recount } from './count-spread.ts'
 import { type DataFacts, dataFacts } from './data.ts'
 import type { HostDetails, LocalFacts } from './local.ts'
 import type { Measured } from './measure.ts'
@@ -24,6 +25,8 @@ export interface HealthDetails {
   readonly clients: ReadonlyMap<string, TopClient>
   /** Null unless something suggests that the members' data differs. */
   readonly data?: DataFacts | null
+  /** A second sample of the members, only if their counts differ. */
+  readonly recounted?: CountSamples['recounted']
   /** The preflight results for the members whose hosts were surveyed. */
   readonly nextStarts?: ReadonlyMap<string, readonly Answer[]> | undefined
   /** Null unless a backup repository is configured. */
@@ -59,7 +62,7 @@ export async function collectDetails(
     hostDetails === null
       ? initialOverview
       : { ...initialOverview, members: initialOverview.members.map((one) => withHostMetrics(one, hostDetails)) }
-  const [certificates, clients, data, backup] = await Promise.all([
+  const [certificates, clients, data, recounted, backup] = await Promise.all([
     isSelected('health.certificate-expiry')
       ? certificatesOf(target, overview, hostDetails?.configs ?? [], options.signal)
       : [],
@@ -67,16 +70,17 @@ export async function collectDetails(
     isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
       ? dataFacts(overview.members, target, options.signal)
       : null,
+    isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
+      ? recount(overview.members, target, options.signal)
+      : undefined,
     isSelected('health.backup-age') && options.backup
       ? backupFacts(options.backup, target.timeoutMs, options.signal)
       : null,
   ])
   const nextStarts =
     hostDetails === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys)
-  return {
-    overview,
-    details: { nextStarts, local: hostDetails?.facts ?? NO_DETAILS.local, certificates, clients, data, backup },
-  }
+  const local = hostDetails?.facts ?? NO_DETAILS.local
+  return { overview, details: { nextStarts, local, certificates, clients, data, recounted, backup } }
 }
 
 /** The rules that need data from the member's host. */

@@ -1,5 +1,5 @@
+import { spreadOf } from '../count-spread.ts'
 import { isSustained, lowerSeverity, rounded, rule, severityOf } from '../rule.ts'
-import { spreadOf } from './znodes-differ.ts'
 
 export const ephemeralsDiffer = rule(
   {

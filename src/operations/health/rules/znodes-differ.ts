@@ -1,5 +1,4 @@
-import type { ObservedMember } from '../../../net/observe/model.ts'
-import { maxOf, minOf } from '../../../support/bigint.ts'
+import { spreadOf } from '../count-spread.ts'
 import { type Issue, isSustained, metric, rounded, rule, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -43,31 +42,3 @@ function confirmedDivergence({ data, members }: HealthView): Omit<Issue, 'severi
   const evidence = { least: min, most: max, percent: ((max - min) * 100) / max, ...byCounts.evidence }
   return { message: byCounts.message, evidence }
 }
-
-export interface Spread {
-  readonly least: number
-  readonly most: number
-  readonly percent: number
-}
-
-/** Small differences are normal, because members are not queried at the same instant. */
-const MIN_DIFFERENCE = 10
-
-export function spreadOf({ members }: HealthView, name: string): Spread | null {
-  const reporting = members.filter((member) => serves(member) && metric(member, name) !== null)
-  if (reporting.length < 2) return null
-  const values = reporting.map((member) => metric(member, name)!)
-  const zxids = reporting.flatMap(({ answer }) => answer?.zxid ?? [])
-  const min = Math.min(...values)
-  const max = Math.max(...values)
-  // Each transaction between the responses can explain a difference of one.
-  const explained = zxids.length === 0 ? 0 : Number(zxids.reduce(maxOf) - zxids.reduce(minOf))
-  return {
-    least: min,
-    most: max,
-    percent: max - min < MIN_DIFFERENCE || max - min <= explained ? 0 : ((max - min) * 100) / max,
-  }
-}
-
-const serves = ({ answer }: ObservedMember): boolean =>
-  answer !== null && ['leading', 'following', 'observing'].includes(answer.state)
