@@ -17,7 +17,7 @@ import { hex64 } from '../../../support/hex.ts'
 import { type DoctorOptions, type Examination, examine } from '../doctor/doctor.ts'
 import { highestIntactZxid } from '../doctor/reached.ts'
 import { simulate } from './simulate.ts'
-import type { RepairContext, TreatmentPlan } from './treated.ts'
+import type { RepairContext, TreatmentPlan } from './plan.ts'
 
 /** The staging directory for new files. */
 export function stagingDirectory(root: string): string {

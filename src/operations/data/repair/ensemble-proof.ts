@@ -16,7 +16,7 @@ import type { Examination } from '../doctor/doctor.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
 import { ownMembership } from './own-membership.ts'
-import type { RepairContext } from './treated.ts'
+import type { RepairContext } from './plan.ts'
 
 /** Checks whether the rest of the ensemble has all of a member's writes. */
 export type EnsembleProof = (member: {

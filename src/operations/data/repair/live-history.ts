@@ -23,7 +23,7 @@ import { checkMemberData } from '../../../znodes/members/gate.ts'
 import { saveCommands, znodesText } from '../compare/exclusive.ts'
 import { deletionsOf } from '../deletions.ts'
 import { aclFingerprint, isShared, type MemberTree, type ReadOptions, valueFingerprint } from '../member-tree.ts'
-import type { RepairContext } from './treated.ts'
+import type { RepairContext } from './plan.ts'
 
 type Stat = Omit<ZnodeStat, 'dataLength'>
 

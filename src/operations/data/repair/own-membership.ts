@@ -6,7 +6,7 @@ import type { Ensemble } from '../../../config/ensemble.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { configIn } from '../config-znode.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import type { RepairContext } from './treated.ts'
+import type { RepairContext } from './plan.ts'
 
 /** Returns null if no file has the membership. Throws `input.*` if a snapshot cannot be read. */
 export async function ownMembership(

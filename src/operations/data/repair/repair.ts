@@ -37,11 +37,11 @@ import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 import { planSeed } from './seed.ts'
-import { treatRebuild, treatResync } from './treat-all.ts'
-import { treatByteFixes, treatFraming, treatPatch, treatTrim } from './treat-logs.ts'
-import { treatNames } from './treat-names.ts'
-import { treatTruncate } from './treat-truncate.ts'
-import { type RepairContext, recheckProof, type TreatmentPlan } from './treated.ts'
+import { treatRebuild, treatResync } from './plan-replacement.ts'
+import { treatByteFixes, treatFraming, treatPatch, treatTrim } from './plan-log-rewrite.ts'
+import { treatNames } from './plan-moves.ts'
+import { treatTruncate } from './plan-truncation.ts'
+import { type RepairContext, recheckProof, type TreatmentPlan } from './plan.ts'
 
 export interface RepairOptions extends DoctorOptions {
   /** Selects a remedy by its rank, starting at 1. */

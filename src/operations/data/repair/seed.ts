@@ -45,7 +45,7 @@ import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import { staging } from './simulate.ts'
-import type { RepairContext } from './treated.ts'
+import type { RepairContext } from './plan.ts'
 
 export interface SeedOptions extends RepairContext {
   readonly location: DataLocation

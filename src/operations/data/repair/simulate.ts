@@ -9,7 +9,7 @@ import { predictStart } from '../../../datadir/startup/predict.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { systemErrorCode, ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import type { RepairContext } from './treated.ts'
+import type { RepairContext } from './plan.ts'
 
 export interface SimulationResult {
   readonly serves: boolean

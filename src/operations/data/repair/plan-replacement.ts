@@ -24,7 +24,7 @@ import {
   recheckProof,
   refusedTreatment,
   type TreatmentPlan,
-} from './treated.ts'
+} from './plan.ts'
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
 export async function treatRebuild(

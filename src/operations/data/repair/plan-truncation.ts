@@ -11,8 +11,8 @@ import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { highestIntactZxid, lastVerifiedZxid } from '../doctor/reached.ts'
 import { namedZxids } from './named-zxids.ts'
-import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './treat-logs.ts'
-import { quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './treated.ts'
+import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './plan-log-rewrite.ts'
+import { quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './plan.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
 export async function treatTruncate(

@@ -18,7 +18,7 @@ import {
   refusedTreatment,
   type Step,
   type TreatmentPlan,
-} from './treated.ts'
+} from './plan.ts'
 
 type MoveTreatment = Treatment & { readonly kind: 'quarantine' | 'rename' }
 

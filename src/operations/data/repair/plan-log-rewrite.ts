@@ -17,7 +17,7 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { Treatment } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './treated.ts'
+import { lossOf, quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './plan.ts'
 
 /** Replaces the old logs with the new ones, and removes the old logs whose names are not reused. */
 export function replacementChanges(
