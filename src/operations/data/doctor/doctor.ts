@@ -197,7 +197,7 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
       ...findings,
       ...peerFindings,
     ],
-    remedies: proposals.map(({ treatment: _, ...remedy }, i) => ({ rank: i + 1, ...remedy })),
+    remedies: proposals.map(({ operation: _, ...remedy }, i) => ({ rank: i + 1, ...remedy })),
     chain: chainOf(start),
     evidence,
     unknowns: qualified.unknowns,

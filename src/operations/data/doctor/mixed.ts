@@ -50,12 +50,12 @@ export async function misplacedFilesProposal(
     const why = `${second}: determine which history is correct, then quarantine the logs and snapshots of the other`
     return shellProposal(command, NOTHING, why)
   }
-  const treatment = {
+  const operation = {
     kind: 'rename',
     moves: [...moves, ...companions(listings, kind)],
     toQuarantine: taken.map((move) => move.from),
   } as const
-  return repairProposal(one, code, treatment, NOTHING, 'moves the logs and snapshots to their configured directories')
+  return repairProposal(one, code, operation, NOTHING, 'moves the logs and snapshots to their configured directories')
 }
 
 /** Additional moves for the same repair: epoch files found only in the log directory, and the logs of a full swap. */

@@ -41,13 +41,13 @@ export async function withPeers(
   const findings = parts.filter(({ loss }) => found[loss] === null)
   return {
     loss: losses.map((loss, i) => ({ ...loss, peer: found[i]! })),
-    findings: findings.map(({ loss, peer, ranges }) => partFinding(losses[loss]!, peer, ranges)),
+    findings: findings.map(({ loss, peer, ranges }) => partialCoverageFinding(losses[loss]!, peer, ranges)),
   }
 }
 
 const MAX_RANGES = 20
 
-function partFinding({ file, firstZxid }: Loss, peer: string, ranges: readonly Span[]): Finding {
+function partialCoverageFinding({ file, firstZxid }: Loss, peer: string, ranges: readonly Span[]): Finding {
   const shown = ranges.slice(0, MAX_RANGES)
   const text = shown.map(({ firstZxid: first, lastZxid: last }) => `${hex64(first)}..${hex64(last)}`).join(', ')
   return {

@@ -15,7 +15,14 @@ import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { damagedLogs, isCovered, lastVerifiedZxid } from './reached.ts'
-import { type DoctorArguments, doctorCommand, NOTHING, type Proposal, repairCommand, type Treatment } from './remedy.ts'
+import {
+  type DoctorArguments,
+  doctorCommand,
+  NOTHING,
+  type Proposal,
+  type RepairOperation,
+  repairCommand,
+} from './remedy.ts'
 import { membersAt } from './suspicious-epochs.ts'
 
 /** A predicted start, with the arguments that identified the directory. */
@@ -35,21 +42,21 @@ export interface RemedyContext {
 export function repairProposal(
   { given }: Pick<RemedyContext, 'given'>,
   code: string,
-  treatment: Treatment,
+  operation: RepairOperation,
   loses: string,
   why: string,
 ): Proposal {
   return {
     code,
-    command: repairCommand(given, code, treatment.kind === 'patch' ? treatment.peers : []),
+    command: repairCommand(given, code, operation.kind === 'patch' ? operation.peers : []),
     loses,
     why,
-    treatment,
+    operation,
   }
 }
 
 export function shellProposal(command: string, loses: string, why: string): Proposal {
-  return { code: null, command, loses, why, treatment: null }
+  return { code: null, command, loses, why, operation: null }
 }
 
 /** If a file's directory lacks search permission, the directory is fixed instead of the file. */
@@ -163,7 +170,7 @@ export async function epochProposals({
   const logDirs = all.some((one) => one.snapshots !== one.logs) ? all.map((one) => one.logs) : undefined
   const command = repairCommand(given, 'epoch.repair', members)
   const why = 'writes the epoch derived from the data and keeps the old file'
-  return [{ code: 'epoch.repair', command, loses: NOTHING, why, treatment: { kind: 'epochs', directories, logDirs } }]
+  return [{ code: 'epoch.repair', command, loses: NOTHING, why, operation: { kind: 'epochs', directories, logDirs } }]
 }
 
 export function resyncProposals(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {

@@ -1,10 +1,10 @@
-/* A remedy is a command for the user and, where possible, a `Treatment`: the file changes that data repair applies. */
+/* A remedy is a command for the user and, where possible, a `RepairOperation` that data repair applies. */
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import type { PositiveInt } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 
 /** The file changes that data repair applies. */
-export type Treatment =
+export type RepairOperation =
   | { readonly kind: 'quarantine'; readonly files: readonly string[] }
   /** `toQuarantine` lists files to quarantine, because they would be useless at the destination too. */
   | { readonly kind: 'rename'; readonly moves: readonly Move[]; readonly toQuarantine: readonly string[] }
@@ -43,7 +43,7 @@ export interface Remedy {
 
 /** A remedy before it is ranked. */
 export interface Proposal extends Omit<Remedy, 'rank'> {
-  readonly treatment: Treatment | null
+  readonly operation: RepairOperation | null
 }
 
 export const NOTHING = 'nothing'

@@ -62,7 +62,7 @@ export async function withoutSnapshot(one: RemedyContext): Promise<readonly Prop
   const newest = snapshotFilesIn(snapshots)[0]?.nameZxid ?? 0n
   const isAhead = newest > last && counterOf(newest) !== 0n
   const loses = isAhead ? `${hex64(last + 1n)}..${hex64(newest)}, which exist only in an unusable snapshot` : NOTHING
-  const seed = { code: 'data.seed', command, loses, why, treatment: { kind: 'seed', zookeeper: line } } as const
+  const seed = { code: 'data.seed', command, loses, why, operation: { kind: 'seed', zookeeper: line } } as const
   return [seed, ...resyncProposals(one)]
 }
 

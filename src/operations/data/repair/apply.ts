@@ -16,8 +16,8 @@ import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { type DoctorOptions, type Examination, examine } from '../doctor/doctor.ts'
 import { highestIntactZxid } from '../doctor/reached.ts'
+import type { RepairContext, RepairPlan } from './plan.ts'
 import { simulate } from './simulate.ts'
-import type { RepairContext, TreatmentPlan } from './plan.ts'
 
 /** The staging directory for new files. */
 export function stagingDirectory(root: string): string {
@@ -25,15 +25,15 @@ export function stagingDirectory(root: string): string {
 }
 
 /** Throws `stopped.*` or `refused.*`. Either nothing has changed, or the error explains how to resume or undo. */
-export async function applyTreatment(
-  treated: TreatmentPlan,
+export async function applyPlan(
+  repairPlan: RepairPlan,
   examination: Examination,
   options: DoctorOptions,
   { unchanged, ...work }: RepairContext & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { serverPaths } = examination
   await requireNoServer(serverPaths)
-  const unsafe = await treated.stillSafe?.()
+  const unsafe = await repairPlan.stillSafe?.()
   if (unsafe !== undefined) {
     const hint = 'No changes were made. Retry when a quorum of the other members is in sync.'
     throw new ZkopsError(
@@ -46,18 +46,18 @@ export async function applyTreatment(
   // Killed runs leave their staging directories behind.
   await removeLeftovers(dirname(directory))
   let bundle: Bundle
-  let { mustStartCleanly } = treated
+  let { mustStartCleanly } = repairPlan
   try {
-    const changes = await treated.stageChanges(directory)
-    if (treated.writes) {
+    const changes = await repairPlan.stageChanges(directory)
+    if (repairPlan.writes) {
       const after = await simulate(examination, changes, work)
       // Epoch files and short logs are repaired last, once the data is intact.
       if (after.reason?.startsWith('data.epoch-') || SHORT_LOGS.has(after.reason ?? '')) mustStartCleanly = false
-      if (treated.mayLeaveDamage && !after.serves) mustStartCleanly = false
+      if (repairPlan.mayLeaveDamage && !after.serves) mustStartCleanly = false
       // Startup must replay every transaction except those that the user agreed to lose.
-      const lossless = treated.loses === LOSES_NOTHING && !treated.mustReachExactly
-      const wanted = lossless ? highestIntactZxid(examination.start) : (treated.reaches ?? 0n)
-      const misses = after.lastZxid! < wanted || (treated.mustReachExactly && after.lastZxid! > wanted)
+      const lossless = repairPlan.loses === LOSES_NOTHING && !repairPlan.mustReachExactly
+      const wanted = lossless ? highestIntactZxid(examination.start) : (repairPlan.reaches ?? 0n)
+      const misses = after.lastZxid! < wanted || (repairPlan.mustReachExactly && after.lastZxid! > wanted)
       if (mustStartCleanly && (!after.serves || after.losses.length > 0 || misses)) {
         const why = !after.serves
           ? `a server would still not start (${after.reason})`
@@ -82,8 +82,8 @@ export async function applyTreatment(
     await removeBundle(bundle)
     throw error
   }
-  const applied = await finishBundle(bundle, { ...treated, mustStartCleanly }, options)
-  return { ...applied, stepsDone: treated.steps.length }
+  const applied = await finishBundle(bundle, { ...repairPlan, mustStartCleanly }, options)
+  return { ...applied, stepsDone: repairPlan.steps.length }
 }
 
 /** Throws `refused.running-server`. */
@@ -95,7 +95,7 @@ export async function requireNoServer({ dir, snapshots, logs }: ServerPaths): Pr
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(
   bundle: Bundle,
-  expectedOutcome: Pick<TreatmentPlan, 'reaches' | 'mustStartCleanly'>,
+  expectedOutcome: Pick<RepairPlan, 'reaches' | 'mustStartCleanly'>,
   options: DoctorOptions,
 ): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
@@ -110,7 +110,7 @@ export async function finishBundle(
 
 function checksOf(
   { prediction, loss, remedies }: Examination['result'],
-  { reaches, mustStartCleanly }: Pick<TreatmentPlan, 'reaches' | 'mustStartCleanly'>,
+  { reaches, mustStartCleanly }: Pick<RepairPlan, 'reaches' | 'mustStartCleanly'>,
 ): readonly Check[] {
   const { server, role, outcome, message, lastZxid, nodes } = prediction
   const serves = outcome === 'serves'

@@ -2,10 +2,10 @@
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { resyncProposals } from '../doctor/proposals.ts'
-import { NOTHING, type Proposal, type Treatment } from '../doctor/remedy.ts'
+import { NOTHING, type Proposal, type RepairOperation } from '../doctor/remedy.ts'
 import type { RepairOptions } from './repair.ts'
 
-const DISCARDING: ReadonlySet<Treatment['kind'] | undefined> = new Set(['truncate', 'rebuild', 'resync'] as const)
+const DISCARDING: ReadonlySet<RepairOperation['kind'] | undefined> = new Set(['truncate', 'rebuild', 'resync'] as const)
 
 /** Undefined when there is nothing to repair. */
 export function choose({ proposals, serverPaths }: Examination, options: RepairOptions): Proposal | undefined {
@@ -32,12 +32,12 @@ export function choose({ proposals, serverPaths }: Examination, options: RepairO
     }
     return found
   }
-  const first = proposals.find(({ treatment }) => treatment !== null) ?? proposals[0]
+  const first = proposals.find(({ operation }) => operation !== null) ?? proposals[0]
   return first === undefined || options.acceptLoss ? first : (losslessAlternative(first, proposals) ?? first)
 }
 
 /** Finds a higher-ranked remedy that loses nothing, if `chosen` discards data. */
 export function losslessAlternative(chosen: Proposal, proposals: readonly Proposal[]): Proposal | undefined {
-  if (!DISCARDING.has(chosen.treatment?.kind)) return undefined
+  if (!DISCARDING.has(chosen.operation?.kind)) return undefined
   return proposals.slice(0, Math.max(0, proposals.indexOf(chosen))).find(({ loses }) => loses === NOTHING)
 }

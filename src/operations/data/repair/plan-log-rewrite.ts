@@ -15,9 +15,9 @@ import { draftsOf, HEADER, stepsOf } from '../../log/repair/salvage-drafts.ts'
 import { salvageFindings } from '../../log/repair/salvage-findings.ts'
 import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
-import type { Treatment } from '../doctor/remedy.ts'
+import type { RepairOperation } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './plan.ts'
+import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan } from './plan.ts'
 
 /** Replaces the old logs with the new ones, and removes the old logs whose names are not reused. */
 export function replacementChanges(
@@ -43,17 +43,17 @@ export function findNameConflict(
   return names.find((name) => !own.has(name) && existsSync(join(stagingDir, name)))
 }
 
-export function nameTaken(name: string): TreatmentPlan {
+export function nameTaken(name: string): RepairPlan {
   const why = `${name} already exists: two logs begin with the same zxid`
-  return refusedTreatment({ code: 'refused.same-name', why, counterexample: { name } }, LOSES_NOTHING)
+  return refusedPlan({ code: 'refused.same-name', why, counterexample: { name } }, LOSES_NOTHING)
 }
 
 /** Repairs only the framing around verified records. */
-export async function treatFraming(
+export async function planFraming(
   logs: readonly string[],
   { serverPaths }: Examination,
   work: RepairContext,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const salvaged = await salvageAll(logs.map(logFile), work)
   const drafts = draftsOf(salvaged)
   const names = drafts.map(({ name }) => name)
@@ -76,11 +76,11 @@ export async function treatFraming(
 }
 
 /** Replaces the logs with copies that have the corrected bytes. */
-export function treatByteFixes(
+export function planByteFixes(
   fixes: ReadonlyMap<string, readonly ByteFix[]>,
   { serverPaths }: Examination,
   { signal }: RepairContext,
-): TreatmentPlan {
+): RepairPlan {
   const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
   return {
     steps: [...fixes].flatMap(([target, bytes]) =>
@@ -100,11 +100,11 @@ export function treatByteFixes(
 }
 
 /** Removes the beginning of a log that the snapshot covers. Every later byte is kept, even if it is damaged. */
-export function treatTrim(
-  { file, offset, firstZxid }: Treatment & { readonly kind: 'trim' },
+export function planTrim(
+  { file, offset, firstZxid }: RepairOperation & { readonly kind: 'trim' },
   { serverPaths }: Examination,
   { signal }: RepairContext,
-): TreatmentPlan {
+): RepairPlan {
   const name = makeLogName(firstZxid)
   if (findNameConflict([name], [file], serverPaths.logs) !== undefined) return nameTaken(name)
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
@@ -133,7 +133,7 @@ function copies(
   logs: readonly string[],
   into: string,
   signal: AbortSignal,
-): TreatmentPlan['stageChanges'] {
+): RepairPlan['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
     const directory = await newDirectory(output)
@@ -162,20 +162,20 @@ function piecesWith(file: string, fixes: readonly ByteFix[]): readonly Piece[] {
 }
 
 /** Fills gaps with the records of another member. */
-export async function treatPatch(
+export async function planLogPatch(
   logs: readonly string[],
   peers: readonly string[],
   examination: Examination,
   work: RepairContext,
   stagingDir: string,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const { serverPaths } = examination
   const plan = (output: string) => planPatch({ ...work, logPaths: logs, peers, output })
   const change = await plan(join(stagingDir, 'logs'))
   const writeSteps = change.plan.steps.filter(({ action }) => action === 'write')
   const names = writeSteps.map(({ target }) => basename(target))
   const other = findNameConflict(names, logs, serverPaths.logs)
-  if (change.refused !== null) return refusedTreatment(change.refused, LOSES_NOTHING, change.findings)
+  if (change.refused !== null) return refusedPlan(change.refused, LOSES_NOTHING, change.findings)
   if (other !== undefined) return nameTaken(other)
   const isLossless = !change.findings.some(({ code }) => code === 'log.lost')
   const { loses } = change.plan

@@ -8,48 +8,41 @@ import { maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { isShort } from '../doctor/reached.ts'
-import type { Treatment } from '../doctor/remedy.ts'
+import type { RepairOperation } from '../doctor/remedy.ts'
 import { quarantinedZxids } from './named-zxids.ts'
+import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan, type Step } from './plan.ts'
 import { type SimulationResult, simulate } from './simulate.ts'
-import {
-  lossOf,
-  quarantineStep,
-  type RepairContext,
-  refusedTreatment,
-  type Step,
-  type TreatmentPlan,
-} from './plan.ts'
 
-type MoveTreatment = Treatment & { readonly kind: 'quarantine' | 'rename' }
+type MoveOperation = RepairOperation & { readonly kind: 'quarantine' | 'rename' }
 
 const BAD_SNAPSHOT: ReadonlySet<unknown> = new Set(['data.snapshot-refused', 'data.acl-missing'])
 
 /** Simulates a start with the files moved, to determine the effect in advance. */
-export async function treatNames(
-  given: MoveTreatment,
+export async function planMoves(
+  given: MoveOperation,
   examination: Examination,
   work: RepairContext,
-): Promise<TreatmentPlan> {
-  const { treatment, after } = await includeOlderBadSnapshots(given, examination, work)
-  const renames = treatment.kind === 'rename' ? treatment.moves : []
+): Promise<RepairPlan> {
+  const { operation, after } = await includeOlderBadSnapshots(given, examination, work)
+  const renames = operation.kind === 'rename' ? operation.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
   if (taken !== undefined) {
     const refused = { code: 'refused.target-exists', why: `${taken.to} already exists`, counterexample: null }
-    return refusedTreatment(refused, LOSES_NOTHING)
+    return refusedPlan(refused, LOSES_NOTHING)
   }
-  const changes = changesOf(treatment)
+  const changes = changesOf(operation)
   const { start } = examination
-  const wanted = await requiredZxid(treatment, examination)
+  const wanted = await requiredZxid(operation, examination)
   // The epoch files are repaired last, once the data is intact.
   const isNext = after.reason?.startsWith('data.epoch-') || after.reason !== start.refusal?.code
   const isFixed = after.serves || isNext || after.file !== nameOf(start.refusal?.file)
   const last = after.lastZxid ?? wanted
-  const toQuarantine = treatment.kind === 'quarantine' ? treatment.files : treatment.toQuarantine
+  const toQuarantine = operation.kind === 'quarantine' ? operation.files : operation.toQuarantine
   const steps = [...renames.map(renameStep), ...toQuarantine.map((file) => quarantineStep(file, sizeOf(file)))]
   const common = { steps, findings: [], writes: false, stageChanges: () => Promise.resolve(changes) }
   // Files without data may be quarantined even if that alone does not fix the start.
   const areAllEmpty =
-    treatment.kind === 'quarantine' && treatment.files.every((file) => isShort({ file }) || isDirectorySync(file))
+    operation.kind === 'quarantine' && operation.files.every((file) => isShort({ file }) || isDirectorySync(file))
   if (!isFixed && !areAllEmpty) {
     const why = `a server would still not start after this repair: ${after.reason}${after.file === null ? '' : ` (${after.file})`}`
     const refused = { code: 'refused.no-help', why, counterexample: { reason: after.reason, file: after.file } }
@@ -77,38 +70,38 @@ export async function treatNames(
 
 /** Also quarantines older snapshots that make the start fail, so that their loss is confirmed only once. */
 async function includeOlderBadSnapshots(
-  treatment: MoveTreatment,
+  operation: MoveOperation,
   examination: Examination,
   work: RepairContext,
-): Promise<{ treatment: MoveTreatment; after: SimulationResult }> {
-  const after = await simulate(examination, changesOf(treatment), work)
+): Promise<{ operation: MoveOperation; after: SimulationResult }> {
+  const after = await simulate(examination, changesOf(operation), work)
   const name = after.reason === 'data.acl-missing' ? after.snapshot : after.file
   const next = join(examination.serverPaths.snapshots, name ?? '')
   const isAnotherBadSnapshot = [examination.start.refusal?.code, after.reason].every((code) => BAD_SNAPSHOT.has(code))
-  if (treatment.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || treatment.files.includes(next))
-    return { treatment, after }
-  return includeOlderBadSnapshots({ ...treatment, files: [...treatment.files, next] }, examination, work)
+  if (operation.kind !== 'quarantine' || !isAnotherBadSnapshot || name === null || operation.files.includes(next))
+    return { operation, after }
+  return includeOlderBadSnapshots({ ...operation, files: [...operation.files, next] }, examination, work)
 }
 
-function changesOf(treatment: MoveTreatment): readonly FileChange[] {
-  if (treatment.kind === 'quarantine') return treatment.files.map((target) => ({ kind: 'remove', target }))
+function changesOf(operation: MoveOperation): readonly FileChange[] {
+  if (operation.kind === 'quarantine') return operation.files.map((target) => ({ kind: 'remove', target }))
   return [
-    ...treatment.moves.flatMap(({ from, to }): FileChange[] => [
+    ...operation.moves.flatMap(({ from, to }): FileChange[] => [
       { kind: 'put', target: to, source: from, own: false },
       // A file that is the destination of another move is replaced, not removed.
-      ...(treatment.moves.some((move) => move.to === from) ? [] : [{ kind: 'remove', target: from } as const]),
+      ...(operation.moves.some((move) => move.to === from) ? [] : [{ kind: 'remove', target: from } as const]),
     ]),
-    ...treatment.toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
+    ...operation.toQuarantine.map((target): FileChange => ({ kind: 'remove', target })),
   ]
 }
 
 /** The zxid that a start must reach to lose nothing: the current one, and that of every quarantined snapshot. */
-async function requiredZxid(treatment: MoveTreatment, examination: Examination): Promise<bigint> {
+async function requiredZxid(operation: MoveOperation, examination: Examination): Promise<bigint> {
   const { start } = examination
   const currentZxid = start.lastZxid !== null && start.lastZxid > 0n ? start.lastZxid : 0n
-  if (treatment.kind === 'rename')
-    return treatment.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
-  const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => treatment.files.includes(file))
+  if (operation.kind === 'rename')
+    return operation.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
+  const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => operation.files.includes(file))
   const isLoadedSnapshotMoved = moved.some(
     ({ file }) => file === start.picked?.snapshot?.file && start.refusal === null,
   )

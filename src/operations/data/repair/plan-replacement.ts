@@ -21,17 +21,17 @@ import {
   lossOfWrites,
   quarantineStep,
   type RepairContext,
+  type RepairPlan,
   recheckProof,
-  refusedTreatment,
-  type TreatmentPlan,
+  refusedPlan,
 } from './plan.ts'
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
-export async function treatRebuild(
+export async function planRebuild(
   examination: Examination,
   work: RepairContext,
   stagingPath: string,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const { start, serverPaths, settings, result } = examination
   const plan = (output: string) =>
     planBuild({
@@ -48,7 +48,7 @@ export async function treatRebuild(
     })
   const change = await plan(join(stagingPath, 'built'))
   const { steps, loses: missing, base } = change.plan
-  if (change.refused !== null) return refusedTreatment(change.refused, missing, change.findings)
+  if (change.refused !== null) return refusedPlan(change.refused, missing, change.findings)
   const name = basename(steps.find(({ target }) => basename(target).startsWith('snapshot.'))!.target)
   const zxid = base.zxid as bigint
   const highestKnownZxid = (await namedZxids(examination)).reduce(maxOf, highestIntactZxid(start))
@@ -106,11 +106,11 @@ function mergeLosses(missing: Loss, losses: Examination['result']['loss'], unrea
 }
 
 /** Quarantines all data, so that the member starts empty. Its myid is kept. */
-export async function treatResync(
+export async function planResync(
   examination: Examination,
   work: RepairContext,
   proof: EnsembleProof | undefined,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const { start, serverPaths, settings } = examination
   const { snapshots, logs } = start.listings
   const files = [...new Set([snapshots, logs].map(({ path }) => path))].flatMap((path) => {

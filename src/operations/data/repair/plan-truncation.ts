@@ -11,15 +11,15 @@ import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { highestIntactZxid, lastVerifiedZxid } from '../doctor/reached.ts'
 import { namedZxids } from './named-zxids.ts'
+import { quarantineStep, type RepairContext, type RepairPlan, refusedPlan } from './plan.ts'
 import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './plan-log-rewrite.ts'
-import { quarantineStep, type RepairContext, refusedTreatment, type TreatmentPlan } from './plan.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
-export async function treatTruncate(
+export async function planTruncation(
   examination: Examination,
   work: RepairContext,
   directory: string,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const { start, serverPaths, settings } = examination
   const cut = lastVerifiedZxid(start)
   const read = new Map((start.replayed?.logs ?? []).map((one) => [one.log.file, one]))
@@ -53,7 +53,7 @@ export async function treatTruncate(
   )
   const { loses } = (await plan(touched, join(directory, 'all'))).plan
   const cuts = truncatedLogs.length === 0 ? undefined : await plan(truncatedLogs, join(directory, 'logs'))
-  if (cuts?.refused) return refusedTreatment(cuts.refused, loses, cuts.findings)
+  if (cuts?.refused) return refusedPlan(cuts.refused, loses, cuts.findings)
   const writeSteps = (cuts?.plan.steps ?? []).map(({ n: _, ...step }) => step)
   const names = writeSteps.map(({ target }) => basename(target))
   const all = [...truncatedLogs, ...covered, ...droppedLogs, ...danglingLogs, ...copies.keys()]

@@ -16,7 +16,7 @@ export interface RepairContext {
 export type Step = Omit<PlanStep, 'n'>
 
 /** A remedy, planned as file changes for one directory. */
-export interface TreatmentPlan {
+export interface RepairPlan {
   readonly steps: readonly Step[]
   /** LOSES_NOTHING needs no consent. */
   readonly loses: Loss
@@ -38,7 +38,7 @@ export interface TreatmentPlan {
   stageChanges(stagingDir: string): Promise<readonly FileChange[]>
 }
 
-export function refusedTreatment(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): TreatmentPlan {
+export function refusedPlan(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): RepairPlan {
   const none = { steps: [], reaches: null, mustStartCleanly: false, writes: false } as const
   return { ...none, loses, findings, refused, stageChanges: () => Promise.resolve([]) }
 }

@@ -29,19 +29,19 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
 import { type DoctorOptions, type Examination, examine, withLogDir } from '../doctor/doctor.ts'
-import type { Proposal, Treatment } from '../doctor/remedy.ts'
+import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { planEpochRepair } from '../epoch/repair.ts'
-import { applyTreatment, finishBundle, requireNoServer, stagingDirectory } from './apply.ts'
+import { applyPlan, finishBundle, requireNoServer, stagingDirectory } from './apply.ts'
 import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
+import { type RepairContext, type RepairPlan, recheckProof } from './plan.ts'
+import { planByteFixes, planFraming, planLogPatch, planTrim } from './plan-log-rewrite.ts'
+import { planMoves } from './plan-moves.ts'
+import { planRebuild, planResync } from './plan-replacement.ts'
+import { planTruncation } from './plan-truncation.ts'
 import { planSeed } from './seed.ts'
-import { treatRebuild, treatResync } from './plan-replacement.ts'
-import { treatByteFixes, treatFraming, treatPatch, treatTrim } from './plan-log-rewrite.ts'
-import { treatNames } from './plan-moves.ts'
-import { treatTruncate } from './plan-truncation.ts'
-import { type RepairContext, recheckProof, type TreatmentPlan } from './plan.ts'
 
 export interface RepairOptions extends DoctorOptions {
   /** Selects a remedy by its rank, starting at 1. */
@@ -74,50 +74,50 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   if (unknown !== undefined) return { change: refusedChange(noRepair(examination), unknown), typed: null }
   const chosen = choose(examination, options)
   if (chosen === undefined) return { change: noOpChange(examination), typed: null }
-  if (chosen.treatment === null) return { change: externalCommandRefusal(chosen, examination), typed: null }
+  if (chosen.operation === null) return { change: externalCommandRefusal(chosen, examination), typed: null }
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
-  if (chosen.treatment.kind === 'epochs') {
-    const { directories, logDirs } = chosen.treatment
+  if (chosen.operation.kind === 'epochs') {
+    const { directories, logDirs } = chosen.operation
     return { change: await planEpochRepair({ ...work, directories, logDirs, firstOnly: true }), typed: null }
   }
-  if (chosen.treatment.kind === 'seed') {
-    const { zookeeper } = chosen.treatment
+  if (chosen.operation.kind === 'seed') {
+    const { zookeeper } = chosen.operation
     const location = { directory: serverPaths.dir, snapshots: serverPaths.snapshots, logs: serverPaths.logs }
     const change = await planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
     return { change, typed: change.typed ?? null }
   }
-  const treated = await treat(chosen.treatment, examination, work, options)
-  return planWithConsent(chosen, treated, examination, options, { ...work, runLocked })
+  const repairPlan = await planOperation(chosen.operation, examination, work, options)
+  return planWithConsent(chosen, repairPlan, examination, options, { ...work, runLocked })
 }
 
-async function treat(
-  treatment: Exclude<Treatment, { readonly kind: 'epochs' | 'seed' }>,
+async function planOperation(
+  operation: Exclude<RepairOperation, { readonly kind: 'epochs' | 'seed' }>,
   examination: Examination,
   work: RepairContext,
   options: RepairOptions,
-): Promise<TreatmentPlan> {
+): Promise<RepairPlan> {
   const proof = await proofOf(options, work)
   const dirPath = stagingDirectory(examination.serverPaths.dataDir)
-  switch (treatment.kind) {
+  switch (operation.kind) {
     case 'quarantine':
     case 'rename':
-      return treatNames(treatment, examination, work)
+      return planMoves(operation, examination, work)
     case 'mend':
-      return treatFraming(treatment.logs, examination, work)
+      return planFraming(operation.logs, examination, work)
     case 'trim':
-      return treatTrim(treatment, examination, work)
+      return planTrim(operation, examination, work)
     case 'heal':
-      return treatByteFixes(treatment.fixes, examination, work)
+      return planByteFixes(operation.fixes, examination, work)
     case 'patch':
-      return treatPatch(treatment.logs, treatment.peers, examination, work, dirPath)
+      return planLogPatch(operation.logs, operation.peers, examination, work, dirPath)
     case 'truncate':
-      return applyEnsembleCheck(await treatTruncate(examination, work, dirPath), examination, proof)
+      return applyEnsembleCheck(await planTruncation(examination, work, dirPath), examination, proof)
     case 'rebuild':
-      return treatRebuild(examination, work, dirPath)
+      return planRebuild(examination, work, dirPath)
     case 'resync':
-      return treatResync(examination, work, proof)
+      return planResync(examination, work, proof)
   }
 }
 
@@ -129,52 +129,54 @@ async function proofOf({ proof, live }: RepairOptions, work: RepairContext): Pro
 
 /** Discarded transactions do not count as lost if a quorum of the other members has them. */
 async function applyEnsembleCheck(
-  treated: TreatmentPlan,
+  repairPlan: RepairPlan,
   examination: Examination,
   proof: EnsembleProof | undefined,
-): Promise<TreatmentPlan> {
-  const { loses, findings } = treated
-  if (proof === undefined || !isLoss(loses) || loses.lastZxid === null) return treated
+): Promise<RepairPlan> {
+  const { loses, findings } = repairPlan
+  if (proof === undefined || !isLoss(loses) || loses.lastZxid === null) return repairPlan
   const member = { lastZxid: loses.lastZxid, examination }
   const { safe, evidence: message } = await proof(member)
   const { dir: file } = examination.serverPaths
   const finding: Finding = { code: 'data.ensemble', severity: safe ? 'info' : 'warning', message, file }
-  const withEvidence = { ...treated, findings: [...findings, finding] }
+  const withEvidence = { ...repairPlan, findings: [...findings, finding] }
   return safe ? { ...withEvidence, loses: LOSES_NOTHING, stillSafe: recheckProof(proof, member) } : withEvidence
 }
 
 /** Builds the plan, which is refused if it has a loss that the user has not accepted. */
 async function planWithConsent(
   chosen: Proposal,
-  treated: TreatmentPlan,
+  repairPlan: RepairPlan,
   examination: Examination,
   options: RepairOptions,
   { runLocked, ...work }: RepairContext & { readonly runLocked: RunLocked },
 ): Promise<RepairChange> {
   const { code } = chosen
   const command = chosen.command + (options.live === undefined ? '' : targetFlags(options.live))
-  const { steps, loses, findings } = treated
+  const { steps, loses, findings } = repairPlan
   const typed = isLoss(loses) ? rangeOf(loses, examination.serverPaths.dir) : null
   const plan = makePlan({
     kind: 'data repair',
-    base: baseOf(examination, code, treated),
+    base: baseOf(examination, code, repairPlan),
     steps,
     loses,
     undo: 'The original files are kept in zkops-undo next to version-2; zkops data undo restores them.',
   })
   const { serverPaths } = examination
   const refused =
-    treated.refused ?? (await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ?? null
+    repairPlan.refused ??
+    (await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])) ??
+    null
   if (refused !== null) return { change: refusedChange(plan, refused, findings), typed }
   const provable =
     serverPaths.role === 'quorum' &&
-    ['resync', 'truncate'].includes(chosen.treatment?.kind ?? '') &&
+    ['resync', 'truncate'].includes(chosen.operation?.kind ?? '') &&
     (options.live ?? options.proof) === undefined
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
   const apply = () => {
     if (consentRefusal !== null) throw new ZkopsError('refused.loss', consentRefusal.why)
-    return runLocked((unchanged) => applyTreatment(treated, examination, options, { ...work, unchanged }))
+    return runLocked((unchanged) => applyPlan(repairPlan, examination, options, { ...work, unchanged }))
   }
   const better = losslessAlternative(chosen, examination.proposals)
   const notes = better === undefined ? [] : [`another remedy loses nothing: ${better.command} (${better.why})`]
@@ -182,11 +184,7 @@ async function planWithConsent(
   return { change: { plan: withNotes(plan, notes), refused: consentRefusal, findings, directories, apply }, typed }
 }
 
-function baseOf(
-  { serverPaths, result }: Examination,
-  remedy: string | null,
-  { reaches }: Pick<TreatmentPlan, 'reaches'>,
-) {
+function baseOf({ serverPaths, result }: Examination, remedy: string | null, { reaches }: Pick<RepairPlan, 'reaches'>) {
   const { server, role, outcome, reason, lastZxid } = result.prediction
   return {
     directory: serverPaths.dir,

@@ -15,7 +15,7 @@ interface Entry {
 
 /** A line of "ls -l". A plus sign after the mode marks an ACL, which may grant anything, so such lines do not match. */
 const ENTRY = /^([-d][-rwxsStT]{9})\.? +\d+ (\S+) +(\S+) .* (\S+)$/
-const USED = /^(?:version-2|myid|(?:log|snapshot)\.[0-9a-f]+(?:\.\w+)?|(?:current|accepted)Epoch)$/
+const DATA_FILE_NAME = /^(?:version-2|myid|(?:log|snapshot)\.[0-9a-f]+(?:\.\w+)?|(?:current|accepted)Epoch)$/
 
 /** `owner` is the owner of dataDir. Bundles of earlier releases lack it, so the owner of version-2 is used. */
 export function foreignFiles(
@@ -39,6 +39,8 @@ function entriesOf(listing: string): readonly Entry[] {
   return listing.split('\n').flatMap((line) => {
     if (line.startsWith('/') && line.endsWith(':')) directory = line.slice(0, -1)
     const [, mode, owner, group, name = ''] = ENTRY.exec(line.slice(0, 400)) ?? []
-    return USED.test(name) ? [{ path: `${directory}/${name}`, mode: mode!, owner: owner!, group: group! }] : []
+    return DATA_FILE_NAME.test(name)
+      ? [{ path: `${directory}/${name}`, mode: mode!, owner: owner!, group: group! }]
+      : []
   })
 }
