@@ -1,12 +1,12 @@
 /*
  * Loads a snapshot into a tree.
  *
- *   file => magic:int("ZKSN") version:int dbid:long sessions acls node* ustring("/") seal
- *           [zxid:long version:int digest:long seal]      3.6+
- *           [lastZxid:long seal]                          3.9+
+ *   file => magic:int("ZKSN") version:int dbid:long sessions acls node* ustring("/") checksum
+ *           [zxid:long version:int digest:long checksum]  3.6+
+ *           [lastZxid:long checksum]                      3.9+
  *     sessions => count:int (id:long timeoutMs:int)*
  *     acls     => count:int (id:long vector<ACL>)*
- *     seal     => adler:long ustring("/")                 Adler-32 of everything before it
+ *     checksum => adler:long ustring("/")                 Adler-32 of everything before it
  *                                                         FileSnap.deserialize, SerializeUtils, SnapStream
  *
  * A snapshot loads if it is valid for any server settings. The optional sections are detected from the trailing bytes.

@@ -1,8 +1,8 @@
 /*
  * The data after the znodes (FileSnap.serialize):
  *
- *   trailer => seal [digest seal] [lastZxid:long seal]
- *     seal   => adler:long end:ustring("/")       13 bytes; Adler-32 of everything before it, earlier seals included
+ *   trailer => checksum [digest checksum] [lastZxid:long checksum]
+ *     checksum => adler:long end:ustring("/")     13 bytes; Adler-32 of everything before it, with earlier checksums
  *     digest => zxid:long version:int value:long  20 bytes; 3.6+, unless zookeeper.digest.enabled=false
  *   lastZxid:                                     3.9+, unless zookeeper.serializeLastProcessedZxid.enabled=false
  *

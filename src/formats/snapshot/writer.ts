@@ -1,7 +1,7 @@
 /*
  * Writes a snapshot as FileSnap.serialize does, in pieces:
  *
- *   snapshot => header sessions acls nodes seal [digest seal] [lastZxid seal]
+ *   snapshot => header sessions acls nodes checksum [digest checksum] [lastZxid checksum]
  *
  * The trailer's values are passed last, because the digest is computed while the znodes are written. Parents must
  * precede their children. All releases read a trailer without blocks. With default settings, 3.6 and later read a

@@ -1,10 +1,10 @@
 /*
  * `roll tls`: enables or disables quorum TLS without downtime, in these stages:
  *
- *   0 plain    nothing set
- *   1 accept   portUnification=true, sslQuorum=false   sends plaintext, accepts both
- *   2 speak    portUnification=true, sslQuorum=true    sends TLS, accepts both
- *   3 only     portUnification=false, sslQuorum=true   sends and accepts only TLS
+ *   0  nothing set                             sends and accepts only plaintext
+ *   1  portUnification=true, sslQuorum=false   sends plaintext, accepts both
+ *   2  portUnification=true, sslQuorum=true    sends TLS, accepts both
+ *   3  portUnification=false, sslQuorum=true   sends and accepts only TLS
  *
  * 1. Each member's stage is derived from its election port and its file, so a roll can start from a partial migration.
  *    A step that may already be done is repeated, which is harmless.
