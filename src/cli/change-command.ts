@@ -56,7 +56,7 @@ export abstract class ChangeCommand extends ZkopsCommand {
   }
 
   /** Sets exit code 1 if the change completed but a check after it failed. */
-  protected judge(result: PlanResult | ChangeResult): void {
+  protected setExitCodeFromChecks(result: PlanResult | ChangeResult): void {
     const failed = 'outcome' in result && result.verified.some(({ ok }) => ok === false)
     if (failed && result.outcome === 'done') process.exitCode = ExitCode.Findings
   }

@@ -32,7 +32,7 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
     const { output } = flags
     const result = await this.change(change, output === undefined ? flags : { 'dry-run': true, execute: false })
     if (output !== undefined && change.refused === null) await save?.(output)
-    this.judge(result)
+    this.setExitCodeFromChecks(result)
     this.print(rollTimingText(result, style))
     return { ...result, ...details }
   }

@@ -38,7 +38,7 @@ const MATCH_MS = 1000
 const BATCH_VALUES = 1000
 const BATCH_UNITS = 1 << 20
 
-/** Sorted by path. Throws the errors of `required`, and `usage` for an invalid or slow regular expression. */
+/** Sorted by path. Throws the errors of `requireFound`, and `usage` for an invalid or slow regular expression. */
 export async function* findZnodes(source: TreeSource, criteria: FindCriteria): AsyncGenerator<Znode> {
   for await (const batch of findInBatches(source, criteria)) yield* batch
 }

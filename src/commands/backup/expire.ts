@@ -48,7 +48,7 @@ export default class BackupExpire extends ChangeCommand {
       progress: this.progress,
     }
     const result = await withExpiry(options, (change) => this.change(change, flags))
-    this.judge(result)
+    this.setExitCodeFromChecks(result)
     return result
   }
 }

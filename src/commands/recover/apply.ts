@@ -48,7 +48,7 @@ export default class RecoverApply extends ChangeCommand {
     })
     const result = await this.change(change, flags, flags.output)
     this.print(stepsText('Next steps', next))
-    this.judge(result)
+    this.setExitCodeFromChecks(result)
     return { ...result, next }
   }
 }

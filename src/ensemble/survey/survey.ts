@@ -13,7 +13,7 @@ export interface SurveyOptions extends Pick<ScriptOptions, 'signal' | 'timeoutMs
   /** The directories that the running server reports, in place of the executor's. */
   readonly dataDir?: string | null
   readonly dataLogDir?: string | null
-  /** Further files that the server would open. */
+  /** Additional files that the server would open. */
   readonly paths?: readonly string[] | undefined
 }
 

@@ -6,7 +6,7 @@ export interface Advice {
   /** The stable name of this kind of fault. */
   readonly variant: string
   readonly when: RegExp
-  /** A predicate whose sentence subject is the server. `{}` is replaced by `subject`; `[…]` is dropped without it. */
+  /** A verb phrase that follows the name of the server. `{}` is replaced by `subject`; `[…]` is dropped without it. */
   readonly phrase?: string
   /** The first capture group that participates in the match is the subject. */
   readonly subject?: RegExp

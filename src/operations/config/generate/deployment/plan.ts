@@ -1,7 +1,7 @@
 /* Compares the new files with the ones that they replace, and returns the steps for each requested deployment. */
 import { type Refusal, refusal } from '../../../../support/change.ts'
 import type { Finding } from '../../../../support/finding.ts'
-import { lastingPermissionFindings } from '../extras/compose.ts'
+import { persistentInitializeFindings } from '../extras/compose.ts'
 import { jobSteps, repositoryStep } from '../extras/jobs.ts'
 import { firstStartFindings } from '../extras/kubernetes-bootstrap.ts'
 import type { NewFile } from '../files.ts'
@@ -60,7 +60,7 @@ export function planDeployment(inputs: PlanInputs, options: GenerateOptions): De
   const findings = [
     ...(membership?.findings ?? []),
     ...inventory.findings,
-    ...lastingPermissionFindings(output.after),
+    ...persistentInitializeFindings(output.after),
     ...(statefulSet === null ? [] : firstStartFindings(output.directory, !refused && isNew(deployments[0]!))),
   ]
   const { files } = inventory

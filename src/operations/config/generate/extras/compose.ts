@@ -60,7 +60,7 @@ function publishedPorts({ generated, before }: ExtraInputs): readonly number[] {
 }
 
 /** An ejected template may still set INITIALIZE, which then persists in the container across restarts. */
-export function lastingPermissionFindings(after: ReadFile): Finding[] {
+export function persistentInitializeFindings(after: ReadFile): Finding[] {
   if (![...servicesIn(after).values()].some(({ definition }) => definition.includes('"INITIALIZE'))) return []
   const template = templateFile('compose/service.yaml')!
   const message = `${template} passes INITIALIZE to the containers, where it outlasts the first start`
