@@ -107,7 +107,8 @@ full.each([
   expect(await load.lost()).toBe(0)
 })
 
-full('killed after each member, and gone on with', async () => {
+// The eight rolls restart a member 72 times.
+full('resumes after a kill at each member', { timeout: 1_800_000 }, async () => {
   await using ensemble = await startEnsemble({ members: 3 })
   const load = await startLoad(ensemble.connect)
   for (let done = 1; done < 9; done++) {
