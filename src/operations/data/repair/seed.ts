@@ -44,8 +44,8 @@ import type { BuildProof } from '../../snapshot/build/proof.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import { staging } from './simulate.ts'
 import type { RepairContext } from './plan.ts'
+import { staging } from './simulate.ts'
 
 export interface SeedOptions extends RepairContext {
   readonly location: DataLocation
