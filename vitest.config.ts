@@ -45,8 +45,8 @@ export default defineConfig({
         test: {
           ...shared,
           name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: [SERVER_TESTS, HOST_TESTS],
+          // Vitest ignores --exclude for a project that has its own exclude list.
+          include: ['test/**/!(*.server|*.hosts).test.ts'],
           // Many tests wait for a child process or a timer, so a third worker keeps two cores busy.
           maxWorkers: 3,
           // These tests download nothing through Node, which would parse the extra certificates at every start.
