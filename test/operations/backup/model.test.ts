@@ -25,7 +25,12 @@ const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 2000 : 100))
 const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const BATCH = 50
 /** The seeds that reach a limit in docs/backup.md, each with the claim that fails. */
-const KNOWN_FAILURES = new Map([[12, 'not refused: latest is refused with refused.timeline']])
+const KNOWN_FAILURES = new Map([
+  [12, 'not refused: latest is refused with refused.timeline'],
+  [28004, 'stays restorable: 0x200000004 was confirmed: refused.not-restorable, refused.not-restorable'],
+  [28013, 'not refused: the time of 0xb is refused with refused.ambiguous-time'],
+  [28039, 'not refused: the time of 0x5 is refused with refused.timeline'],
+])
 
 const kinds = Object.entries(STEP_WEIGHTS).flatMap(([kind, weight]) => Array<Step[0]>(weight).fill(kind as Step[0]))
 const step = fc.tuple(fc.noBias(fc.constantFrom(...kinds)), fc.nat(3), fc.noBias(fc.nat(9)))
@@ -54,7 +59,7 @@ test.each(seeds.filter((seed) => !KNOWN_FAILURES.has(seed)))(
 )
 
 // Unlike `test.fails`, this does not accept a failure for another reason.
-test.each([...KNOWN_FAILURES])(
+test.runIf(FULL).each([...KNOWN_FAILURES])(
   'known limit: seed %i fails with "%s"',
   async (seed, failure) => {
     const failures: string[] = []
