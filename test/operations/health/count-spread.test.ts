@@ -1,4 +1,5 @@
 /* The members are mocks, because a real server does not let a test write between two responses. */
+// @module-tag slow
 import { expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli.ts'
 import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
