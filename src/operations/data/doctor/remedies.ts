@@ -12,8 +12,8 @@ import { isDirectorySync } from '../../../datadir/startup/listing.ts'
 import { DAMAGED_LOGS, type Refusal, SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { quoted } from '../../../support/shell-words.ts'
+import { verifiedFixes } from './byte-fixes.ts'
 import { decompressProposals } from './compressed-logs.ts'
-import { verifiedFixes } from './heal.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
@@ -215,7 +215,7 @@ async function framingRepairs(one: RemedyContext, files: readonly string[]): Pro
   if (files.length === 0) return []
   if (!(await isRepairable(files, { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }))) return []
   const why = 'checksums verify every record: only the framing around the records is repaired'
-  return [repairProposal(one, 'log.mend', { kind: 'mend', logs: files }, NOTHING, why)]
+  return [repairProposal(one, 'log.mend', { kind: 'fix-framing', logs: files }, NOTHING, why)]
 }
 
 async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -224,7 +224,7 @@ async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
   const count = [...fixes.values()].flat().length
   const what = count === 1 ? 'one byte is wrong' : `${count} bytes are wrong`
   const why = `${what}: after the correction, the checksum and the digests of all transactions from there on match`
-  return [repairProposal(one, 'log.heal', { kind: 'heal', fixes }, NOTHING, why)]
+  return [repairProposal(one, 'log.heal', { kind: 'fix-bytes', fixes }, NOTHING, why)]
 }
 
 /** Returns the remedies for a log that makes the start fail. */

@@ -9,11 +9,11 @@ export type RepairOperation =
   /** `toQuarantine` lists files to quarantine, because they would be useless at the destination too. */
   | { readonly kind: 'rename'; readonly moves: readonly Move[]; readonly toQuarantine: readonly string[] }
   /** Rewrites the logs from their own valid records. */
-  | { readonly kind: 'mend'; readonly logs: readonly string[] }
+  | { readonly kind: 'fix-framing'; readonly logs: readonly string[] }
   /** Removes everything before the record at `offset`. */
   | { readonly kind: 'trim'; readonly file: string; readonly offset: number; readonly firstZxid: bigint }
   /** `fixes` is keyed by log file. */
-  | { readonly kind: 'heal'; readonly fixes: ReadonlyMap<string, readonly ByteFix[]> }
+  | { readonly kind: 'fix-bytes'; readonly fixes: ReadonlyMap<string, readonly ByteFix[]> }
   | { readonly kind: 'patch'; readonly logs: readonly string[]; readonly peers: readonly string[] }
   | { readonly kind: 'truncate' }
   | { readonly kind: 'rebuild' }

@@ -104,11 +104,11 @@ async function planOperation(
     case 'quarantine':
     case 'rename':
       return planMoves(operation, examination, work)
-    case 'mend':
+    case 'fix-framing':
       return planFraming(operation.logs, examination, work)
     case 'trim':
       return planTrim(operation, examination, work)
-    case 'heal':
+    case 'fix-bytes':
       return planByteFixes(operation.fixes, examination, work)
     case 'patch':
       return planLogPatch(operation.logs, operation.peers, examination, work, dirPath)

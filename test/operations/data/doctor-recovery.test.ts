@@ -1,6 +1,6 @@
 /*
- * From any damage to a serving server: what the doctor proposes is carried out, the next one where the first is refused,
- * until it proposes nothing more. Each step leads on, and in the end a server serves, or another command is named.
+ * Applies the doctor's remedies to randomly damaged directories until it proposes no more. If a remedy is refused, the
+ * next one is tried. In the end, the doctor must predict that the server serves, or name another zkops command.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -13,12 +13,15 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { FULL, seeded } from '../../helpers/fixtures.ts'
 import { fixtureSources, randomStart } from '../../helpers/random-start.ts'
 
-const root = mkdtempSync(join(tmpdir(), 'zkops-way-'))
+const root = mkdtempSync(join(tmpdir(), 'zkops-recovery-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
-const MOST_STEPS = 8
-/** 204, 575: the only log is packed; 867: it is cut short; 879: the newest snapshot is a link to nothing; 979: 3.5 ignores all snapshots. */
-const KEPT_SEEDS = [204, 575, 867, 879, 979]
+const MAX_STEPS = 8
+/**
+ * In 204 and 575, the only log is compressed, and in 867 it is truncated. In 879, the newest snapshot is a dangling
+ * link. In 979, release 3.5 ignores all snapshots.
+ */
+const REGRESSION_SEEDS = [204, 575, 867, 879, 979]
 /** The standalone servers of these seeds have the two combinations of faults for which docs/doctor.md promises no remedy. */
 const DEAD_ENDS = [59, 325]
 const SERVERS = ['3.5.10', '3.8.6', '3.9.5']
@@ -26,28 +29,28 @@ const SERVERS = ['3.5.10', '3.8.6', '3.9.5']
 /** The gate divides twenty seeds among the releases. */
 function seedsOf(server: string): readonly number[] {
   if (FULL) return [...Array(1000).keys()]
-  return [...[...Array(20).keys()].filter((seed) => SERVERS[seed % SERVERS.length] === server), ...KEPT_SEEDS]
+  return [...[...Array(20).keys()].filter((seed) => SERVERS[seed % SERVERS.length] === server), ...REGRESSION_SEEDS]
 }
 
-/** Undefined when the way ends at a server that serves; what was proposed on it otherwise. */
-async function walk(options: RepairOptions): Promise<readonly string[] | undefined> {
-  const way: string[] = []
-  for (let step = 0; step < MOST_STEPS; step++) {
+/** Returns undefined if the remedies succeed, and otherwise the steps that were tried. */
+async function applyRemedies(options: RepairOptions): Promise<readonly string[] | undefined> {
+  const steps: string[] = []
+  for (let step = 0; step < MAX_STEPS; step++) {
     const { prediction, remedies, loss } = await diagnose(options)
     const [first] = remedies
     const at = `${prediction.outcome} ${prediction.reason ?? ''} ${prediction.lastZxid} loss ${loss.length}`
-    if (first === undefined) return prediction.outcome === 'serves' ? undefined : [...way, at]
-    way.push(`${at}: ${first.code ?? first.command}`)
-    // one that is damaged as well stays packed, and the next remedy is taken
+    if (first === undefined) return prediction.outcome === 'serves' ? undefined : [...steps, at]
+    steps.push(`${at}: ${first.code ?? first.command}`)
+    // A damaged archive cannot be decompressed, so the next remedy is tried.
     const unpacks = first.command.startsWith('gunzip ')
     if (unpacks && spawnSync('sh', ['-c', first.command]).status === 0) continue
     // The doctor advises a backup where a server starts and no repair is proven.
     if (first.command.startsWith('tar ') && prediction.outcome === 'serves')
-      return spawnSync('sh', ['-c', first.command]).status === 0 ? undefined : way
+      return spawnSync('sh', ['-c', first.command]).status === 0 ? undefined : steps
     if (first.code === null && !unpacks) {
       const made = /^mkdir -p (\S+)$/.exec(first.command)
-      // another program of ours, which writes elsewhere
-      if (made === null) return first.command.startsWith('zkops ') ? undefined : way
+      // Another zkops command writes its result elsewhere, so the sequence ends here.
+      if (made === null) return first.command.startsWith('zkops ') ? undefined : steps
       mkdirSync(made[1]!, { recursive: true })
       continue
     }
@@ -56,33 +59,33 @@ async function walk(options: RepairOptions): Promise<readonly string[] | undefin
       if (done || code === null) continue
       const { change } = await planRepair({ ...options, remedy: code, acceptLoss: true })
       if (change.refused !== null) {
-        way.push(`${code} ${change.refused.code}: ${change.refused.why}`)
+        steps.push(`${code} ${change.refused.code}: ${change.refused.why}`)
         continue
       }
       try {
         await change.apply()
         done = true
       } catch (error) {
-        way.push(`${code} ${(error as Error).message}`)
+        steps.push(`${code} ${(error as Error).message}`)
       }
     }
-    if (!done) return way.at(-1)!.includes('zkops snapshot build') ? undefined : way
+    if (!done) return steps.at(-1)!.includes('zkops snapshot build') ? undefined : steps
   }
-  return way
+  return steps
 }
 
 test.each(SERVERS)('random damage: %s', { tags: ['slow'], timeout: 3_600_000 }, async (server) => {
   const sources = fixtureSources(server)
-  const lost = []
+  const failures = []
   for (const seed of seedsOf(server)) {
     const { name, role, dataDir, logDir, flags } = randomStart(
       join(root, `${server} ${seed}`),
       sources,
       seeded(seed + 50_000),
     )
-    // whole records with nonsense in them: what they did nobody can tell
+    // The original effect of a well-formed record with wrong content cannot be recovered.
     if (/\b(zxid|record) /.test(name)) continue
-    const way = await walk({
+    const steps = await applyRemedies({
       dir: dataDir,
       logDir: logDir === dataDir ? undefined : logDir,
       server,
@@ -93,12 +96,12 @@ test.each(SERVERS)('random damage: %s', { tags: ['slow'], timeout: 3_600_000 }, 
       signal: new AbortController().signal,
       progress: noProgress,
     }).catch((error: Error) => [error.stack])
-    if (way !== undefined) lost.push([seed, name, ...way])
+    if (steps !== undefined) failures.push([seed, name, ...steps])
     rmSync(join(root, `${server} ${seed}`), { recursive: true })
   }
   const expected = DEAD_ENDS.filter((seed) => seedsOf(server).includes(seed))
   expect(
-    lost.map(([seed]) => seed),
-    JSON.stringify(lost, null, 2),
+    failures.map(([seed]) => seed),
+    JSON.stringify(failures, null, 2),
   ).toEqual(expected)
 })
