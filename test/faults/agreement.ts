@@ -18,7 +18,10 @@ export interface AgreementPlan {
   readonly reconfig: boolean
   readonly quorumTls: boolean
   readonly topology: 'three voters' | 'weights' | 'an observer' | 'an observer master'
-  /** Each is put on a follower. `other data` cannot be undone, so it comes last. */
+  /**
+   * Each is put on a follower. Other data cannot be undone, so the states that cause it come last. That includes a
+   * zoo.cfg without servers, because the restarted member can accept writes as a standalone server.
+   */
   readonly states: readonly (StateName | 'other data')[]
 }
 
@@ -30,6 +33,7 @@ export interface AgreementResult {
 }
 
 const OTHER_DATA: Truth = { harms: 'its data', named: /differ|digest|diverge/ }
+const STANDALONE: StateName = 'zoo.cfg without servers'
 const STATES_PER_RUN = 4
 /** A member that is in an election this long after it has started one will not join. */
 const STRANDED_MS = 8000
@@ -41,6 +45,7 @@ export function agreementPlanOf(seed: number): AgreementPlan {
   const topology = dice.pick('three voters', 'three voters', 'weights', 'an observer', 'an observer master')
   const left = [...statesFor(features)]
   const states = Array.from({ length: STATES_PER_RUN }, () => left.splice(dice.below(left.length), 1)[0]!)
+  states.sort((a, b) => Number(a === STANDALONE) - Number(b === STANDALONE))
   return { seed, zookeeper, ...features, topology, states: dice.chance(0.3) ? [...states, 'other data'] : states }
 }
 
@@ -136,7 +141,7 @@ async function restartFailure(
 /** A member that has accepted a few writes alone is behind the leader when it returns, so it gets only a DIFF. */
 async function giveOtherData(ensemble: HostEnsemble, witness: Witness, id: number): Promise<undefined> {
   const restart = (): Promise<string> => ensemble.host(id).must('systemctl restart zookeeper')
-  const heal = await applyState('zoo.cfg without servers', id, { ensemble, servers: [id] })
+  const heal = await applyState(STANDALONE, id, { ensemble, servers: [id] })
   await restart()
   await until('the standalone server accepts a write', () => witness.writes(5000, id))
   await until('it accepts another', () => witness.writes(5000, id))

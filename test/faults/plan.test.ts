@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { agreementPlanOf } from './agreement.ts'
 import { planOf } from './plan.ts'
 
 test('the seeds of the gate keep the steps with which they found false claims', () => {
@@ -23,4 +24,11 @@ test('forty seeds cover both sizes, several releases, and every kind of fault an
   expect(kinds(episodes.map(({ fault }) => fault))).toBe(6)
   expect(kinds(episodes.map(({ interruption }) => interruption))).toBe(4)
   expect(kinds(episodes.map(({ change }) => change))).toBe(5)
+})
+
+test('the agreement test expects no intact data from a member that has run standalone', () => {
+  const successors = Array.from({ length: 200 }, (_, seed) => agreementPlanOf(seed).states)
+    .filter((states) => states.includes('zoo.cfg without servers'))
+    .flatMap((states) => states.slice(states.indexOf('zoo.cfg without servers') + 1))
+  expect(new Set(successors)).toEqual(new Set(['other data']))
 })
