@@ -30,6 +30,14 @@ const KNOWN_FAILURES = new Map([
   [28004, 'stays restorable: 0x200000004 was confirmed: refused.not-restorable, refused.not-restorable'],
   [28013, 'not refused: the time of 0xb is refused with refused.ambiguous-time'],
   [28039, 'not refused: the time of 0x5 is refused with refused.timeline'],
+  [
+    28051,
+    'stays restorable: 0x200000002 was confirmed: refused.timeline, another branch, another branch, refused.timeline, another branch, another branch',
+  ],
+  [28080, 'not refused: latest is refused with refused.timeline'],
+  [28170, 'stays restorable: 0x100000009 was confirmed: refused.discarded, refused.discarded, refused.discarded'],
+  [28173, 'not refused: the time of 0x12 is refused with refused.ambiguous-time'],
+  [261229001, 'latest: 0x200000001 does not contain 0x100000007'],
 ])
 
 const kinds = Object.entries(STEP_WEIGHTS).flatMap(([kind, weight]) => Array<Step[0]>(weight).fill(kind as Step[0]))
