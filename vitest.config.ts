@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 const SERVER_TESTS = 'test/**/*.server.test.ts'
 const HOST_TESTS = 'test/**/*.hosts.test.ts'
-const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/sandbox-ports.cjs', import.meta.url))
+const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/runner/sandbox-ports.cjs', import.meta.url))
 
 /** Vitest starts with the largest files. These are small but run for minutes, and would otherwise end the tier alone. */
 const LONG_FILES = /\/(examples|sandbox-examples|documents|smoke|install|release|faults|roll-live|campaign)\.[\w.]+$/
@@ -17,7 +17,7 @@ class LongestFirst extends BaseSequencer {
 }
 
 const shared = {
-  setupFiles: ['test/helpers/setup.ts'],
+  setupFiles: ['test/helpers/runner/setup.ts'],
   server: { deps: { external: [/\/dist\//] } },
   tags: [{ name: 'slow', description: 'Needs more than a quarter of a second, so `npm test` leaves it out.' }],
   // Every new or growing WebAssembly memory starts a full garbage collection. These flags make them rarer and cheaper.
@@ -35,7 +35,7 @@ const shared = {
 
 export default defineConfig({
   test: {
-    globalSetup: ['test/helpers/build.ts'],
+    globalSetup: ['test/helpers/runner/global-setup.ts'],
     // oclif and our own sink write past console; vitest must not stand in between
     disableConsoleIntercept: true,
     sequence: { sequencer: LongestFirst },

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type Session, withSession } from '../src/net/client/session.ts'
 import type { RollApplied } from '../src/operations/roll/work.ts'
 import type { SandboxServer, SandboxStatus } from '../src/sandbox/observe.ts'
-import { startEnsemble, type TestEnsemble } from '../test/helpers/ensemble.ts'
+import { startEnsemble, type TestEnsemble } from '../test/helpers/servers/ensemble.ts'
 import { ENV, median } from './measure.ts'
 import { type Row, told } from './rows.ts'
 

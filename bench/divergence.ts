@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { startEnsemble } from '../test/helpers/ensemble.ts'
+import { startEnsemble } from '../test/helpers/servers/ensemble.ts'
 import type { BenchOptions } from './main.ts'
 import { type Run, runOnce } from './measure.ts'
 import { headline, peakAtMost, type Row, slower } from './rows.ts'

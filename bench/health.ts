@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { locate } from '../src/sandbox/locate.ts'
 import { findProgram } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
-import { startEnsemble } from '../test/helpers/ensemble.ts'
+import { startEnsemble } from '../test/helpers/servers/ensemble.ts'
 import { type Command, median, runInTurn } from './measure.ts'
 import { atMost, faster, headline, peakAtMost, type Row, slower } from './rows.ts'
 

@@ -1,6 +1,6 @@
 /* What the preflight costs, beside an earlier build. ZKOPS_BENCH_BASELINE names the package directory of that build. */
 import { join } from 'node:path'
-import { startDeployment } from '../test/helpers/deployment.ts'
+import { startDeployment } from '../test/helpers/servers/deployment.ts'
 import { type Command, runInTurn } from './measure.ts'
 import { type Row, slower } from './rows.ts'
 

@@ -11,7 +11,7 @@ export default defineConfig({
       'test/znodes/members/gate.test.ts',
     ],
     exclude: ['**/*.server.test.ts'],
-    setupFiles: ['test/helpers/setup.ts'],
+    setupFiles: ['test/helpers/runner/setup.ts'],
     tags: [{ name: 'slow' }],
     testTimeout: 600_000,
     env: { NO_COLOR: '1', TZ: 'UTC' },

@@ -7,7 +7,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
-import { ROOT } from '../../test/helpers/cli.ts'
+import { ROOT } from '../../test/helpers/cli/run.ts'
 import { deployEnsemble } from '../../test/helpers/hosts/ensemble.ts'
 import { HOST_INCIDENTS, type IncidentName, provoke } from '../../test/helpers/hosts/incidents.ts'
 

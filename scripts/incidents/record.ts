@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { ROOT } from '../../test/helpers/cli.ts'
+import { ROOT } from '../../test/helpers/cli/run.ts'
 import { Cluster } from '../../test/helpers/incidents/cluster.ts'
 import {
   CLIENT_RECORDINGS,

@@ -7,7 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join, relative, resolve } from 'node:path'
-import { STORED_ROOT, type StoredFile } from '../../test/helpers/stored.ts'
+import { STORED_ROOT, type StoredFile } from '../../test/helpers/fixtures/stored.ts'
 
 const [bin, output] = process.argv.slice(-2).map((path) => resolve(path)) as [string, string]
 const root = mkdtempSync(join(tmpdir(), 'zkops-stored-'))

@@ -12,8 +12,8 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { decodeDocument, encodeDocument } from '../../src/backup/format.ts'
 import { bigintAsHex } from '../../src/support/hex.ts'
-import { copyVolumes, writeZnodes } from '../../test/helpers/backup-rollback.ts'
-import { startEnsemble, type TestEnsemble } from '../../test/helpers/ensemble.ts'
+import { startEnsemble, type TestEnsemble } from '../../test/helpers/servers/ensemble.ts'
+import { copyVolumes, writeZnodes } from '../../test/helpers/servers/volume-rollback.ts'
 
 const [bin, output] = process.argv.slice(-2).map((path) => resolve(path)) as [string, string]
 

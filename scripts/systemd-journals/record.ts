@@ -7,7 +7,7 @@ import { cacheDirectory } from '../../src/sandbox/directories.ts'
 import { installRelease } from '../../src/sandbox/install.ts'
 import { DEFAULT_RELEASE } from '../../src/sandbox/releases.ts'
 import { noProgress } from '../../src/support/progress.ts'
-import { ROOT } from '../../test/helpers/cli.ts'
+import { ROOT } from '../../test/helpers/cli/run.ts'
 import { debianPackages } from '../../test/helpers/hosts/packages.ts'
 
 const GENERATE =

@@ -1,11 +1,11 @@
 /* inspect clickhouse, compared with system.replicas and system.mutations of real servers at the same zxids. */
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
-import { type RecordedMoment, recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { type RecordedPoint, recordings } from '../helpers/fixtures/applications.ts'
 
-interface Moment extends RecordedMoment {
+interface Moment extends RecordedPoint {
   readonly system: Readonly<Record<'replicas' | 'mutations', readonly Record<string, string | number>[]>>
   /** The statement that led to it. */
   readonly statement?: string

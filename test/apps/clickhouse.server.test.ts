@@ -8,10 +8,10 @@ import { type Session, withSession } from '../../src/net/client/session.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { parentPath } from '../../src/support/znode-path.ts'
 import { liveTree } from '../../src/znodes/live/source.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import type { SyntheticTree } from '../helpers/synthetic-apps.ts'
-import { table } from '../helpers/synthetic-clickhouse.ts'
+import type { SyntheticTree } from '../helpers/builders/app-trees.ts'
+import { table } from '../helpers/builders/clickhouse-trees.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const CLOSED = [{ perms: 31, scheme: 'digest', id: 'app:x' }]
 let server: TestEnsemble

@@ -7,9 +7,9 @@ import type { TreeNode } from '../../src/apps/node.ts'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
 import { jsonText } from '../../src/render/common/json.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { offline, owned, type SyntheticTree, suffix, writeTree } from '../helpers/synthetic-apps.ts'
-import { aged, ddlTask, HOSTS, MINUTE, numbered, table, under } from '../helpers/synthetic-clickhouse.ts'
+import { offline, owned, type SyntheticTree, suffix, writeTree } from '../helpers/builders/app-trees.ts'
+import { aged, ddlTask, HOSTS, MINUTE, numbered, table, under } from '../helpers/builders/clickhouse-trees.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 
 const TWO = 'replicas/ch-2'
 const PATCH = `patch-${'0a'.repeat(16)}-all`

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
-import { curator, kafkaRoot, offline, owned, writeTree } from '../helpers/synthetic-apps.ts'
-import { numbered, table } from '../helpers/synthetic-clickhouse.ts'
+import { curator, kafkaRoot, offline, owned, writeTree } from '../helpers/builders/app-trees.ts'
+import { numbered, table } from '../helpers/builders/clickhouse-trees.ts'
 
 test('skipped znodes get one note for all tables, unless they are empty', async () => {
   const place = writeTree({

@@ -4,8 +4,7 @@ import { expect, test } from 'vitest'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import { inspectKind, withList } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
-import { log, OPEN_ACL, text, txn, writeOldFile } from '../helpers/log-builder.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
 import {
   curator,
   hbaseMaster,
@@ -17,7 +16,8 @@ import {
   suffix,
   temporaryDirectory,
   writeTree,
-} from '../helpers/synthetic-apps.ts'
+} from '../helpers/builders/app-trees.ts'
+import { log, OPEN_ACL, text, txn, writeOldFile } from '../helpers/builders/log.ts'
 
 const START_MS = 1_763_000_000_000
 const bytes = (data: string | Uint8Array) => (typeof data === 'string' ? text(data) : data)

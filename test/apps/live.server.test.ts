@@ -7,9 +7,9 @@ import { type Session, withSession } from '../../src/net/client/session.ts'
 import { hex64 } from '../../src/support/hex.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { liveTree } from '../../src/znodes/live/source.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { hex32, uuid } from '../helpers/synthetic-apps.ts'
+import { hex32, uuid } from '../helpers/builders/app-trees.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const CLOSED = [{ perms: 31, scheme: 'digest', id: 'app:x' }]
 let open: TestEnsemble

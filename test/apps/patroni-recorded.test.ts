@@ -3,10 +3,10 @@
 import { expect, test } from 'vitest'
 import { inspectKind, withList } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
-import { recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { expectValid } from '../helpers/schema.ts'
-import { offlineAt, problemsOf } from '../helpers/synthetic-apps.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { offlineAt, problemsOf } from '../helpers/builders/app-trees.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { recordings } from '../helpers/fixtures/applications.ts'
 
 const { directory, moments } = recordings().patroni
 const ORDERS = '/service/orders'

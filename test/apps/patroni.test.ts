@@ -5,7 +5,7 @@ import { transition } from '../../src/apps/history/events.ts'
 import { CONFIG, FAILOVER, HISTORY, MEMBER, STATUS, SYNC } from '../../src/apps/patroni/formats.ts'
 import { patroniTrackers } from '../../src/apps/patroni/history.ts'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
-import { offline, owned, problemsOf, type SyntheticTree, writeTree } from '../helpers/synthetic-apps.ts'
+import { offline, owned, problemsOf, type SyntheticTree, writeTree } from '../helpers/builders/app-trees.ts'
 
 const json = JSON.stringify
 const NOW_MS = 1_800_000_000_000n

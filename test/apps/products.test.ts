@@ -8,9 +8,7 @@ import { applicationsOwning } from '../../src/apps/owners.ts'
 import { inspectKind, withList } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
 import { jsonText } from '../../src/render/common/json.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { openOfflineTree } from '../helpers/input.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
 import {
   curator,
   hbaseMaster,
@@ -24,7 +22,9 @@ import {
   suffix,
   uuid,
   writeTree,
-} from '../helpers/synthetic-apps.ts'
+} from '../helpers/builders/app-trees.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { openOfflineTree } from '../helpers/commands/open-input.ts'
 
 const read = (kind, tree, root?: string) => inspectKind(kind, offline(writeTree(tree), root))
 const codes = ({ findings }) => findings.map(({ code, path }) => `${code} ${path}`)

@@ -3,9 +3,9 @@ import { cp } from 'node:fs/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
 import type { Finding } from '../../src/support/finding.ts'
-import { recordings } from '../helpers/applications.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { recordings } from '../helpers/fixtures/applications.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const { directory } = recordings().bookkeeper!
 let server: TestEnsemble

@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest'
 import type { BookKeeperCluster } from '../../src/apps/pulsar/bookkeeper.ts'
 import type { PulsarCluster } from '../../src/apps/pulsar/cluster.ts'
 import type { Finding } from '../../src/support/finding.ts'
-import { type RecordedMoment, recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { type RecordedPoint, recordings } from '../helpers/fixtures/applications.ts'
 
 interface LedgerAnswer {
   readonly id: number
@@ -40,11 +40,11 @@ interface PulsarAnswer {
 const RECORDINGS = recordings()
 const NAMES = ['pulsar', 'pulsar-extensible', 'bookkeeper']
 
-function answersOf({ results }: RecordedMoment): { pulsar?: PulsarAnswer[]; bookkeeper: BookKeeperAnswer[] } {
+function answersOf({ results }: RecordedPoint): { pulsar?: PulsarAnswer[]; bookkeeper: BookKeeperAnswer[] } {
   return results.pulsar as never
 }
 
-const momentOf = (name: string, moment: string): RecordedMoment =>
+const momentOf = (name: string, moment: string): RecordedPoint =>
   RECORDINGS[name]!.moments.find((one) => one.name === moment)!
 
 /** `DIR` stands for the recording's data directory. */

@@ -5,7 +5,7 @@ import { parseContender, parseItem } from '../../src/apps/recipes/names.ts'
 import { lockWaitQueue } from '../../src/apps/recipes/wait-queue.ts'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
-import { curator, hex32, offline, owned, suffix, writeTree } from '../helpers/synthetic-apps.ts'
+import { curator, hex32, offline, owned, suffix, writeTree } from '../helpers/builders/app-trees.ts'
 
 const read = (kind, tree, root?: string) => inspectKind(kind, offline(writeTree(tree), root))
 const sessions = (list) => list.map(({ session }) => session)

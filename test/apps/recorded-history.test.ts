@@ -1,7 +1,7 @@
 /* zkops inspect --history on real applications: the events up to a zxid must add up to what the application answered then. */
 import { expect, test } from 'vitest'
-import { recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { recordings } from '../helpers/fixtures/applications.ts'
 
 interface Event {
   readonly zxid: string

@@ -2,9 +2,9 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
 import { isRecord } from '../../src/support/is-record.ts'
-import { type RecordedMoment, recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { type RecordedPoint, recordings } from '../helpers/fixtures/applications.ts'
 
 type Entry = Readonly<Record<string, unknown>>
 
@@ -54,7 +54,7 @@ async function inspect(line: string, directory: string, ...flags: string[]) {
   return { exitCode, result: JSON.parse(stdout) }
 }
 
-function entriesOf({ results }: RecordedMoment, command: string): readonly Entry[] {
+function entriesOf({ results }: RecordedPoint, command: string): readonly Entry[] {
   return Object.values(results[command] ?? {}).flat()
 }
 

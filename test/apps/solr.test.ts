@@ -5,8 +5,8 @@ import { describe, expect, test } from 'vitest'
 import { LEADER, OVERSEER, REQUEST, STATE, TERMS } from '../../src/apps/solr/formats.ts'
 import { inspectKind } from '../../src/operations/inspect/inspect.ts'
 import { inspectAll } from '../../src/operations/inspect/overview.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { offline, owned, problemsOf, type SyntheticTree, suffix, writeTree } from '../helpers/synthetic-apps.ts'
+import { offline, owned, problemsOf, type SyntheticTree, suffix, writeTree } from '../helpers/builders/app-trees.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 
 const json = JSON.stringify
 const C = '/collections/c'

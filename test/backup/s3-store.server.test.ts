@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { getBytes, listAll } from '../../src/backup/store/object-store.ts'
 import { openStore } from '../../src/backup/store/open.ts'
-import { HAS_MINIO, startMinio } from '../helpers/minio.ts'
+import { HAS_MINIO, startMinio } from '../helpers/programs/minio.ts'
 
 const MIB = 1 << 20
 

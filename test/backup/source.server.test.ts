@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-source-'))
 const repo = join(folder, 'repo')

@@ -3,8 +3,8 @@ import { cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { leftovers, zkops } from '../helpers/cli.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
+import { leftovers, zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 const DIRECTORY = join(FIXTURES, 'examples')
 const folder = mkdtempSync(join(tmpdir(), 'zkops-source-'))

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { connectHint, exampleOf, type Usage } from '../../src/cli/first-guess.ts'
-import { ROOT, zkops } from '../helpers/cli.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const USAGES: Record<string, Usage> = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8')).commands
 

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { BIN, ROOT, run, zkops } from '../helpers/cli.ts'
+import { BIN, ROOT, run, zkops } from '../helpers/cli/run.ts'
 
 const LOG = join(ROOT, 'test/fixtures/examples/log.185')
 const ZKOPS = `'${process.execPath}' '${BIN}'`

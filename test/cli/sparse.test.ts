@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { sparseWriter } from '../../src/cli/archive/sparse.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 /** Expands an entry that arrives in chunks of the given size. */
 function expand(map: string, data: Buffer, size: number, chunkBytes = 100): Buffer {

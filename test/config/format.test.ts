@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { formatConfig } from '../../src/config/format.ts'
 import { type PropertiesFile, parseProperties } from '../../src/config/java/properties.ts'
 import { javaTrim } from '../../src/config/java/values.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 
 const PIECES = [
   'a',

@@ -12,7 +12,7 @@ import { limitsFrom } from '../../src/operations/health/limits.ts'
 import { schema } from '../../src/schemas/inventory.ts'
 import { hostPort } from '../../src/support/host-port.ts'
 import { LIMITS } from '../../src/support/limits.ts'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 const DOCS = readFileSync(join(ROOT, 'docs/inventory.md'), 'utf8')
 

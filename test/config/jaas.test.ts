@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { type JaasLogin, jaasLogin } from '../../src/config/client/jaas-login.ts'
 import { parseJaas } from '../../src/config/java/jaas.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 const login = (text: string, section = 'Client'): JaasLogin =>
   jaasLogin(text, { file: 'jaas.conf', section, properties: new Map([['user.home', '/home/ops']]) })

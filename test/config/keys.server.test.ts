@@ -6,9 +6,9 @@ import { isSince, RELEASE_LINES, releaseOf } from '../../src/config/release.ts'
 import { consumedAs } from '../../src/config/verdict/static-keys.ts'
 import { cacheDirectory } from '../../src/sandbox/directories.ts'
 import { findMaven } from '../../src/sandbox/programs.ts'
-import { run } from '../helpers/cli.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracle.ts'
+import { run } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 
 /** Read by the provider, which is not in the server's jar, or put together at run time. */
 const ELSEWHERE = /^metricsProvider\.(?!className)|^(server|group|weight)\.N$|^ssl\.|^java\.security/

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest'
 import { newestOf, RELEASE_LINES, releaseOf } from '../../src/config/release.ts'
 import { resolveRelease } from '../../src/sandbox/releases.ts'
 import { rulesOf } from '../../src/tree/rules.ts'
-import { ROOT } from '../helpers/cli.ts'
-import { RELEASES } from '../helpers/oracle.ts'
+import { ROOT } from '../helpers/cli/run.ts'
+import { RELEASES } from '../helpers/oracles/zookeeper.ts'
 
 test('no source file names a patch release that is newer than the table', () => {
   const files = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' }).filter((name) =>

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { propertiesOrder } from '../../src/config/java/hash-order.ts'
 import { formatEntry, lastEntries, parseProperties } from '../../src/config/java/properties.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
-import { runJava } from '../helpers/oracle.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { runJava } from '../helpers/oracles/zookeeper.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-properties-'))
 afterAll(() => rmSync(stage, { recursive: true }))

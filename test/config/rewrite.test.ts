@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { parseProperties } from '../../src/config/java/properties.ts'
 import { rewriteProperties } from '../../src/config/rewrite.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 const rewritten = (text: string, changes: Record<string, string | null>): string =>
   Buffer.from(

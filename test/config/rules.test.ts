@@ -9,7 +9,7 @@ import { RULES } from '../../src/config/rules/index.ts'
 import { predictVerdict } from '../../src/config/verdict/verdict.ts'
 import { lintConfigs } from '../../src/operations/config/lint.ts'
 import { jsonText } from '../../src/render/common/json.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import { factsOf, MEMBERS, RULE_CASES, type RuleCase } from './rule-cases.ts'
 import { CORPUS, randomCases } from './verdict-corpus.ts'
 

@@ -8,8 +8,8 @@ import { lintConfigs } from '../../src/operations/config/lint.ts'
 import { locate } from '../../src/sandbox/locate.ts'
 import { findJava } from '../../src/sandbox/programs.ts'
 import { noProgress } from '../../src/support/progress.ts'
-import { run } from '../helpers/cli.ts'
-import { reservePorts } from '../helpers/ports.ts'
+import { run } from '../helpers/cli/run.ts'
+import { reservePorts } from '../helpers/servers/ports.ts'
 
 test.each([
   '-Xmx64m',

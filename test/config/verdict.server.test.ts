@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { diskView } from '../../src/config/files/server-view.ts'
 import { releaseOf } from '../../src/config/release.ts'
 import { predictVerdict } from '../../src/config/verdict/verdict.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracle.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 import { type Case, CORPUS, randomCases } from './verdict-corpus.ts'
 
 const CASES: readonly Case[] = [...CORPUS, ...randomCases(seeded(11), FULL ? 2000 : 100)]

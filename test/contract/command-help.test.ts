@@ -9,8 +9,8 @@ import { pageFile } from '../../scripts/docs/reference.ts'
 import { CommandPage } from '../../src/cli/command-help.ts'
 import { loadConfig } from '../../src/cli/help.ts'
 import { completionRequest } from '../../src/operations/meta/complete/request.ts'
-import { ROOT, zkops } from '../helpers/cli.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const commands = readCommands(join(ROOT, 'oclif.manifest.json'))
 const manifest = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8'))

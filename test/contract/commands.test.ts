@@ -1,9 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { ROOT, zkops } from '../helpers/cli.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { manifestCommands } from '../helpers/manifest.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const commands = manifestCommands()
 

@@ -4,11 +4,11 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { BIN, type CliResult, ROOT, run, zkops } from '../helpers/cli.ts'
-import { UNPRIVILEGED } from '../helpers/doctor.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { backdate } from '../helpers/volumes.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { BIN, type CliResult, ROOT, run, zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { backdate } from '../helpers/fixtures/volumes.ts'
+import { UNPRIVILEGED } from '../helpers/oracles/server-start.ts'
 
 const MEMBER = join(FIXTURES, '3.8.6/ensemble/server.1')
 const LAST = '0x20000002c'

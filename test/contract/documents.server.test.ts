@@ -15,10 +15,10 @@ import type { MarkedToken } from 'marked'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
 import { contentTokens, markdownTokens } from '../../src/render/markdown/tokens.ts'
-import { ROOT, run } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { exampleStage, freshStage } from '../helpers/example-stage.ts'
-import { FULL } from '../helpers/fixtures.ts'
+import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
+import { ROOT, run } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const PAGES = ['README.md', ...pagesIn('docs/guides'), ...(FULL ? pagesIn('docs') : [])]
 /** Commands that go on until somebody ends them. */
@@ -50,8 +50,8 @@ beforeAll(async () => {
 })
 afterAll(() => ensemble?.down())
 beforeEach(() => {
-  stage = exampleStage()
-  freshStage(stage)
+  stage = createExampleDirectory()
+  resetExampleDirectory(stage)
   const servers = ensemble.status.servers.map(
     ({ id, clientPort, adminPort }) =>
       `      - {id: ${id}, host: 127.0.0.1, ports: {client: ${clientPort}, admin: ${adminPort}}}`,

@@ -3,10 +3,10 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { ROOT, run } from '../helpers/cli.ts'
-import { exampleStage, freshStage } from '../helpers/example-stage.ts'
-import { manifestCommands } from '../helpers/manifest.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
+import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
+import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { ROOT, run } from '../helpers/cli/run.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
 
 const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
 const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
@@ -14,9 +14,9 @@ const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
 let stage: string
 
 beforeAll(() => {
-  stage = exampleStage(`--import "${GUARD}"`)
+  stage = createExampleDirectory(`--import "${GUARD}"`)
 })
-beforeEach(() => freshStage(stage))
+beforeEach(() => resetExampleDirectory(stage))
 afterAll(() => rmSync(stage, { recursive: true }))
 
 const shell = (line: string) =>

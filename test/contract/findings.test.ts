@@ -6,7 +6,7 @@ import { releaseOf } from '../../src/config/release.ts'
 import { errorCodeOf } from '../../src/net/client/errors.ts'
 import { explain, listExplanations } from '../../src/operations/meta/explain.ts'
 import { trapsBetween } from '../../src/operations/roll/traps.ts'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 test('every code has a summary, a cause, evidence, a remedy and a source', async () => {
   const codes = await listExplanations()

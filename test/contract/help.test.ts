@@ -5,8 +5,8 @@ import { describe, expect, test } from 'vitest'
 import { readCommands } from '../../scripts/docs/manifest.ts'
 import { pageFile } from '../../scripts/docs/reference.ts'
 import { helpPages } from '../../src/support/help-pages.ts'
-import { ROOT, zkops } from '../helpers/cli.ts'
-import { manifestCommands } from '../helpers/manifest.ts'
+import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const names = manifestCommands().map(({ words }) => words.join(' '))
 const documented = readCommands(join(ROOT, 'oclif.manifest.json'))

@@ -20,7 +20,7 @@ import { observeMember } from '../../src/net/observe/member.ts'
 import { createStyle } from '../../src/render/common/style.ts'
 import { fmtText } from '../../src/render/config/fmt.ts'
 import { pathGlob } from '../../src/support/path-glob.ts'
-import { fakeMember } from '../helpers/fake-member.ts'
+import { fakeMember } from '../helpers/mocks/fake-member.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-hostile-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 /** Packages and built-in modules that the linter must refuse. import-order.test.ts covers imports between our folders. */
 const FORBIDDEN: readonly (readonly [file: string, imported: string])[] = [

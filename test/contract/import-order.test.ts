@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 const TOPICS = [
   ...'log snapshot config data quorum inspect znode health ensemble'.split(' '),

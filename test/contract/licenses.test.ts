@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { shippedPackages, thirdPartyLicenses } from '../../scripts/package/third-party.ts'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 /** What may be given on together with work under Apache-2.0, without conditions for the whole. */
 const ALLOWED = [

@@ -2,7 +2,7 @@ import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { runtimeAt, supportWarning } from '../../scripts/package/runtime.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 test.each([
   ['20.20.2', '2026-04-30T23:59:59Z', undefined],

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { CORPUS } from '../config/verdict-corpus.ts'
-import { ENTRIES } from '../helpers/catalogue.ts'
-import { MEMBER_ENTRIES } from '../helpers/catalogue-members.ts'
-import { MEMBER_PERMISSION_ENTRIES, PERMISSION_ENTRIES } from '../helpers/catalogue-permissions.ts'
-import { ROOT } from '../helpers/cli.ts'
-import { fixtureLogs, fixtureSnapshots } from '../helpers/fixtures.ts'
+import { ROOT } from '../helpers/cli/run.ts'
+import { ENTRIES } from '../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../helpers/damage/catalogue-members.ts'
+import { MEMBER_PERMISSION_ENTRIES, PERMISSION_ENTRIES } from '../helpers/damage/catalogue-permissions.ts'
+import { fixtureLogs, fixtureSnapshots } from '../helpers/fixtures/fixtures.ts'
 
 const ROWS: Readonly<Record<string, number>> = {
   'logs of real servers': fixtureLogs().length,

@@ -2,9 +2,9 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BIN, run } from '../helpers/cli.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { manifestCommands } from '../helpers/manifest.ts'
+import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { BIN, run } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 let stage: string
 beforeAll(() => {

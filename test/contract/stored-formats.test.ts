@@ -9,12 +9,12 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { readUndoFile } from '../../src/change/znodes/undo-file.ts'
 import { prepareResume } from '../../src/operations/reconfig/resume.ts'
 import { prepareSaved, readSavedPlan } from '../../src/operations/reconfig/saved-plan.ts'
-import { zkops } from '../helpers/cli.ts'
-import { FakeEnsemble } from '../helpers/fake-ensemble.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { type ModelEnsemble, modelEnsemble, PASSWORD } from '../helpers/model-ensemble.ts'
-import { unpackStored } from '../helpers/stored.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { extractStored } from '../helpers/fixtures/stored.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
+import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
+import { type ModelEnsemble, modelEnsemble, PASSWORD } from '../helpers/mocks/model-ensemble.ts'
 
 const model = vi.hoisted(() => ({ ensemble: undefined as unknown as ModelEnsemble }))
 vi.mock('../../src/net/client/session.ts', () => ({
@@ -34,7 +34,7 @@ const RECORDED_MS = Date.parse('2026-12-25T13:01:16Z')
 let root: string
 beforeEach(() => {
   root = scratchDirectory()
-  unpackStored(join(FIXTURES, 'stored/5b94517.json'), root)
+  extractStored(join(FIXTURES, 'stored/5b94517.json'), root)
   vi.stubEnv('XDG_STATE_HOME', join(root, 'state'))
   vi.stubEnv('XDG_CONFIG_HOME', join(root, 'config'))
   vi.stubEnv('ZKOPS_MAINTENANCE_DIR', join(root, 'maintenance'))

@@ -6,7 +6,7 @@ import { readCommands } from '../../scripts/docs/manifest.ts'
 import { ENVIRONMENT } from '../../src/cli/environment.ts'
 import { EXIT_CODE_TABLE } from '../../src/cli/exit-codes.ts'
 import { listExplanations } from '../../src/operations/meta/explain.ts'
-import { ROOT } from '../helpers/cli.ts'
+import { ROOT } from '../helpers/cli/run.ts'
 
 const MAX_SUMMARY_CHARACTERS = 70
 const MAX_PARAGRAPH_WORDS = 60

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findLogs } from '../../src/datadir/log-files.ts'
 import { strayKind, zxidFromName } from '../../src/datadir/names.ts'
-import { create, log } from '../helpers/log-builder.ts'
+import { create, log } from '../helpers/builders/log.ts'
 
 describe('file names as 3.6 and later parse them', () => {
   test.each([

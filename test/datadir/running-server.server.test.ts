@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { runningServer } from '../../src/datadir/running-server.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { creates, log } from '../helpers/log-builder.ts'
-import { RELEASES } from '../helpers/oracle.ts'
+import { creates, log } from '../helpers/builders/log.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 let folder: string
 let data: string

@@ -3,11 +3,11 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { expect, test } from 'vitest'
-import { BIN, run, zkops } from '../helpers/cli.ts'
-import { FIXTURES, FULL } from '../helpers/fixtures.ts'
-import { creates, log, writeOldFile } from '../helpers/log-builder.ts'
-import { BASE, snapshot } from '../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { creates, log, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, snapshot } from '../helpers/builders/snapshot.ts'
+import { BIN, run, zkops } from '../helpers/cli/run.ts'
+import { FIXTURES, FULL } from '../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const SERVER = join(FIXTURES, '3.9.5/snappy')
 const SNAPSHOTS = join(FIXTURES, '3.9.5/standalone/data/version-2')

@@ -1,9 +1,9 @@
 /* The general commands on data that real applications wrote: secrets, decoding, statistics and lint. */
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { recordings } from '../helpers/applications.ts'
-import { zkopsInProcess } from '../helpers/in-process.ts'
-import { expectValid } from '../helpers/schema.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
+import { recordings } from '../helpers/fixtures/applications.ts'
 
 const RECORDINGS = recordings()
 const STORE = '/analytics/store/ZKRMStateRoot'

@@ -9,10 +9,10 @@ import { ARCHIVE_LIMITS, extractArchive } from '../../src/cli/archive/extract.ts
 import type { ArchiveLimits } from '../../src/cli/archive/target.ts'
 import type { ArchiveFormat } from '../../src/support/archive-format.ts'
 import { quoted } from '../../src/support/shell-words.ts'
-import { BIN, leftovers, run, zkops } from '../helpers/cli.ts'
-import { Victim } from '../helpers/damages.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { createVolume, FAULTS, LAYOUTS, scratchDirectory } from '../helpers/volumes.ts'
+import { BIN, leftovers, run, zkops } from '../helpers/cli/run.ts'
+import { DamagedDirectory } from '../helpers/damage/damaged-directory.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { createVolume, FAULTS, LAYOUTS, scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const MEMBER = join(FIXTURES, '3.8.6/ensemble/server.1')
 const FORMATS: readonly ArchiveFormat[] = ['tar', 'tar.gz', 'zip']
@@ -96,7 +96,7 @@ test('a preallocated log is extracted as a sparse file, from a plain or a sparse
 }, async () => {
   const directory = scratchDirectory()
   const log = join(directory, 'log.1')
-  cpSync(new Victim(join(MEMBER, 'datalog')).log().file, log)
+  cpSync(new DamagedDirectory(join(MEMBER, 'datalog')).log().file, log)
   truncateSync(log, 64 << 20)
   appendFileSync(log, 'end')
   const extracted = join(await extract(await pack(directory, 'tar.gz'), 'tar.gz'), 'log.1')
@@ -113,7 +113,7 @@ const hasBsdtar = (await run('bsdtar', ['--version']).catch(() => undefined))?.e
 
 test.skipIf(!hasBsdtar)('a default bsdtar archive of a preallocated log is read', { tags: ['slow'] }, async () => {
   const { root, dataLogDir } = createVolume(LAYOUTS[0]!, MEMBER)
-  truncateSync(new Victim(dataLogDir).log().file, 64 << 20)
+  truncateSync(new DamagedDirectory(dataLogDir).log().file, 64 << 20)
   const file = join(scratchDirectory(), 'zk.tgz')
   await run('bsdtar', ['czf', file, '-C', root, '.'])
   const stdout = (await zkops(['log', 'verify', root, '--json'])).stdout.replaceAll(root, file)
@@ -147,7 +147,7 @@ test.each(FORMATS)(
   { tags: ['slow'] },
   async (format) => {
     const directory = scratchDirectory()
-    const original = new Victim(join(MEMBER, 'data')).snapshot().bytes
+    const original = new DamagedDirectory(join(MEMBER, 'data')).snapshot().bytes
     writeFileSync(join(directory, 'snapshot.1'), original)
     const file = await pack(directory, format)
     const bytes = readFileSync(file)

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { exampleStage, freshStage } from '../helpers/example-stage.ts'
-import { inPty } from '../helpers/pty.ts'
+import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
+import { inPty } from '../helpers/cli/pty.ts'
 
 /** What a shell has to be told, and a line that loads the completion. */
 const SHELLS = {
@@ -35,8 +35,8 @@ const CASES: readonly (readonly [typed: string, completed: string])[] = [
 
 let stage: string
 beforeAll(() => {
-  stage = exampleStage()
-  freshStage(stage)
+  stage = createExampleDirectory()
+  resetExampleDirectory(stage)
   cpSync(join(stage, 'version-2'), join(stage, 'a copy'), { recursive: true })
   writeFileSync(
     join(stage, 'zkops.yaml'),

@@ -1,9 +1,9 @@
 /* A user id without a passwd entry, as OpenShift and `docker run --user` assign. Changing to one needs root. */
 import { chmodSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { BIN, type CliResult, run } from '../helpers/cli.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { scratch } from '../helpers/secured.ts'
+import { BIN, type CliResult, run } from '../helpers/cli/run.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 const asStranger = (args: readonly string[], env: readonly string[]): Promise<CliResult> =>
   run(

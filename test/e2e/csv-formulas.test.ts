@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { csvLine } from '../../src/render/common/csv.ts'
-import { zkops } from '../helpers/cli.ts'
-import { parseCsv } from '../helpers/csv.ts'
-import { create, log, writeOldFile } from '../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { parseCsv } from '../helpers/assertions/csv.ts'
+import { create, log, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { zkops } from '../helpers/cli/run.ts'
 
 const unit = fc.constantFrom(...'=+-@\t\r\n \'",a1＝＋－＠Ａé', 'base64:', 'base64')
 const VALUES = ['=1+1', '+49 30 1234', 'base64:AAAA', ...fc.sample(fc.string({ unit }), { seed: 2181, numRuns: 400 })]

@@ -1,7 +1,7 @@
 /* The demo on a machine without Java. The examples of the live commands run it with a real ensemble. */
 import { expect, test } from 'vitest'
 import type { DemoResult } from '../../src/operations/demo/demo.ts'
-import { BIN, run } from '../helpers/cli.ts'
+import { BIN, run } from '../helpers/cli/run.ts'
 
 test('without Java, the demo generates, repairs and then diagnoses', { tags: ['slow'], timeout: 300_000 }, async () => {
   const { exitCode, stdout, stderr } = await run(process.execPath, [BIN, 'demo', '--json'], { env: { PATH: '' } })

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { ROOT, run, zkops } from '../helpers/cli.ts'
-import { FakeEnsemble } from '../helpers/fake-ensemble.ts'
+import { ROOT, run, zkops } from '../helpers/cli/run.ts'
 import { RECORDINGS } from '../helpers/incidents/index.ts'
+import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'zkops-diagnose-'))
 afterAll(() => rmSync(scratch, { recursive: true }))

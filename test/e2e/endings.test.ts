@@ -5,10 +5,10 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { BIN, leftovers, run } from '../helpers/cli.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { zkopsInPty } from '../helpers/pty.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { zkopsInPty } from '../helpers/cli/pty.ts'
+import { BIN, leftovers, run } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const EXAMPLES = join(FIXTURES, 'examples')
 

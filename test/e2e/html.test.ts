@@ -4,13 +4,13 @@ import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { ROOT, run, zkops } from '../helpers/cli.ts'
-import { FakeEnsemble } from '../helpers/fake-ensemble.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { HOSTILE } from '../helpers/hostile.ts'
-import { create, creates, log } from '../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
-import { testWith } from '../helpers/tools.ts'
+import { HOSTILE } from '../helpers/builders/hostile-names.ts'
+import { create, creates, log } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { ROOT, run, zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { FakeEnsemble } from '../helpers/mocks/fake-ensemble.ts'
+import { testWith } from '../helpers/programs/required.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-html-'))
 afterAll(() => rmSync(folder, { recursive: true }))

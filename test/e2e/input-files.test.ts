@@ -10,7 +10,7 @@ import { LIMITS, MAX_WAIT_DAYS, type SizeLimit } from '../../src/support/limits.
 import { readBounded, readBoundedInput } from '../../src/support/read-file.ts'
 import { exactSizeText } from '../../src/support/size.ts'
 import { onWarning } from '../../src/support/warn.ts'
-import { ROOT, zkops } from '../helpers/cli.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-input-'))
 afterAll(() => rmSync(cwd, { recursive: true }))

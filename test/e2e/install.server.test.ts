@@ -3,10 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { ROOT, run } from '../helpers/cli.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { operatorOf } from '../helpers/operator.ts'
+import { ROOT, run } from '../helpers/cli/run.ts'
+import { createReconfigRunner } from '../helpers/commands/reconfig.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const GIT_URL = `git+file://${ROOT}`
 
@@ -50,7 +50,7 @@ test.each(ways)('%s runs log dump, znode ls and reconfig add', { timeout: 1_200_
   expect(await succeed(zkops, ['log', 'dump', log], { cwd })).toContain('0x185')
 
   await using ensemble = await startEnsemble({ members: 1 })
-  await using user = await operatorOf(ensemble, '3.9.7', folder)
+  await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
   const options = { cwd, env: user.env }
   expect(await succeed(zkops, ['znode', 'ls', '/', ...user.access], options)).toContain('zookeeper')
   const joiner = await user.joiner(2, 'observer')

@@ -1,10 +1,10 @@
-/* ClickHouse Keeper as a mock (see helpers/keeper-mock.ts). No test runs a real one. */
+/* ClickHouse Keeper as a mock (see helpers/mocks/keeper.ts). No test runs a real one. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { type KeeperState, keeperMock } from '../helpers/keeper-mock.ts'
-import { scratch } from '../helpers/secured.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { type KeeperState, keeperMock } from '../helpers/mocks/keeper.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 /** Just above 2^32, where ZooKeeper's next epoch would begin. */
 const ZXID = 2n ** 32n + 200n

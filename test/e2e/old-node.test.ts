@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { zkops } from '../helpers/cli.ts'
+import { zkops } from '../helpers/cli/run.ts'
 
 const nodeArgs = ['--import', 'data:text/javascript,delete process.getBuiltinModule']
 

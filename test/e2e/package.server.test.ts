@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type CliResult, ROOT, run } from '../helpers/cli.ts'
-import { pathOf } from '../helpers/tools.ts'
+import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
+import { createPathDirectory } from '../helpers/programs/required.ts'
 
 const MOST_PACKED_BYTES = 2_750_000
 
@@ -23,7 +23,7 @@ beforeAll(async () => {
   writeFileSync(join(folder, 'user/package.json'), '{"private":true}')
   const installed = await run('npm', ['install', '--no-audit', join(folder, tarball!.filename)], {
     cwd: join(folder, 'user'),
-    env: { PATH: pathOf(join(folder, 'path'), ['node', 'npm', 'sh']) },
+    env: { PATH: createPathDirectory(join(folder, 'path'), ['node', 'npm', 'sh']) },
   })
   expect(installed.exitCode, installed.stderr).toBe(0)
   expect(installed.stderr).not.toMatch(/gyp|error/i)

@@ -13,12 +13,12 @@ import { encodeBody } from '../../src/formats/txnlog/encode.ts'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { TxnBody } from '../../src/formats/txnlog/types.ts'
 import { hex64 } from '../../src/support/hex.ts'
-import { BIN, ROOT, zkops } from '../helpers/cli.ts'
-import { FULL, fixtureLogs, fixtureSnapshots, golden, seeded } from '../helpers/fixtures.ts'
-import { closeSession, create, creates, deletions, log, text, txn, writeOldFile } from '../helpers/log-builder.ts'
-import { oddTxns } from '../helpers/odd-txns.ts'
-import { peak } from '../helpers/peak.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { closeSession, create, creates, deletions, log, text, txn, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { unusualTxns } from '../helpers/builders/unusual-txns.ts'
+import { peakMemoryMiB } from '../helpers/cli/peak-memory.ts'
+import { BIN, ROOT, zkops } from '../helpers/cli/run.ts'
+import { FULL, fixtureLogs, fixtureSnapshots, golden, seeded } from '../helpers/fixtures/fixtures.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: The rows of SQL queries and of JSON lines have no static type.
 type Row = Record<string, any>
@@ -227,7 +227,7 @@ describe('rows', () => {
   })
 
   test('unusual and malformed operations have the fields of JSON lines', async () => {
-    writeOldFile(join(cwd, 'unusual'), log(oddTxns(1, 1500)))
+    writeOldFile(join(cwd, 'unusual'), log(unusualTxns(1, 1500)))
     const lines = (await run('log dump unusual --format jsonl')).stdout.trim().split('\n')
     const expected = lines.flatMap((line) => {
       const { ops, digest, ...record } = JSON.parse(line, (key, value) => (key === 'perms' ? String(value) : value))
@@ -286,7 +286,7 @@ describe('rows', () => {
     writeOldFile(input, log([]))
     for (let i = 1; i <= count; i++)
       writeFileSync(input, log([create(BigInt(i), `/n${i}`, value)]).subarray(16), { flag: 'a' })
-    expect(await peak('log', 'dump', input, '--format', 'parquet', '--output', output)).toBeLessThan(200)
+    expect(await peakMemoryMiB('log', 'dump', input, '--format', 'parquet', '--output', output)).toBeLessThan(200)
     expect(await column(`SELECT sum(octet_length(data)) FROM '${output}'`)).toEqual([BigInt(count * value.length)])
     for (const file of [input, output]) rmSync(file)
   })

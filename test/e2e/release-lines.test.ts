@@ -3,10 +3,10 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { Finding } from '../../src/support/finding.ts'
-import { zkops } from '../helpers/cli.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { recording } from '../helpers/server-logs.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { recording } from '../helpers/fixtures/server-logs.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const DATA = join(FIXTURES, '3.10.0/standalone/data')
 const SERVER = ['--server', '1=zk1.example.org']

@@ -9,12 +9,12 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { supportWarning } from '../../scripts/package/runtime.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
-import { type CliResult, ROOT, run } from '../helpers/cli.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { keytabLogin, startKdc } from '../helpers/kdc.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
-import { scratch, startSecured } from '../helpers/secured.ts'
-import { mustHave, pathOf, testWith } from '../helpers/tools.ts'
+import { type CliResult, ROOT, run } from '../helpers/cli/run.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { keytabLogin, startKdc } from '../helpers/programs/kdc.ts'
+import { createPathDirectory, shouldTestWith, testWith } from '../helpers/programs/required.ts'
+import { scratch, startSecured } from '../helpers/servers/secured-ensemble.ts'
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
 const ARCHIVE = `zkops-${version}-linux-${process.arch}`
@@ -23,7 +23,7 @@ const RUNTIME = process.env.ZKOPS_TEST_RUNTIME ?? process.execPath
 const NOBODY = [findProgram('setpriv')!, '--reuid=65534', '--regid=65534', '--clear-groups']
 
 // A release includes the native client.
-describe.runIf(HAS_NATIVE_CLIENT && mustHave('dpkg-shlibdeps'))('a release', () => {
+describe.runIf(HAS_NATIVE_CLIENT && shouldTestWith('dpkg-shlibdeps'))('a release', () => {
   let folder: string
   let release: string
   let path: string
@@ -36,7 +36,7 @@ describe.runIf(HAS_NATIVE_CLIENT && mustHave('dpkg-shlibdeps'))('a release', () 
     messages = await make(release)
     await ok('tar', '-xzf', join(release, `${ARCHIVE}.tar.gz`), '-C', folder)
     await ok('sh', '-c', 'dpkg-deb -x "$1"/*.deb "$2"', 'sh', release, join(folder, 'root'))
-    path = pathOf(join(folder, 'path'), ['sh', 'dirname', 'readlink'])
+    path = createPathDirectory(join(folder, 'path'), ['sh', 'dirname', 'readlink'])
     copyFileSync(join(ROOT, 'test/fixtures/examples/log.1'), join(folder, 'log.1'))
   })
   afterAll(() => rmSync(folder, { recursive: true }))

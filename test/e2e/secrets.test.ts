@@ -7,11 +7,11 @@ import { afterAll, expect, test } from 'vitest'
 import { encodeBody } from '../../src/formats/txnlog/encode.ts'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { TxnBody } from '../../src/formats/txnlog/types.ts'
-import { zkops } from '../helpers/cli.ts'
-import { ledgerMetadata } from '../helpers/ledger-builder.ts'
-import { create, log, text, txn, writeOldFile } from '../helpers/log-builder.ts'
-import { expectValid } from '../helpers/schema.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
+import { ledgerMetadata } from '../helpers/builders/ledger.ts'
+import { create, log, text, txn, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { zkops } from '../helpers/cli/run.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-secrets-'))
 afterAll(() => rmSync(cwd, { recursive: true }))

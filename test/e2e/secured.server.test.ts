@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import type { CliResult } from '../helpers/cli.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { keytabLogin, REALM, startKdc } from '../helpers/kdc.ts'
-import { type Scratch, type SecuredEnsemble, scratch, startSecured } from '../helpers/secured.ts'
-import { makeCertificates, type TestCertificates } from '../helpers/tls.ts'
-import { testWith } from '../helpers/tools.ts'
+import { createCertificates, type TestCertificates } from '../helpers/certificates/client-tls.ts'
+import type { CliResult } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { keytabLogin, REALM, startKdc } from '../helpers/programs/kdc.ts'
+import { testWith } from '../helpers/programs/required.ts'
+import { type Scratch, type SecuredEnsemble, scratch, startSecured } from '../helpers/servers/secured-ensemble.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
 
@@ -129,7 +129,7 @@ test.each(DIGEST_SETUPS.slice(0, FULL ? undefined : 1))('DIGEST-MD5 on %s', asyn
 
 test('mutual TLS without a plaintext port, with the stores of keytool', async () => {
   const files = scratch()
-  const certificates = await makeCertificates(files.path)
+  const certificates = await createCertificates(files.path)
   const run = (command: string): Buffer => {
     const [program, ...args] = command.split(' ')
     return execFileSync(program!, args, { cwd: files.path, stdio: 'pipe' })
@@ -200,7 +200,7 @@ test('mutual TLS without a plaintext port, with the stores of keytool', async ()
 
 test.runIf(FULL)('DIGEST-MD5 inside TLS, without a client certificate', async () => {
   const files = scratch()
-  const certificates = await makeCertificates(files.path)
+  const certificates = await createCertificates(files.path)
   const { jvmFlags, jaas } = digestFiles(files)
   const settings = [...tlsSettings(certificates), 'ssl.clientAuth=none', SASL, ...ENFORCE]
   await using ensemble = await startSecured(files, {
@@ -248,7 +248,7 @@ testWith('kinit').each(['3.9.7', ...(FULL ? ['3.4.14'] : [])])('Kerberos on %s',
 
 test('an AdminServer with HTTPS beside a plaintext client port without SASL', async () => {
   const files = scratch()
-  const { ca, otherCa, server } = await makeCertificates(files.path)
+  const { ca, otherCa, server } = await createCertificates(files.path)
   await using ensemble = await startSecured(files, {
     version: '3.9.7',
     adminServer: true,

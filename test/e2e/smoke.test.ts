@@ -1,7 +1,7 @@
 /* The one test of `npm test` that starts real servers: a three-member ensemble with default settings. */
 import { expect, test } from 'vitest'
-import { startDeployment } from '../helpers/deployment.ts'
-import { CALM, healthUntil } from '../helpers/health.ts'
+import { healthUntil, SKIP_LOAD_RULES } from '../helpers/commands/health-check.ts'
+import { startDeployment } from '../helpers/servers/deployment.ts'
 
 test('a default ensemble is checked live, and a killed member offline', { timeout: 600_000 }, async () => {
   await using deployment = await startDeployment()
@@ -13,7 +13,7 @@ test('a default ensemble is checked live, and a killed member offline', { timeou
 
   const follower = (await Promise.all([1, 2, 3].map(deployment.mode))).indexOf('follower') + 1
   await deployment.kill(follower)
-  const degraded = await healthUntil([...live, ...CALM], ({ codes }) => codes.includes('health.no-spare'))
+  const degraded = await healthUntil([...live, ...SKIP_LOAD_RULES], ({ codes }) => codes.includes('health.no-spare'))
   expect(degraded.codes).toEqual(['health.no-spare', `health.member-down ${follower}`])
   expect(degraded.result.hasQuorum).toBe(true)
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { BIN, ROOT, run } from '../helpers/cli.ts'
+import { BIN, ROOT, run } from '../helpers/cli/run.ts'
 
 const LOG = join(ROOT, 'test/fixtures/examples/log.1')
 /** Enough copies that the output is far larger than any pipe. */

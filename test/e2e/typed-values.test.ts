@@ -3,10 +3,10 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { type CliResult, ROOT, zkops } from '../helpers/cli.ts'
-import { fakeMember, fakeWords } from '../helpers/fake-member.ts'
-import { create, creates, log, writeOldFile } from '../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { create, creates, log, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { type CliResult, ROOT, zkops } from '../helpers/cli/run.ts'
+import { fakeMember, fakeResponses } from '../helpers/mocks/fake-member.ts'
 
 /** Zxids 0x1 to 0x73, written on 2026-11-24 from 13:22:58 to 13:23:05 UTC. */
 const SAMPLES = join(ROOT, 'templates/samples')
@@ -52,7 +52,7 @@ describe('ids without 0x', () => {
 
   test('a session id is checked against the connections of a server', async () => {
     const cons = ' /127.0.0.1:50000[1](queued=0,recved=1,sent=1,sid=0x100008036690000,lop=PING,est=1,to=30000)\n\n'
-    const words = { ...fakeWords({ id: 1, mode: 'standalone', zxid: '0x1' }), cons }
+    const words = { ...fakeResponses({ id: 1, mode: 'standalone', zxid: '0x1' }), cons }
     await using server = await fakeMember({ kind: 'words', words })
     const inventory = join(scratch, 'zkops.yaml')
     const servers = [{ id: 1, host: '127.0.0.1', ports: { client: server.port, admin: null } }]

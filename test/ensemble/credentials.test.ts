@@ -9,13 +9,13 @@ import { type Access, accessOf } from '../../src/ensemble/access.ts'
 import { findTarget, type LiveOptions, type Target } from '../../src/ensemble/inventory/target.ts'
 import { sessionEndpoint } from '../../src/net/observe/source.ts'
 import { onWarning } from '../../src/support/warn.ts'
-import { makeCertificates } from '../helpers/tls.ts'
+import { createCertificates } from '../helpers/certificates/client-tls.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'zkops-credentials-'))
 const path = (name: string): string => join(directory, name)
 const warnings: string[] = []
 onWarning((text) => warnings.push(text))
-beforeAll(async () => void (await makeCertificates(directory)))
+beforeAll(async () => void (await createCertificates(directory)))
 afterAll(() => rmSync(directory, { recursive: true }))
 
 let count = 0

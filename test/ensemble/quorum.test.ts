@@ -7,7 +7,7 @@ import { chosenRules, limitsFrom } from '../../src/operations/health/limits.ts'
 import { healthView } from '../../src/operations/health/view.ts'
 import { inRestartOrder } from '../../src/operations/roll/gates.ts'
 import { syncCountMismatch } from '../../src/operations/roll/view.ts'
-import { rollView } from '../helpers/roll-view.ts'
+import { rollView } from '../helpers/builders/roll-view.ts'
 
 /** Server 1 leads, those of `down` do not answer. */
 function overview(voters: number, lines: readonly string[], down: readonly number[]) {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { FULL } from '../helpers/fixtures.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
 import { type AgreementPlan, agreementPlanOf, runAgreement } from './agreement.ts'
 

@@ -2,10 +2,11 @@
  * The agreement test. An ensemble is put into generated states that leave it serving, and the reading commands and dry
  * runs are asked about each. Then a restart shows which state it was. The commands must agree with that and each other.
  */
+
+import { createOpensslCa } from '../helpers/certificates/quorum-tls.ts'
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import { until, within } from '../helpers/hosts/until.ts'
 import { startWitness, type Witness } from '../helpers/hosts/witness.ts'
-import { createAuthority } from '../helpers/quorum-certificates.ts'
 import { type Answer, askAll, disagreements, type Truth } from './answers.ts'
 import { deploy } from './deployment.ts'
 import { Dice } from './dice.ts'
@@ -70,7 +71,7 @@ export async function runAgreement(
   record?: (transcript: string) => void,
 ): Promise<AgreementResult> {
   const started = performance.now()
-  using authority = plan.quorumTls ? createAuthority() : undefined
+  using authority = plan.quorumTls ? createOpensslCa() : undefined
   await using ensemble = await deploy({ ...optionsOf(plan), ...(zkops === undefined ? {} : { zkops }) }, authority)
   const witness = await startWitness(ensemble.network, ensemble.ids)
   const violations: string[] = []

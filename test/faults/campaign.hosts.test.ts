@@ -1,5 +1,5 @@
 import { test } from 'vitest'
-import { FULL } from '../helpers/fixtures.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
 import { planOf } from './plan.ts'
 import { runCampaign } from './run.ts'

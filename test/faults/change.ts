@@ -1,6 +1,6 @@
 /* Runs a change, interrupts it if the plan says so, and checks what its exit code and output claim. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CliResult } from '../helpers/cli.ts'
+import type { CliResult } from '../helpers/cli/run.ts'
 import type { Running } from '../helpers/hosts/host.ts'
 import { until, within } from '../helpers/hosts/until.ts'
 import { type Command, fingerprint } from './command.ts'

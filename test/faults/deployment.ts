@@ -1,8 +1,9 @@
 /* Ensembles for the generated tests, with or without quorum TLS. */
+
+import type { CertificateDefect, OpensslCa } from '../helpers/certificates/quorum-tls.ts'
 import { deployEnsemble, type EnsembleOptions, type HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import type { Host } from '../helpers/hosts/host.ts'
 import { until } from '../helpers/hosts/until.ts'
-import type { Authority, Flaw } from '../helpers/quorum-certificates.ts'
 
 /**
  * A server reloads its key store when the link is renewed, but not when the file behind it changes. A test can thus set
@@ -19,7 +20,7 @@ const QUORUM_TLS = {
 }
 
 /** With an authority, the members use quorum TLS. */
-export function deploy(options: EnsembleOptions, authority: Authority | undefined): Promise<HostEnsemble> {
+export function deploy(options: EnsembleOptions, authority: OpensslCa | undefined): Promise<HostEnsemble> {
   if (authority === undefined) return deployEnsemble(options)
   const { properties } = options
   return deployEnsemble({
@@ -34,12 +35,12 @@ export function deploy(options: EnsembleOptions, authority: Authority | undefine
 }
 
 /** Replaces the certificate on disk only. */
-export function storeCertificate(host: Host, authority: Authority, flaw?: Flaw): Promise<void> {
+export function storeCertificate(host: Host, authority: OpensslCa, flaw?: CertificateDefect): Promise<void> {
   return host.write(KEY_STORE, authority.issue(host.name, { address: host.address, flaw }))
 }
 
 /** Replaces the certificate on disk and, if the server runs, in its memory. */
-export async function loadCertificate(host: Host, authority: Authority, flaw?: Flaw): Promise<void> {
+export async function loadCertificate(host: Host, authority: OpensslCa, flaw?: CertificateDefect): Promise<void> {
   await storeCertificate(host, authority, flaw)
   await host.must(RENEW_LINK)
   const served = `openssl s_client -connect ${host.name}:3888 -cert ${LINK} </dev/null 2>/dev/null | openssl x509`

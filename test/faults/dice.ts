@@ -1,4 +1,4 @@
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 export class Dice {
   readonly #next: () => number

@@ -1,7 +1,7 @@
 /* One run of the fault campaign: an ensemble on test hosts, a witness that writes throughout, and the episodes of a plan. */
 
+import { createOpensslCa } from '../helpers/certificates/quorum-tls.ts'
 import { startWitness } from '../helpers/hosts/witness.ts'
-import { createAuthority } from '../helpers/quorum-certificates.ts'
 import { HELD_RESTART, recover, runChange, runInterrupted } from './change.ts'
 import { commandOf } from './command.ts'
 import { deploy } from './deployment.ts'
@@ -52,7 +52,7 @@ export async function runCampaign(
     transcript += `== ${new Date().toISOString()} ${step}\n${detail}`
     record?.(transcript)
   }
-  using authority = plan.quorumTls ? createAuthority() : undefined
+  using authority = plan.quorumTls ? createOpensslCa() : undefined
   await using ensemble = await deploy(
     {
       members: plan.members,

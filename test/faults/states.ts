@@ -1,7 +1,8 @@
 /* States that leave an ensemble serving, and show only at the next start, election or membership change. */
+
+import type { CertificateDefect, OpensslCa } from '../helpers/certificates/quorum-tls.ts'
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import type { Heal, Host } from '../helpers/hosts/host.ts'
-import type { Authority, Flaw } from '../helpers/quorum-certificates.ts'
 import { loadCertificate, storeCertificate } from './deployment.ts'
 
 /** What a state gets in the way of. */
@@ -17,7 +18,7 @@ export type Harm =
 interface Scene {
   readonly host: Host
   readonly all: readonly Host[]
-  readonly authority: Authority
+  readonly authority: OpensslCa
 }
 
 export interface State {
@@ -52,7 +53,7 @@ const without = (pattern: string): string => `grep -Ev ${pattern} ${CONFIG} >/tm
 /** Moves the data directory to a small volume of its own. The server opens these files by name whenever it needs them. */
 const OWN_VOLUME = `mountpoint -q ${DATA} || { cp -a ${DATA} /tmp/data; mount -t tmpfs -o size=2g tmpfs ${DATA}; cp -a /tmp/data/. ${DATA}; }`
 
-function onDisk(flaw?: Flaw): State['apply'] {
+function onDisk(flaw?: CertificateDefect): State['apply'] {
   return async ({ host, authority }) => {
     await storeCertificate(host, authority, flaw)
     return () => loadCertificate(host, authority)
@@ -167,7 +168,7 @@ export function applyState(
     ensemble,
     servers,
     authority,
-  }: { ensemble: HostEnsemble; servers: readonly number[]; authority?: Authority | undefined },
+  }: { ensemble: HostEnsemble; servers: readonly number[]; authority?: OpensslCa | undefined },
 ): Promise<Heal> {
   return STATES[name].apply({ host: ensemble.host(id), all: servers.map(ensemble.host), authority: authority! })
 }

@@ -1,11 +1,11 @@
 /* The ensemble of a campaign run and its faults. Everything here is known from the hosts and the witness, not from zkops. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CliResult } from '../helpers/cli.ts'
+import type { OpensslCa } from '../helpers/certificates/quorum-tls.ts'
+import type { CliResult } from '../helpers/cli/run.ts'
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
 import type { Heal, Running } from '../helpers/hosts/host.ts'
 import { until } from '../helpers/hosts/until.ts'
 import type { Witness } from '../helpers/hosts/witness.ts'
-import type { Authority } from '../helpers/quorum-certificates.ts'
 import type { Endpoint, Fault } from './plan.ts'
 import { applyState, type Harm, STATES, type StateName } from './states.ts'
 
@@ -45,12 +45,12 @@ export class World {
   operatorIsCutOff = false
   hidden: { readonly name: StateName; readonly id: number; readonly harms: Harm; readonly heal: Heal } | undefined
   /** Present if the members use quorum TLS. */
-  readonly authority: Authority | undefined
+  readonly authority: OpensslCa | undefined
   #blocked: ((from: number, to: number, port: number) => boolean) | undefined
   #positions: readonly number[] = []
   #lastId: number
 
-  constructor(ensemble: HostEnsemble, witness: Witness, log: World['log'], authority?: Authority) {
+  constructor(ensemble: HostEnsemble, witness: Witness, log: World['log'], authority?: OpensslCa) {
     this.authority = authority
     this.ensemble = ensemble
     this.witness = witness

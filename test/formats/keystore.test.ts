@@ -6,9 +6,9 @@ import { expect, test } from 'vitest'
 import { openKey } from '../../src/config/files/open-key.ts'
 import { openStore } from '../../src/config/files/open-store.ts'
 import { octetsOf, readAll } from '../../src/formats/keystore/der.ts'
-import { ROOT, zkops } from '../helpers/cli.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
-import { scratch } from '../helpers/secured.ts'
+import { ROOT, zkops } from '../helpers/cli/run.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 const PASSWORD = 'store-password'
 const fixture = (name: string): Buffer => readFileSync(`${ROOT}/test/fixtures/keystores/${name}`)

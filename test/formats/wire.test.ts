@@ -3,8 +3,8 @@ import { FormatError } from '../../src/formats/errors.ts'
 import { FrameSplitter, FrameTooLarge } from '../../src/formats/wire/frames.ts'
 import { multiRead } from '../../src/formats/wire/multi.ts'
 import { multiStat } from '../../src/formats/wire/multi-stat.ts'
-import { seeded } from '../helpers/fixtures.ts'
-import { CONNECT_REPLY, framed, jute, REPLIES, readReplies, replyFrame } from '../helpers/wire-replies.ts'
+import { CONNECT_REPLY, framed, jute, REPLIES, readReplies, replyFrame } from '../helpers/builders/wire-replies.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 const STREAM = Buffer.concat([CONNECT_REPLY, ...REPLIES.map((_, xid) => replyFrame(xid))])
 const whole = (): number => 1 << 20

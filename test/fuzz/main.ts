@@ -16,7 +16,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { ZkopsError } from '../../src/support/errors.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 import { TARGETS, type Target } from './targets.ts'
 
 const FOLDER = join(tmpdir(), 'zkops-fuzz')

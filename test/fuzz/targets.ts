@@ -53,11 +53,11 @@ import { summaryOfText, watchesOfText } from '../../src/net/observe/watches.ts'
 import { readPlan } from '../../src/operations/quorum/read-plan.ts'
 import { readSavedPlan } from '../../src/operations/reconfig/saved-plan.ts'
 import { isKind } from '../../src/support/errors.ts'
-import { sealsOf } from '../helpers/damages.ts'
-import { javaAuthority, STORE_PASSWORD } from '../helpers/keytool.ts'
-import { readBytes, usedBytes } from '../helpers/log-builder.ts'
-import { snappy } from '../helpers/snapshot-builder.ts'
-import { CONNECT_REPLY, REPLIES, readReplies, replyFrame } from '../helpers/wire-replies.ts'
+import { readBytes, usedBytes } from '../helpers/builders/log.ts'
+import { snappy } from '../helpers/builders/snapshot.ts'
+import { CONNECT_REPLY, REPLIES, readReplies, replyFrame } from '../helpers/builders/wire-replies.ts'
+import { createKeytoolCa, STORE_PASSWORD } from '../helpers/certificates/keytool.ts'
+import { checksumOffsets } from '../helpers/damage/damaged-directory.ts'
 
 export interface Target {
   seeds(): readonly Uint8Array[]
@@ -159,7 +159,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   snapshot: {
     seeds: () => fixtures(/\/snapshot\.[0-9a-f]+$/),
     repair(input) {
-      for (const at of sealsOf(input)) input.writeUInt32BE(adler32(input, 1, 0, at), at + 4)
+      for (const at of checksumOffsets(input)) input.writeUInt32BE(adler32(input, 1, 0, at), at + 4)
       return input
     },
     async read(input) {
@@ -210,7 +210,7 @@ export const TARGETS: Readonly<Record<string, Target>> = {
   },
   store: {
     seeds() {
-      const authority = javaAuthority(folder)
+      const authority = createKeytoolCa(folder)
       const own = authority.issue('zk')
       // without a MAC and encryption damage reaches the bags
       const bare = ['pkcs12', '-export', '-in', own.pem, '-nomac', '-passout', `pass:${STORE_PASSWORD}`]

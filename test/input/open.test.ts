@@ -8,8 +8,8 @@ import { versionDirectoryIn } from '../../src/datadir/log-files.ts'
 import { openInput } from '../../src/input/open.ts'
 import { diagnose } from '../../src/operations/data/doctor/doctor.ts'
 import { noProgress } from '../../src/support/progress.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { logPlaces } from '../helpers/input.ts'
+import { resolveLogPaths } from '../helpers/commands/open-input.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-place-'))
 const data = join(root, 'member/data')
@@ -35,20 +35,20 @@ test.each([
 ])('%s', async (_name, location) => {
   const layout = expect.objectContaining({ snapshots, logs, unknowns: [] })
   expect(await openInput({ directory: location }, 'server')).toEqual({ directory: location, snapshots, logs, layout })
-  expect(await Promise.all((await logPlaces([location])).map(versionDirectoryIn))).toEqual([logs, snapshots])
+  expect(await Promise.all((await resolveLogPaths([location])).map(versionDirectoryIn))).toEqual([logs, snapshots])
   expect(await openInput({ ...READ, location }, 'tree')).toMatchObject({ logDir: datalog, replayed: false })
 })
 
 test('a directory of logs is paired with the snapshots of its server', async () => {
   expect(await openInput({ directory: datalog }, 'server')).toMatchObject({ snapshots, logs })
-  expect(await logPlaces([datalog])).toEqual([datalog, data])
+  expect(await resolveLogPaths([datalog])).toEqual([datalog, data])
 })
 
 test('ignores a zoo.cfg that names another directory', async () => {
   const copy = join(root, 'copy')
   writeFileSync(join(copy, 'zoo.cfg'), `dataDir=${data}\ndataLogDir=${datalog}\n`)
   expect(await openInput({ directory: copy }, 'server')).toMatchObject({ logs: join(copy, 'version-2') })
-  expect(await logPlaces([copy])).toEqual([copy])
+  expect(await resolveLogPaths([copy])).toEqual([copy])
   expect(await openInput({ ...READ, location: copy }, 'tree')).toMatchObject({ location: copy, logDir: undefined })
 })
 

@@ -7,12 +7,12 @@ import { overHttpOrHttps } from '../../src/net/admin/admin-access.ts'
 import { adminCommand, type Credentials } from '../../src/net/admin/admin-server.ts'
 import { withSession } from '../../src/net/client/session.ts'
 import type { TlsMaterial } from '../../src/net/exchange.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { makeCertificates } from '../helpers/tls.ts'
+import { createCertificates } from '../helpers/certificates/client-tls.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 test('restricted commands require all permissions on /, and HTTPS is the fallback for HTTP', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-admin-'))
-  const { server, ca, otherCa, clientCert, clientKey } = await makeCertificates(folder)
+  const { server, ca, otherCa, clientCert, clientKey } = await createCertificates(folder)
   await using alone = await startEnsemble({
     members: 0,
     properties: {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { adminCommand } from '../../src/net/admin/admin-server.ts'
-import { type FakeBehaviour, fakeMember } from '../helpers/fake-member.ts'
+import { type FakeBehaviour, fakeMember } from '../helpers/mocks/fake-member.ts'
 
 const BODY = '{"command":"ruok","error":null}'
 const OK = 'HTTP/1.1 200 OK\r\n'

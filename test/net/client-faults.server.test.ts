@@ -2,11 +2,11 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { seeded } from '../helpers/fixtures.ts'
-import { CLIENTS } from '../helpers/native-client.ts'
-import { type WireProxy, wireProxy } from '../helpers/wire-proxy.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { CLIENTS } from '../helpers/clients/native-client.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
+import { type WireProxy, wireProxy } from '../helpers/mocks/wire-proxy.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT = { timeout: 30_000, interval: 20 }
 const [CREATE, SET_DATA, PING] = [1, 5, 11]

@@ -7,9 +7,9 @@ import type { SaslMechanism } from '../../src/net/client/sasl-mechanism.ts'
 import { chooseClient, withSession } from '../../src/net/client/session.ts'
 import { clientSettings } from '../../src/net/client/settings.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
-import { zkops } from '../helpers/cli.ts'
-import { fakeMember } from '../helpers/fake-member.ts'
-import { CONNECT_REPLY, framed, jute } from '../helpers/wire-replies.ts'
+import { CONNECT_REPLY, framed, jute } from '../helpers/builders/wire-replies.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { fakeMember } from '../helpers/mocks/fake-member.ts'
 
 const [SYNC, SASL, CLOSE] = [9, 102, -11]
 

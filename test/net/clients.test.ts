@@ -6,7 +6,7 @@ import { dumpOfBody, dumpOfText, readDump } from '../../src/net/observe/ephemera
 import { id64From, linesOf, numberFrom } from '../../src/net/observe/fields.ts'
 import { queryMember } from '../../src/net/observe/query.ts'
 import { readWatches, readWatchSummary, summaryOfText, watchesOfText } from '../../src/net/observe/watches.ts'
-import { type FakeBehaviour, fakeMember, fakeWords } from '../helpers/fake-member.ts'
+import { type FakeBehaviour, fakeMember, fakeResponses } from '../helpers/mocks/fake-member.ts'
 
 const text = (value: string, localPort: number | null = null) => [
   ...parseText({ text: value, secure: false, localPort }),
@@ -203,7 +203,7 @@ test('the parsers never throw on arbitrary input', { tags: ['slow'] }, () => {
 
 describe('members that misbehave', () => {
   const ask = { timeoutMs: 5000, tls: null }
-  const srvr = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' }).srvr!
+  const srvr = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' }).srvr!
   const observed = async (port: number) => {
     const place = { id: null, host: '127.0.0.1', clientPort: port, securePort: null, admin: null, role: null }
     const { members } = await observeEnsemble([place], { timeoutMs: 2000, tls: null, discover: false })

@@ -10,9 +10,9 @@ import {
   type WatchEvent,
   withSession,
 } from '../../src/net/client/session.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { CLIENTS } from '../helpers/native-client.ts'
-import { newerRequestsSuite } from '../helpers/session-suite.ts'
+import { newerRequestsSuite } from '../helpers/assertions/session-suite.ts'
+import { CLIENTS } from '../helpers/clients/native-client.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT_MS = 15_000
 

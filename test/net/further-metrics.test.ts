@@ -4,7 +4,7 @@ import { clockMetrics, heapMetrics, snapshotMetrics } from '../../src/net/observ
 import { metricsFrom } from '../../src/net/observe/keys.ts'
 import type { MemberResponse, ObservedMember } from '../../src/net/observe/model.ts'
 import { topClient } from '../../src/net/observe/top-client.ts'
-import { fakeMember } from '../helpers/fake-member.ts'
+import { fakeMember } from '../helpers/mocks/fake-member.ts'
 
 const of = (metrics: ReadonlyMap<string, number>) => Object.fromEntries(metrics)
 const MB = 2 ** 20

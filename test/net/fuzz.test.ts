@@ -6,8 +6,8 @@ import { limitsFrom } from '../../src/operations/health/limits.ts'
 import { RULES } from '../../src/operations/health/rules/index.ts'
 import { healthView } from '../../src/operations/health/view.ts'
 import { jsonText } from '../../src/render/common/json.ts'
-import { fakeMember, fakeWords } from '../helpers/fake-member.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { fakeMember, fakeResponses } from '../helpers/mocks/fake-member.ts'
 
 const TIMES = FULL ? 5000 : 300
 const random = seeded(8)
@@ -33,7 +33,12 @@ function damaged(text: string): string {
 
 test('arbitrary responses always lead to a verdict', { tags: ['slow'], timeout: 600_000 }, async () => {
   const lines = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:1:2:participant;127.0.0.1:1`)
-  const words = fakeWords({ id: 1, mode: 'leader', zxid: '0x100000009', membership: [...lines, 'version=100000000'] })
+  const words = fakeResponses({
+    id: 1,
+    mode: 'leader',
+    zxid: '0x100000009',
+    membership: [...lines, 'version=100000000'],
+  })
   const admin = {
     configuration: { command: 'configuration', error: null, server_id: 1, client_port: 2181 },
     monitor: { command: 'monitor', error: null, server_state: 'leader', znode_count: 5, avg_latency: 0.5 },

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { gssProcess } from '../../src/net/client/sasl/gss-process.ts'
-import { scratch } from '../helpers/secured.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 const installation = vi.hoisted(() => ({ directory: '' }))
 vi.mock('node:module', async (original) => {

@@ -8,16 +8,16 @@ import { isMember } from '../../src/net/observe/from-admin.ts'
 import { observeMember } from '../../src/net/observe/member.ts'
 import { type MemberAddress, stateOf } from '../../src/net/observe/model.ts'
 import { checkHealth } from '../../src/operations/health/check.ts'
-import { useFakeClock } from '../helpers/fake-clock.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import {
   barrier,
   type FakeBehaviour,
   type FakeMember,
   fakeMember,
-  fakeWords,
-  LOOKING_WORDS,
-} from '../helpers/fake-member.ts'
-import { FULL } from '../helpers/fixtures.ts'
+  fakeResponses,
+  LOOKING_RESPONSES,
+} from '../helpers/mocks/fake-member.ts'
+import { useFakeClock } from '../helpers/runner/fake-clock.ts'
 
 const place = (port: number, admin: number | null = null, id: number | null = null): MemberAddress => ({
   id,
@@ -29,7 +29,7 @@ const place = (port: number, admin: number | null = null, id: number | null = nu
 })
 const ask = (places: readonly MemberAddress[], timeoutMs = 2000) => observeEnsemble(places, { timeoutMs, tls: null })
 
-const GOOD = { kind: 'words', words: fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' }) } as const
+const GOOD = { kind: 'words', words: fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' }) } as const
 
 const BAD: readonly (readonly [string, FakeBehaviour, RegExp])[] = [
   ['never answers', { kind: 'silent' }, /did not answer srvr within/],
@@ -123,7 +123,7 @@ test('discovers members from the configuration of one, and verifies their ids', 
   const words = (id: number) => ({
     get words() {
       const lines = [...membership(), 'version=100000000']
-      return fakeWords({ id, mode: id === 1 ? 'leader' : 'follower', zxid: '0x100000009', membership: lines })
+      return fakeResponses({ id, mode: id === 1 ? 'leader' : 'follower', zxid: '0x100000009', membership: lines })
     },
     kind: 'words' as const,
   })
@@ -144,7 +144,7 @@ test('discovers members from the configuration of one, and verifies their ids', 
 test('members are not reported as down if the configured addresses are not routed from here', async () => {
   const lines = [1, 2, 3].map((id) => `server.${id}=zoo${id}.invalid:2888:3888:participant;0.0.0.0:2181`)
   const states = async (mode: 'follower' | 'looking') => {
-    const words = fakeWords({ id: 1, mode: 'follower', zxid: '0x5', membership: [...lines, 'version=0'] })
+    const words = fakeResponses({ id: 1, mode: 'follower', zxid: '0x5', membership: [...lines, 'version=0'] })
     const srvr = mode === 'follower' ? words.srvr! : 'This ZooKeeper instance is not currently serving requests\n'
     await using mapped = await fakeMember({ kind: 'words', words: { ...words, srvr } })
     return (await ask([place(mapped.port)])).members.map(stateOf)
@@ -158,7 +158,7 @@ test('uses the most common configuration among those of the same version', async
   const line = (id: number) => `server.${id}=zk${id}:2888:3888:participant;0.0.0.0:2181`
   const member = (id: number, ids: readonly number[]) => {
     const membership = [...ids.map(line), 'version=0']
-    return fakeMember({ kind: 'words', words: fakeWords({ id, mode: 'follower', zxid: '0x5', membership }) })
+    return fakeMember({ kind: 'words', words: fakeResponses({ id, mode: 'follower', zxid: '0x5', membership }) })
   }
   await using odd = await member(1, [1, 2])
   await using two = await member(2, [1, 2, 3])
@@ -168,7 +168,10 @@ test('uses the most common configuration among those of the same version', async
 })
 
 test('a server with another id is ignored at a guessed port, but accepted at a configured one', async () => {
-  await using other = await fakeMember({ kind: 'words', words: fakeWords({ id: 7, mode: 'follower', zxid: '0x5' }) })
+  await using other = await fakeMember({
+    kind: 'words',
+    words: fakeResponses({ id: 7, mode: 'follower', zxid: '0x5' }),
+  })
   const written = { ...place(other.port), id: 3 }
   const { members } = await ask([{ ...written, guessed: true }, written])
   expect(members.map((member) => [stateOf(member), member.answer?.id])).toEqual([
@@ -194,7 +197,7 @@ test('reports the missing data if only srvr is allowed', async () => {
 test('queries fifty members in parallel', { tags: ['slow'] }, async () => {
   const fakes: FakeMember[] = []
   for (const [i, hold] of barrier(50).entries()) {
-    const words = fakeWords({ id: i + 1, mode: i === 0 ? 'leader' : 'follower', zxid: '0x100000009' })
+    const words = fakeResponses({ id: i + 1, mode: i === 0 ? 'leader' : 'follower', zxid: '0x100000009' })
     fakes.push(await fakeMember({ kind: 'words', words, hold }))
   }
   const { members } = await ask(
@@ -237,7 +240,7 @@ test('a thousand checks leak no sockets, timers or memory', {
 })
 
 test('uses a remembered id only for a member that reports none', async () => {
-  await using looking = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
+  await using looking = await fakeMember({ kind: 'words', words: LOOKING_RESPONSES })
   await using moved = await fakeMember(GOOD)
   const knownMembers = {
     [`127.0.0.1:${looking.port}`]: { id: 3, role: 'observer' as const },

@@ -16,10 +16,10 @@ import { isListening } from '../../src/net/listening.ts'
 import { MAX_RELAYS } from '../../src/net/relay/pool.ts'
 import { openTransport, RelayError } from '../../src/net/transport.ts'
 import { findProgram } from '../../src/sandbox/programs.ts'
-import { BIN } from '../helpers/cli.ts'
-import { reservePorts } from '../helpers/ports.ts'
-import { makeCertificates } from '../helpers/tls.ts'
-import { mustHave, pathOf } from '../helpers/tools.ts'
+import { createCertificates } from '../helpers/certificates/client-tls.ts'
+import { BIN } from '../helpers/cli/run.ts'
+import { createPathDirectory, shouldTestWith } from '../helpers/programs/required.ts'
+import { reservePorts } from '../helpers/servers/ports.ts'
 
 const HOST = 'localhost'
 const directory = mkdtempSync(join(tmpdir(), 'zkops-relay-'))
@@ -52,12 +52,12 @@ const replying = (reply: (request: Buffer) => Buffer) =>
 
 /** The PATH of an image without bash. */
 function withNc(nc: string): string {
-  const path = pathOf(join(directory, randomUUID()), ['sh', 'cat', 'dd', 'tee', 'wc'])
+  const path = createPathDirectory(join(directory, randomUUID()), ['sh', 'cat', 'dd', 'tee', 'wc'])
   symlinkSync(findProgram(nc)!, join(path, 'nc'))
   return `PATH=${path}`
 }
 
-const NETCATS = ['busybox', 'nc.openbsd'].filter(mustHave)
+const NETCATS = ['busybox', 'nc.openbsd'].filter(shouldTestWith)
 
 describe.each(['bash', ...NETCATS])('a relay with %s', { tags: ['slow'] }, (program) => {
   const image = () => member(`echo Welcome; echo Defaulted container >&2; ${program === 'bash' ? '' : withNc(program)}`)
@@ -99,7 +99,7 @@ describe.each(['bash', ...NETCATS])('a relay with %s', { tags: ['slow'] }, (prog
   })
 
   test('verifies TLS end to end', async () => {
-    const { ca, otherCa, server } = await makeCertificates(mkdtempSync(join(directory, 'tls-')))
+    const { ca, otherCa, server } = await createCertificates(mkdtempSync(join(directory, 'tls-')))
     const pem = readFileSync(server)
     const port = await listen(
       createTlsServer({ key: pem, cert: pem }, (socket) =>
@@ -157,7 +157,11 @@ test('a silent server is stalled, which is not a failure of the relay', { tags: 
 test.each([
   ['fails', 'echo pods "zk-0" not found >&2; exit 1', 'pods zk-0 not found'],
   ['forwards no input', 'exec </dev/null', 'it does not forward standard input: add -i'],
-  ['finds no relay program', `PATH=${pathOf(join(directory, 'bare'), ['sh'])}`, 'neither bash nor nc is installed'],
+  [
+    'finds no relay program',
+    `PATH=${createPathDirectory(join(directory, 'bare'), ['sh'])}`,
+    'neither bash nor nc is installed',
+  ],
 ])('an exec that %s leaves the state of the server unknown', async (_, before, why) => {
   const port = await replying((request) => request)
   const options = member(before)

@@ -6,9 +6,9 @@ import { DEFAULT_SASL, type SaslSettings } from '../../src/config/client/setting
 import { saslMechanism } from '../../src/ensemble/sasl-login.ts'
 import { digestMd5 } from '../../src/net/client/sasl/digest-md5.ts'
 import type { SaslExchange } from '../../src/net/client/sasl-mechanism.ts'
-import { keytabLogin, krb5Config, REALM, startKdc } from '../helpers/kdc.ts'
-import { scratch } from '../helpers/secured.ts'
-import { testWith } from '../helpers/tools.ts'
+import { keytabLogin, krb5Config, REALM, startKdc } from '../helpers/programs/kdc.ts'
+import { testWith } from '../helpers/programs/required.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 describe('DIGEST-MD5, against an exchange with a real server', () => {
   const CHALLENGE =

@@ -6,11 +6,11 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { errorCodeOf } from '../../src/net/client/errors.ts'
 import { type Session, type SessionOptions, withSession } from '../../src/net/client/session.ts'
 import { runCommand } from '../../src/net/remote/run.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { HAS_NATIVE_CLIENT } from '../helpers/native-client.ts'
-import { reservePorts } from '../helpers/ports.ts'
-import { makeCertificates, type TestCertificates, tlsProperties } from '../helpers/tls.ts'
+import { createCertificates, type TestCertificates, tlsProperties } from '../helpers/certificates/client-tls.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
+import { reservePorts } from '../helpers/servers/ports.ts'
 
 const WAIT_MS = 15_000
 
@@ -21,7 +21,7 @@ describe.each(FULL ? ['3.5.10', '3.9.7'] : ['3.9.7'])('TLS with a server of %s',
   let port: number
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-tls-'))
-    files = await makeCertificates(folder)
+    files = await createCertificates(folder)
     ;[port] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper, members: 0, properties: tlsProperties(files, port) })
   })

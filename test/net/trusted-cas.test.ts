@@ -7,14 +7,14 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
-import { zkops } from '../helpers/cli.ts'
-import { reservePorts } from '../helpers/ports.ts'
-import { scratch } from '../helpers/secured.ts'
-import { makeCertificates } from '../helpers/tls.ts'
+import { createCertificates } from '../helpers/certificates/client-tls.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { reservePorts } from '../helpers/servers/ports.ts'
+import { scratch } from '../helpers/servers/secured-ensemble.ts'
 
 test('client ports, the AdminServer and S3 trust the CAs of the system unless others are configured', async () => {
   const files = scratch()
-  const { ca, otherCa, server: identity } = await makeCertificates(files.path)
+  const { ca, otherCa, server: identity } = await createCertificates(files.path)
   let requests = 0
   const server = createServer({ key: readFileSync(identity), cert: readFileSync(identity) }, (socket) => {
     socket.on('error', () => {})

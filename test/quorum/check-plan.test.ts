@@ -4,8 +4,8 @@ import { checkPlan, type QuorumPlan, type Step } from '../../src/quorum/check-pl
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
 import { parseMembership } from '../../src/quorum/membership.ts'
 import type { Membership, Role } from '../../src/quorum/quorum.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { bruteForce } from '../helpers/quorum-brute.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { bruteForce } from '../helpers/oracles/quorum-brute-force.ts'
 
 const NONE = { down: [], behind: [], empty: [], emptyReturns: false }
 const parse = (list: string) => parseMembership(list.split(','))

@@ -6,8 +6,8 @@ import { checkPlan } from '../../src/quorum/check-plan.ts'
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
 import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
 import type { SandboxStatus } from '../../src/sandbox/observe.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT = { timeout: 60_000, interval: 200 }
 

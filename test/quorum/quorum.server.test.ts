@@ -12,8 +12,8 @@ import {
   universeOf,
   votersOf,
 } from '../../src/quorum/quorum.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { runJava } from '../helpers/oracle.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { runJava } from '../helpers/oracles/zookeeper.ts'
 
 const parse = (list: string) => parseMembership(list.split(','))
 

@@ -10,8 +10,8 @@ import { healthCheckPage } from '../../src/render/html/health-check.ts'
 import { logStatPage } from '../../src/render/html/log-stat.ts'
 import { snapshotDuPage } from '../../src/render/html/snapshot-du.ts'
 import { noProgress } from '../../src/support/progress.ts'
-import { FIXTURES } from '../helpers/fixtures.ts'
-import { HOSTILE } from '../helpers/hostile.ts'
+import { HOSTILE } from '../helpers/builders/hostile-names.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 const common = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
 const made = { version: '1.2.3', at: new Date('2026-12-01T10:00:00Z') }

@@ -16,8 +16,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { SCHEMAS } from '../../src/schemas/index.ts'
-import { BIN, zkops } from '../helpers/cli.ts'
-import { rowsOf, SCREEN_ROWS } from '../helpers/screen-rows.ts'
+import { rowsOf, SCREEN_ROWS } from '../helpers/assertions/screen-rows.ts'
+import { BIN, zkops } from '../helpers/cli/run.ts'
 
 let folder: string
 beforeAll(() => {

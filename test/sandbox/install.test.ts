@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { installRelease } from '../../src/sandbox/install.ts'
 import { noProgress } from '../../src/support/progress.ts'
-import { scratchDirectory } from '../helpers/volumes.ts'
+import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 afterEach(() => void vi.unstubAllEnvs())
 

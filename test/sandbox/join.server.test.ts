@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { zkops } from '../helpers/cli.ts'
+import { zkops } from '../helpers/cli/run.ts'
 
 let folder: string
 beforeAll(() => {

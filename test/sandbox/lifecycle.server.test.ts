@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../src/net/admin/four-letter.ts'
 import { isRunning, processIdentity } from '../../src/sandbox/process.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracle.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const ask = (port: number, word: string) => fourLetterCommand('127.0.0.1', port, word, { timeoutMs: 5000 })
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT, run } from '../helpers/cli.ts'
+import { ROOT, run } from '../helpers/cli/run.ts'
 
 const SCRIPT = `
   const { freePorts } = await import('./src/sandbox/ports.ts')
   console.log(JSON.stringify(await freePorts(150, new Set())))`
 
 async function portsOf(worker: string): Promise<number[]> {
-  const preload = ['--require', join(ROOT, 'test/helpers/sandbox-ports.cjs'), '--import=tsx']
+  const preload = ['--require', join(ROOT, 'test/helpers/runner/sandbox-ports.cjs'), '--import=tsx']
   const args = [...preload, '--input-type=module', '--eval', SCRIPT]
   const { stdout } = await run(process.execPath, args, { cwd: ROOT, env: { VITEST_POOL_ID: worker } })
   return JSON.parse(stdout)

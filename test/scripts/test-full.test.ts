@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFile
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { ROOT } from '../helpers/cli.ts'
-import { FULL } from '../helpers/fixtures.ts'
+import { ROOT } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 
 const CONFIG = `import { BaseSequencer } from 'vitest/node'
 class ByName extends BaseSequencer { sort(files) { return files.sort((a, b) => a.moduleId.localeCompare(b.moduleId)) } }

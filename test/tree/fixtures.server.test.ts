@@ -3,9 +3,16 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { rulesOf } from '../../src/tree/rules.ts'
-import { FIXTURES, recorded, seeded } from '../helpers/fixtures.ts'
-import { RELEASES } from '../helpers/oracle.ts'
-import { dump, type RestoreCase, restoreHere, restoreWithServer, startsOf, zxidsOf } from '../helpers/tree-oracle.ts'
+import { FIXTURES, recorded, seeded } from '../helpers/fixtures/fixtures.ts'
+import {
+  dump,
+  type RestoreCase,
+  restoreWithServer,
+  restoreWithZkops,
+  startsOf,
+  zxidsOf,
+} from '../helpers/oracles/tree.ts'
+import { RELEASES } from '../helpers/oracles/zookeeper.ts'
 
 /** Every directory of a real server under test/fixtures. */
 function placesOf(version: string): readonly string[] {
@@ -47,8 +54,8 @@ describe.each(RELEASES)('%s', (version) => {
     if (cases.length === 0) return
     const theirs = await restoreWithServer(version, cases, [`-Dzookeeper.closeSessionTxn.enabled=${!bare}`])
     for (const [i, one] of cases.entries()) {
-      const ours = await restoreHere(one, { rules })
-      const plain = await restoreHere(one, { rules, kernel: createPlainTree() })
+      const ours = await restoreWithZkops(one, { rules })
+      const plain = await restoreWithZkops(one, { rules, kernel: createPlainTree() })
       const their = theirs[i]!
       expect({ name: one.name, failed: their.failed }).toEqual({ name: one.name, failed: null })
       const found = dump(ours)

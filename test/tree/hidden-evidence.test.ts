@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { judgeData, type MemberEvidence } from '../../src/tree/verdict/verdict.ts'
 import { type TreeEvidence, treeTally } from '../../src/tree/verdict/znodes.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 const FIRST_SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? 300)

@@ -13,12 +13,12 @@ import { noProgress } from '../../src/support/progress.ts'
 import { znodeAt } from '../../src/znodes/listing.ts'
 import type { OfflineTree } from '../../src/znodes/offline.ts'
 import { valueAt } from '../../src/znodes/value.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FULL } from '../helpers/fixtures.ts'
-import { openOfflineTree } from '../helpers/input.ts'
-import { RELEASES, runJava } from '../helpers/oracle.ts'
-import { build } from '../helpers/snapshot-build.ts'
-import { startsOf } from '../helpers/tree-oracle.ts'
+import { openOfflineTree } from '../helpers/commands/open-input.ts'
+import { build } from '../helpers/commands/snapshot-build.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { startsOf } from '../helpers/oracles/tree.ts'
+import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 const LOOKS = FULL ? 25 : 8

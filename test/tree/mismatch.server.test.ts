@@ -11,11 +11,11 @@ import { writeLogHeader } from '../../src/formats/txnlog/header.ts'
 import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FIXTURES, FULL, seeded } from '../helpers/fixtures.ts'
-import { create } from '../helpers/log-builder.ts'
-import { runJava } from '../helpers/oracle.ts'
-import { type RestoreCase, restoreHere, startsOf } from '../helpers/tree-oracle.ts'
+import { create } from '../helpers/builders/log.ts'
+import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { type RestoreCase, restoreWithZkops, startsOf } from '../helpers/oracles/tree.ts'
+import { runJava } from '../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const STANDALONE = {
   members: 0,
@@ -30,8 +30,8 @@ const temporary = (): string => {
 
 /** Both kernels, which must agree. */
 async function restoreBoth(one: RestoreCase) {
-  const ours = await restoreHere(one)
-  const plain = await restoreHere(one, { kernel: createPlainTree() })
+  const ours = await restoreWithZkops(one)
+  const plain = await restoreWithZkops(one, { kernel: createPlainTree() })
   expect(plain.proof).toEqual(ours.proof)
   expect(plain.tree.digest()).toBe(ours.tree.digest())
   expect(plain.tree.kernel.state().undigested).toBe(ours.tree.kernel.state().undigested)

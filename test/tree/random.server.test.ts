@@ -2,18 +2,18 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { FAITHFUL_RULES, rulesOf } from '../../src/tree/rules.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracle.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import {
   dump,
   type RestoreCase,
-  restoreHere,
   restoreWithServer,
+  restoreWithZkops,
   startsOf,
   type TreeDump,
   zxidsOf,
-} from '../helpers/tree-oracle.ts'
+} from '../helpers/oracles/tree.ts'
+import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 /** A digest lets the comparison wait until a fuzzy snapshot is caught up with; many points are inside such a range. */
@@ -74,7 +74,7 @@ test.each(VERSIONS)(
     const theirs = await restoreWithServer(version, cases)
     let ignored = 0
     for (const [i, one] of cases.entries()) {
-      const ours = await restoreHere(one, { rules })
+      const ours = await restoreWithZkops(one, { rules })
       const found = dump(ours)
       ignored += ours.proof.ignored.noNode + ours.proof.ignored.nodeExists
       const wanted = theirs[i]!
@@ -100,16 +100,16 @@ test.each(VERSIONS)(
       const wrong = snapshotDigest === 'wrong' || (snapshotDigest === 'stale' && own! > loaded) ? own : first
       expect({ name: one.name, wrong }).toEqual({ name: one.name, wrong: wanted.mismatches[0] })
       if (i % 5 !== 0) continue
-      const plain = await restoreHere(one, { rules, kernel: createPlainTree() })
+      const plain = await restoreWithZkops(one, { rules, kernel: createPlainTree() })
       expect({ ...dump(plain), name: one.name }).toEqual({ ...found, name: one.name })
       expect({ ...plain.proof, name: one.name }).toEqual({ ...ours.proof, name: one.name })
     }
     expect(ignored).toBeGreaterThan(0)
 
     // with our own rules every fuzzy snapshot leads to the tree that the whole history leads to
-    const exact = withoutAclIds(dump(await restoreHere(whole(starts[0]!), { rules: FAITHFUL_RULES })))
+    const exact = withoutAclIds(dump(await restoreWithZkops(whole(starts[0]!), { rules: FAITHFUL_RULES })))
     for (const from of starts.slice(1)) {
-      const restored = await restoreHere(whole(from), { rules: FAITHFUL_RULES })
+      const restored = await restoreWithZkops(whole(from), { rules: FAITHFUL_RULES })
       expect({ from, wrong: restored.proof.firstMismatch }).toEqual({ from, wrong: null })
       const again = dump(restored)
       expect({ from, lines: withoutAclIds(again) }).toEqual({ from, lines: exact })

@@ -11,9 +11,9 @@ import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { loadFresh, loadSnapshot } from '../../src/tree/load.ts'
 import { RULE, rulesOf } from '../../src/tree/rules.ts'
 import { createTree, type Tree } from '../../src/tree/tree.ts'
-import { FIXTURES, FULL, seeded } from '../helpers/fixtures.ts'
-import { create, OPEN_ACL, text, txn } from '../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { create, OPEN_ACL, text, txn } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 
 const LIMIT = 2_097_150
 const KERNELS = [

@@ -14,11 +14,11 @@ import { noProgress } from '../../src/support/progress.ts'
 import { MAX_TREE_BYTES, rowBytes, tableBytes } from '../../src/tree/capacity.ts'
 import { listChildren, znodeAt } from '../../src/znodes/listing.ts'
 import type { OfflineTree } from '../../src/znodes/offline.ts'
-import { zkops } from '../helpers/cli.ts'
-import { FULL, fixtureSnapshots, seeded } from '../helpers/fixtures.ts'
-import { openOfflineTree } from '../helpers/input.ts'
-import { create, log, writeOldFile } from '../helpers/log-builder.ts'
-import { BASE, FORMS, node, snapshot } from '../helpers/snapshot-builder.ts'
+import { create, log, writeOldFile } from '../helpers/builders/log.ts'
+import { BASE, COMPRESSIONS, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { openOfflineTree } from '../helpers/commands/open-input.ts'
+import { FULL, fixtureSnapshots, seeded } from '../helpers/fixtures/fixtures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-focus-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -75,7 +75,7 @@ const PATHS = ['/', '/a', '/a/b', '/a/b/c', '/a/ö', '/ab', '/a/b/none/below']
 const INTACT = snapshot(NODES)
 
 describe('is streamed', () => {
-  test.each(FORMS)('from snapshot.1%s, alone and in a directory', async (ending, pack) => {
+  test.each(COMPRESSIONS)('from snapshot.1%s, alone and in a directory', async (ending, pack) => {
     const directory = directoryOf({ [`snapshot.1${ending}`]: pack(INTACT) })
     expect(await compare(directory, PATHS)).toBe(true)
     expect(await compare(join(directory, `snapshot.1${ending}`), ['/a'])).toBe(true)

@@ -11,12 +11,12 @@ import { type FindCriteria, findZnodes } from '../../src/znodes/find.ts'
 import { listChildren, treeBelow, znodeAt } from '../../src/znodes/listing.ts'
 import type { OfflineTree } from '../../src/znodes/offline.ts'
 import { valueAt } from '../../src/znodes/value.ts'
-import { FIXTURE_RELEASES, FIXTURES } from '../helpers/fixtures.ts'
-import { openOfflineTree } from '../helpers/input.ts'
-import { create, log } from '../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
-import { type RestoreCase, restoreWithServer, startsOf } from '../helpers/tree-oracle.ts'
-import { isolatedCopy } from '../helpers/volumes.ts'
+import { create, log } from '../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { openOfflineTree } from '../helpers/commands/open-input.ts'
+import { FIXTURE_RELEASES, FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { isolatedCopy } from '../helpers/fixtures/volumes.ts'
+import { type RestoreCase, restoreWithServer, startsOf } from '../helpers/oracles/tree.ts'
 
 const { signal } = new AbortController()
 const lookAt = (location: string, logDir?: string, zxid?: bigint): Promise<OfflineTree> =>

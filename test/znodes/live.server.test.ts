@@ -5,8 +5,8 @@ import { diskUsage } from '../../src/znodes/disk-usage.ts'
 import { znodeAt } from '../../src/znodes/listing.ts'
 import { liveTree } from '../../src/znodes/live/source.ts'
 import type { TreeSource } from '../../src/znodes/source.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { collect, READ_ONLY, SAMPLE, treeSourceSuite } from '../helpers/tree-source-suite.ts'
+import { collect, READ_ONLY, SAMPLE, treeSourceSuite } from '../helpers/assertions/tree-source-suite.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 let ensemble: TestEnsemble
 const connected = (work: (session: Session) => Promise<void>) =>

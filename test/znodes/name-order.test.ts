@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { sortedByBytes } from '../../src/znodes/live/znode.ts'
-import { seeded } from '../helpers/fixtures.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
 
 test.each([
   ['without surrogates', ['-', '0', 'A', 'a', 'é', '中', '\uff21', '\ufffd']],

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { OPEN_ACL } from '../../src/formats/snapshot/acls.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import type { OfflineTree } from '../../src/znodes/offline.ts'
-import { openOfflineTree } from '../helpers/input.ts'
-import { BASE, node, snapshot } from '../helpers/snapshot-builder.ts'
-import { READ_ACL, READ_ONLY, SAMPLE, treeSourceSuite } from '../helpers/tree-source-suite.ts'
+import { READ_ACL, READ_ONLY, SAMPLE, treeSourceSuite } from '../helpers/assertions/tree-source-suite.ts'
+import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
+import { openOfflineTree } from '../helpers/commands/open-input.ts'
 
 let directory: string
 let source: OfflineTree

@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type MultiOp, withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { FULL, seeded } from '../helpers/fixtures.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import {
   BAD_ARGUMENTS,
   type Exchange,
@@ -14,8 +13,9 @@ import {
   overloadProxy,
   THROTTLED,
   type Verdict,
-} from '../helpers/overload-proxy.ts'
-import { wireProxy } from '../helpers/wire-proxy.ts'
+} from '../helpers/mocks/overload-proxy.ts'
+import { wireProxy } from '../helpers/mocks/wire-proxy.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const TREE = new Map<string, string>([['/t', '']])
 const shape = seeded(7)

@@ -8,9 +8,9 @@ import type { BatchReader } from '../../src/znodes/live/batches.ts'
 import { liveSizes } from '../../src/znodes/live/sizes.ts'
 import { sortedWalk } from '../../src/znodes/live/sorted-walk.ts'
 import type { SubtreeSizes } from '../../src/znodes/sizes.ts'
-import { useTestClock } from '../helpers/clock.ts'
-import { seeded } from '../helpers/fixtures.ts'
-import { collect } from '../helpers/tree-source-suite.ts'
+import { collect } from '../helpers/assertions/tree-source-suite.ts'
+import { seeded } from '../helpers/fixtures/fixtures.ts'
+import { useTestClock } from '../helpers/runner/test-clock.ts'
 
 useTestClock()
 

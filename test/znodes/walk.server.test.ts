@@ -1,9 +1,9 @@
 /* Bulk reads of live trees: what they return, and what they ask of the server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type MultiOp, withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../helpers/ensemble.ts'
-import { wireProxy } from '../helpers/wire-proxy.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { wireProxy } from '../helpers/mocks/wire-proxy.ts'
+import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const MULTI_READ = 22
 const LARGE_BYTES = 200_000

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
-import { BIN, zkops } from '../helpers/cli.ts'
-import { startEnsemble } from '../helpers/ensemble.ts'
+import { BIN, zkops } from '../helpers/cli/run.ts'
+import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT = { timeout: 90_000, interval: 100 }
 const folder = mkdtempSync(join(tmpdir(), 'zkops-outage-'))

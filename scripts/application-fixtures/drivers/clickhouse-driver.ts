@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { type ClickHouse, startClickHouse } from '../../../test/helpers/clickhouse.ts'
+import { type ClickHouse, startClickHouse } from '../../../test/helpers/programs/clickhouse.ts'
 
 type Row = Readonly<Record<string, string | number>>
 

@@ -34,8 +34,8 @@ import { changesOf, isUnfinished } from '../../../src/change/ensemble/status.ts'
 import { stateFileOf } from '../../../src/ensemble/state/state.ts'
 import { forgetEnsemble } from '../../../src/operations/sandbox/forget.ts'
 import { LOSES_NOTHING, makePlan } from '../../../src/support/change.ts'
-import { ROOT } from '../../helpers/cli.ts'
-import { useTestClock } from '../../helpers/clock.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
 
@@ -198,7 +198,7 @@ test('the lock admits one process at a time, and is taken over from a killed own
   expect(await locked).toBe(2)
   expect(await withEnsembleLock('prod', async () => 3)).toBe(3)
 
-  const child = spawn(process.execPath, ['--import=tsx', join(ROOT, 'test/helpers/hold-lock.ts'), 'prod'])
+  const child = spawn(process.execPath, ['--import=tsx', join(ROOT, 'test/helpers/cli/hold-lock.ts'), 'prod'])
   await new Promise<void>((resolve, reject) => {
     child.stdout.once('data', () => resolve())
     child.once('close', () => reject(new Error('it ended')))

@@ -5,10 +5,10 @@ import { once } from 'node:events'
 import { utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { BIN, run } from '../../helpers/cli.ts'
-import { copyOf } from '../../helpers/diagnosis.ts'
-import { fakeMember } from '../../helpers/fake-member.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { BIN, run } from '../../helpers/cli/run.ts'
+import { copyOf } from '../../helpers/commands/data-doctor.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { fakeMember } from '../../helpers/mocks/fake-member.ts'
 
 const CONTAINER = ['unshare', '-rpf', '--mount-proc']
 const canUnshare = (await run('unshare', [...CONTAINER.slice(1), 'true']).catch(() => undefined))?.exitCode === 0

@@ -1,20 +1,20 @@
 /* A real ClickHouse takes its block numbers from a sequence counter, and discards an insert whose number it has used. */
 import { existsSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { startClickHouse } from '../../helpers/clickhouse.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { javaClient } from '../../helpers/java-client.ts'
-import { mustHave } from '../../helpers/tools.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
-import { removal, znodeCli } from '../../helpers/znode-change.ts'
+import { javaClient } from '../../helpers/clients/java-client.ts'
+import { removal, znodeCli } from '../../helpers/commands/znode.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startClickHouse } from '../../helpers/programs/clickhouse.ts'
+import { shouldTestWith } from '../../helpers/programs/required.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const DONE = { exitCode: 0, outcome: 'done' }
 const WAIT = { timeout: 180_000, interval: 250 }
 const TABLES = ['undone', 'imported', 'restored', 'accepted'] as const
 const pathOf = (table: string): string => `/clickhouse/tables/${table}`
 
-test.runIf(FULL && (existsSync('/usr/sbin/clickhouse-server') || mustHave('clickhouse-server')))(
+test.runIf(FULL && (existsSync('/usr/sbin/clickhouse-server') || shouldTestWith('clickhouse-server')))(
   'ClickHouse keeps its inserts after an undo, an import and a restore, but not without the counters',
   { timeout: 900_000 },
   async () => {

@@ -2,12 +2,12 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { base64, digestId, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/java-client.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
-import { AS_APP, createSample, createWide, removal, znodeCli } from '../../helpers/znode-change.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { base64, digestId, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
+import { AS_APP, createSample, createWide, removal, znodeCli } from '../../helpers/commands/znode.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const codes = ({ findings }: { findings: readonly { code: string }[] }) => findings.map(({ code }) => code)
 const refusedAs = (name: string) => ({ exitCode: 5, refused: { code: `refused.${name}` } })

@@ -2,12 +2,12 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { ROOT } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { base64, type Dump, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/java-client.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
-import { AS_APP, createSample, createWide, removal, writeProxy, znodeCli } from '../../helpers/znode-change.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
+import { base64, type Dump, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
+import { AS_APP, createSample, createWide, removal, writeProxy, znodeCli } from '../../helpers/commands/znode.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const DONE = { exitCode: 0, outcome: 'done' }
 /** Batches of 100 writes. */
@@ -93,7 +93,7 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
   test.each(FULL ? COMMANDS : (['rm', 'import'] as const))(
     '%s survives kill -9, by resuming or by an undo',
     async (command) => {
-      const nodeArgs = ['--import', join(ROOT, 'test/helpers/faults.mjs')]
+      const nodeArgs = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
       const counted = join(directory, 'steps')
       await cli.text((await stage(command)).args, { nodeArgs, env: { ZKOPS_FAULT_COUNT: counted } })
       const steps = Number(readFileSync(counted, 'utf8'))

@@ -10,11 +10,11 @@ import { openUndoFile, readUndoFile, type UndoEntry, undoLines } from '../../../
 import { openExport } from '../../../src/znodes/stream/export-read.ts'
 import { exportChunks } from '../../../src/znodes/stream/export-write.ts'
 import type { ZnodeRecord } from '../../../src/znodes/stream/record.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { collect } from '../../helpers/tree-source-suite.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { collect } from '../../helpers/assertions/tree-source-suite.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const HASH = 'VZcZQrWkYkNlTGkq0LMY6HqnqeE='
 

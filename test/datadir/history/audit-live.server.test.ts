@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { ROOT } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { history, type Json } from '../../helpers/history.ts'
-import { tellStory } from '../../helpers/story.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
+import { runScriptedChanges } from '../../helpers/clients/scripted-changes.ts'
+import { history, type Json } from '../../helpers/commands/log-history.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 let folder: string
 beforeAll(() => {
@@ -31,7 +31,7 @@ describe.each(FULL ? ['3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])
         `-Dlog4j.configuration=file:${join(configs, 'audit-log4j.properties')}`,
       ],
     })
-    const told = await tellStory(ensemble, version)
+    const told = await runScriptedChanges(ensemble, version)
     const [server] = ensemble.status.servers
     const plain = await history('/story', [server!.logDir], { recursive: true, audit: [file] })
     expect(plain.findings).toEqual([])

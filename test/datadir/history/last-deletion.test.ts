@@ -8,11 +8,11 @@ import { withRepository } from '../../../src/backup/repository.ts'
 import { backupSettings } from '../../../src/backup/settings.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
-import { backup, create as createBackup, READING, writeMember } from '../../helpers/backup.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { openTree } from '../../helpers/input.ts'
-import { deletions, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { deletions, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
+import { backup, create as createBackup, READ_OPTIONS, writeMember } from '../../helpers/commands/backup.ts'
+import { openTree } from '../../helpers/commands/open-input.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 /**
  * Each word is a transaction: +PATH creates, *PATH creates an ephemeral, -PATH deletes, and -PATH,PATH is a multi. A
@@ -42,7 +42,7 @@ function transactions(script: string): Txn[] {
 const member = (script: string): string => writeMember(scratchDirectory(), { logs: [transactions(script)] })
 
 async function pointBefore(script: string, beforeDelete: string, chroot?: string) {
-  const { zxid, findings } = await openTree({ ...READING, location: member(script), at: { beforeDelete, chroot } })
+  const { zxid, findings } = await openTree({ ...READ_OPTIONS, location: member(script), at: { beforeDelete, chroot } })
   const warnings = findings
     .filter(({ severity }) => severity !== 'info')
     .map(({ remedy }) => /'(.*)'/.exec(remedy!)![1])
@@ -115,11 +115,11 @@ test('finds a recursive delete that spans several search batches of a backup', {
   for (const count of [7, 9, 10, 12]) {
     await createBackup(repo, writeMember(join(directory, 'member'), { logs: [txns.slice(0, count)] }))
   }
-  await withRepository(await backupSettings({ repo }), READING, async (repository) => {
+  await withRepository(await backupSettings({ repo }), READ_OPTIONS, async (repository) => {
     const history = (await new Catalog(repository).refresh()).history(1)
     expect(history.pieces).toHaveLength(4)
-    expect(await beforeDeletion(repository, history, ['/a'], READING, 1)).toMatchObject({ zxid: 6n })
-    const part = await beforeDeletion(repository, history, ['/a/c'], READING, 1)
+    expect(await beforeDeletion(repository, history, ['/a'], READ_OPTIONS, 1)).toMatchObject({ zxid: 6n })
+    const part = await beforeDeletion(repository, history, ['/a/c'], READ_OPTIONS, 1)
     expect(part).toMatchObject({ zxid: 9n, findings: [{ severity: 'warning', path: '/a' }] })
   })
 })

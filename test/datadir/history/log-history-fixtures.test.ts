@@ -1,8 +1,8 @@
 // @module-tag slow
 import { dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { fixtureLogs, golden } from '../../helpers/fixtures.ts'
-import { history, type Json, sessionLife, sessionList } from '../../helpers/history.ts'
+import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
+import { fixtureLogs, golden } from '../../helpers/fixtures/fixtures.ts'
 
 /** What the servers' own classes read, told once more in the plainest way. */
 function retell(records: readonly Json[]): Json[] {

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { encodeRecord } from '../../../src/formats/txnlog/encode.ts'
 import { ZkopsError } from '../../../src/support/errors.ts'
-import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { history, type Json, sessionLife, sessionList } from '../../helpers/history.ts'
-import { writeOldFile } from '../../helpers/log-builder.ts'
+import { writeOldFile } from '../../helpers/builders/log.ts'
+import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
+import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 let folder: string
 beforeAll(() => {

@@ -1,9 +1,13 @@
 import { describe, expect, test } from 'vitest'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { history, type Json, sessionLife, sessionList } from '../../helpers/history.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { type Told, type ToldChange, tellStory } from '../../helpers/story.ts'
+import {
+  runScriptedChanges,
+  type ScriptedChange,
+  type ScriptedHistory,
+} from '../../helpers/clients/scripted-changes.ts'
+import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 interface Case {
   readonly version: string
@@ -48,12 +52,12 @@ describe.each(CASES.map((one) => [`${one.version}, ${one.how}`, one] as const))(
       properties: { tickTime: 500, initLimit: 120, syncLimit: 60, extendedTypesEnabled: 'true', ...properties },
       jvmFlags: ['-Dznode.container.checkIntervalMs=300'],
     })
-    const told = await tellStory(ensemble, version)
+    const told = await runScriptedChanges(ensemble, version)
     for (const { logDir } of ensemble.status.servers) await checkAgainst(told, logDir)
   }, 240_000)
 })
 
-async function checkAgainst(told: Told, logDir: string): Promise<void> {
+async function checkAgainst(told: ScriptedHistory, logDir: string): Promise<void> {
   // Only a quorum has to log the last expiry before clients see it.
   await expect.poll(async () => (await history('/story/killed', [logDir])).events, { timeout: 60_000 }).toHaveLength(2)
   const expected = told.changes.filter(({ path }) => path === '/story' || path.startsWith('/story/'))
@@ -95,8 +99,8 @@ async function checkAgainst(told: Told, logDir: string): Promise<void> {
   }
 }
 
-/** An event as Story.java tells it. */
-function seen({ change, path, session, cause, before, after }: Json): ToldChange {
+/** An event as ScriptedChanges.java tells it. */
+function seen({ change, path, session, cause, before, after }: Json): ScriptedChange {
   const state = (change === 'deleted' ? before : after) as Json
   const data = state.data as { value: string } | null | undefined
   return {
@@ -109,8 +113,8 @@ function seen({ change, path, session, cause, before, after }: Json): ToldChange
 }
 
 /** A closeSession lists its paths in any order. */
-function inOrder(changes: readonly ToldChange[]): readonly ToldChange[] {
-  const isClose = ({ cause }: ToldChange) => cause === 'session-closed'
+function inOrder(changes: readonly ScriptedChange[]): readonly ScriptedChange[] {
+  const isClose = ({ cause }: ScriptedChange) => cause === 'session-closed'
   const closes = changes.filter(isClose).sort((a, b) => (a.path < b.path ? -1 : 1))
   return changes.map((change) => (isClose(change) ? closes.shift()! : change))
 }

@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { watchZnodes } from '../../../src/datadir/history/watched-znodes.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
-import { history, type Json, sessionLife, sessionList } from '../../helpers/history.ts'
-import { create, log, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
+import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
 
 let folder: string
 beforeAll(() => {

@@ -5,10 +5,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { parseTreePointInTime } from '../../../src/cli/flags/tree.ts'
 import type { OpenTreeOptions } from '../../../src/datadir/read/open-tree.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { openTree } from '../../helpers/input.ts'
-import { create, log } from '../../helpers/log-builder.ts'
-import { isolatedCopy } from '../../helpers/volumes.ts'
+import { create, log } from '../../helpers/builders/log.ts'
+import { openTree } from '../../helpers/commands/open-input.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { isolatedCopy } from '../../helpers/fixtures/volumes.ts'
 
 const PLACE = join(FIXTURES, '3.9.5/standalone')
 const DATA = join(PLACE, 'data')

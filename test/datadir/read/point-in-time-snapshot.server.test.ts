@@ -10,8 +10,8 @@ import { lintSnapshot } from '../../../src/operations/snapshot/lint/lint.ts'
 import { verifySnapshot } from '../../../src/operations/snapshot/verify.ts'
 import { nodeJson } from '../../../src/render/snapshot/json.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { loadWithServer } from '../../helpers/oracle.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { loadWithServer } from '../../helpers/oracles/zookeeper.ts'
 
 const DATA = join(FIXTURES, '3.9.5/standalone/data')
 const LOGS = join(FIXTURES, '3.9.5/standalone/datalog')

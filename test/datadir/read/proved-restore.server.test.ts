@@ -5,11 +5,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { runJava } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { planned } from '../../helpers/snapshot-build.ts'
-import { startsOf } from '../../helpers/tree-oracle.ts'
+import { plannedBuild } from '../../helpers/commands/snapshot-build.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { startsOf } from '../../helpers/oracles/tree.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test('verifies the snapshots of a start that deletes TTL znodes and of the next, with no writes', async () => {
   // The server takes a snapshot after a random 36 to 70 transactions, so never at the last of the workload's 71.
@@ -21,7 +21,7 @@ test('verifies the snapshots of a start that deletes TTL znodes and of the next,
   writeFileSync(config, readFileSync(config, 'utf8').replace('extendedTypesEnabled=true', 'extendedTypesEnabled=false'))
   const folder = mkdtempSync(join(tmpdir(), 'zkops-proved-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const build = () => planned({ location: dataDir, logDir, output: join(folder, 'new') })
+  const build = () => plannedBuild({ location: dataDir, logDir, output: join(folder, 'new') })
   for (const digest of [{ match: false }, null]) {
     await ensemble.start()
     await ensemble.kill()
@@ -38,7 +38,7 @@ test('verifies the snapshots of a start that deletes TTL znodes and of the next,
   }
   // alone it proves nothing
   const file = join(dataDir, 'version-2', `snapshot.${startsOf(join(dataDir, 'version-2')).at(-1)!.toString(16)}`)
-  expect((await planned({ location: file, output: join(folder, 'new') })).plan.base.proof).toMatchObject({
+  expect((await plannedBuild({ location: file, output: join(folder, 'new') })).plan.base.proof).toMatchObject({
     verdict: 'unproved',
   })
 })

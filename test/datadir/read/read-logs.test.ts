@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, test, vi } from 'vitest'
 import { openLogs } from '../../../src/datadir/read/read-logs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { create, log } from '../../helpers/log-builder.ts'
+import { create, log } from '../../helpers/builders/log.ts'
 
 // The real search is inconclusive on a machine that hides any process from the tests.
 vi.mock('../../../src/io/open-files.ts', () => ({ isOpenElsewhere: () => false }))

@@ -8,9 +8,9 @@ import { logsFrom } from '../../../src/datadir/snapshot-files.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { createPlainTree } from '../../../src/tree/kernel/plain-tree.ts'
 import type { TreeKernel } from '../../../src/tree/kernel/tree-kernel.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { create, log, writeOldFile } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot as snapshotBytes } from '../../helpers/snapshot-builder.ts'
+import { create, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot as snapshotBytes } from '../../helpers/builders/snapshot.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const PLACE = join(FIXTURES, '3.9.5/standalone')
 const LOGS = join(PLACE, 'datalog')

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest'
 import { listLogs } from '../../../src/datadir/log-files.ts'
 import { zxidAtTime, zxidTimes } from '../../../src/datadir/startup/zxid-times.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-moments-'))
 afterAll(() => rmSync(root, { recursive: true }))

@@ -3,10 +3,10 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync }
 import { dirname, join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { resolveLayout } from '../../../src/datadir/resolve/layout.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { copyTogether } from '../../helpers/doctor.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { backdate, FAULTS, scratchDirectory } from '../../helpers/volumes.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { backdate, FAULTS, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { copyMerged } from '../../helpers/oracles/server-start.ts'
 
 const WORDS = ['zookeeper', 'zk', 'data', 'snapshots', 'log', 'logs', 'txn', 'wal', 'datalog', 'm', '1', '2']
 const SNAPSHOTS = ['version-2/snapshot.0', 'version-2/snapshot.20']
@@ -137,7 +137,7 @@ function contents(directory: string): Record<string, string> {
 
 describe('a repair changes the named directory and no other', { tags: ['slow'] }, () => {
   async function repairBeside(named: string, neighbours: readonly string[]): Promise<void> {
-    copyTogether('3.9.5/standalone', named)
+    copyMerged('3.9.5/standalone', named)
     for (const dataDir of neighbours) {
       cpSync(named, dataDir, { recursive: true })
       FAULTS['damaged snapshot']({ root: dataDir, dataDir, dataLogDir: dataDir })

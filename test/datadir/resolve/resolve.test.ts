@@ -13,12 +13,12 @@ import {
 import { listData } from '../../../src/operations/data/ls.ts'
 import { verifyLogs } from '../../../src/operations/log/verify.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { BIN, run } from '../../helpers/cli.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { logPlaces, openTree } from '../../helpers/input.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { createVolume, FAULTS, isolatedCopy, LAYOUTS, scratchDirectory } from '../../helpers/volumes.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { BIN, run } from '../../helpers/cli/run.ts'
+import { openTree, resolveLogPaths } from '../../helpers/commands/open-input.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { createVolume, FAULTS, isolatedCopy, LAYOUTS, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const MEMBER = join(FIXTURES, '3.8.6/ensemble/server.1')
 const LAST_ZXID = 0x20000002cn
@@ -52,10 +52,12 @@ describe('directories', () => {
       expect(await doctor(location)).toMatchObject({ prediction: { lastZxid: LAST_ZXID }, remedies: [] })
       expect((await openTree({ ...READ, location })).zxid).toBe(LAST_ZXID)
       expect((await listData({ ...READ, directory: location, verify: false })).loads.lastZxid).toBe(LAST_ZXID)
-      expect((await verifyLogs({ ...READ, logPaths: await logPlaces([location]) })).files).toHaveLength(2)
+      expect((await verifyLogs({ ...READ, logPaths: await resolveLogPaths([location]) })).files).toHaveLength(2)
     }
-    expect((await verifyLogs({ ...READ, logPaths: await logPlaces([dataDir, dataLogDir]) })).files).toHaveLength(2)
-    expect((await doctor(new Victim(dataLogDir).log().file)).prediction.lastZxid).toBe(LAST_ZXID)
+    expect((await verifyLogs({ ...READ, logPaths: await resolveLogPaths([dataDir, dataLogDir]) })).files).toHaveLength(
+      2,
+    )
+    expect((await doctor(new DamagedDirectory(dataLogDir).log().file)).prediction.lastZxid).toBe(LAST_ZXID)
   })
 
   test.each([
@@ -122,7 +124,7 @@ describe('directories', () => {
     const error = { code: 'input.foreign', message: expect.stringContaining(product) }
     for (const location of [root, join(root, file)]) {
       await expect(doctor(location)).rejects.toMatchObject(error)
-      await expect(logPlaces([location])).rejects.toMatchObject(error)
+      await expect(resolveLogPaths([location])).rejects.toMatchObject(error)
       await expect(openTree({ ...READ, location })).rejects.toMatchObject(error)
     }
   })
@@ -135,7 +137,7 @@ describe('configurations', () => {
       const { root } = createVolume(layout, MEMBER)
       const config = resolveLayout({ directory: root }).config.value!
       expect((await doctor(config)).prediction).toMatchObject({ role: 'quorum', lastZxid: LAST_ZXID })
-      expect((await verifyLogs({ ...READ, logPaths: await logPlaces([config]) })).files).toHaveLength(2)
+      expect((await verifyLogs({ ...READ, logPaths: await resolveLogPaths([config]) })).files).toHaveLength(2)
     },
   )
 
@@ -170,7 +172,7 @@ describe('configurations', () => {
 describe('role and release', () => {
   test('no resync is proposed for a standalone server with a myid', async () => {
     const { root } = createVolume(JOINED, join(FIXTURES, '3.8.6/standalone'))
-    const log = new Victim(root).log()
+    const log = new DamagedDirectory(root).log()
     const { at } = log.record(4)
     log.edit((bytes) => bytes.fill('X', at + 14, at + 22))
     expect(await doctor(root)).toMatchObject({

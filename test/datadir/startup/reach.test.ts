@@ -8,12 +8,12 @@ import { type Reach, type ReachOptions, reachOf } from '../../../src/datadir/sta
 import { openInput } from '../../../src/input/open.ts'
 import { showEpochs } from '../../../src/operations/data/epoch/inspect.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { ENTRIES, setApart } from '../../helpers/catalogue.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { copyTogether, predict } from '../../helpers/doctor.ts'
-import { create, log, writeOldFile } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { create, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { ENTRIES, separateLogDir } from '../../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { copyMerged, predict } from '../../helpers/oracles/server-start.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-reach-'))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -31,9 +31,9 @@ test('reaches the zxid that the doctor predicts for the damage catalogue', async
     if (flags.some((flag) => /autocreate|digest|TypesEnabled|closeSession/.test(flag)) || what.includes('version-2'))
       continue
     const fixture = role === 'quorum' ? '3.9.5/ensemble/server.3' : '3.9.5/standalone'
-    const victim = new Victim(copyTogether(fixture, join(root, String(i))))
+    const victim = new DamagedDirectory(copyMerged(fixture, join(root, String(i))))
     const { dir } = victim
-    const logDir = apart ? setApart(victim) : dir
+    const logDir = apart ? separateLogDir(victim) : dir
     damage(victim)
     // else each torn end is read again, as a server may be writing it
     for (const file of readdirSync(dir, { recursive: true, encoding: 'utf8' })) utimesSync(join(dir, file), 0, 0)
@@ -51,7 +51,7 @@ test('reaches the zxid that the doctor predicts for the damage catalogue', async
 
 test('quick mode reads both ends of long logs, and a full read finds a gap', async () => {
   const dir = join(root, 'long')
-  const victim = new Victim(copyTogether('3.8.6/ensemble/server.1', dir))
+  const victim = new DamagedDirectory(copyMerged('3.8.6/ensemble/server.1', dir))
   for (const name of victim.logs) rmSync(join(victim.version2, name))
   const megabyte = new Uint8Array(1 << 20).fill(0x61)
   const txns = Array.from({ length: 40 }, (_, i) => create(0x300000001n + BigInt(i), `/n${i}`, megabyte))

@@ -9,9 +9,9 @@ import { createPlainTree } from '../../../src/tree/kernel/plain-tree.ts'
 import { createWasmTree } from '../../../src/tree/kernel/wasm-tree.ts'
 import { loadSnapshot } from '../../../src/tree/load.ts'
 import { createTree } from '../../../src/tree/tree.ts'
-import { seeded } from '../../helpers/fixtures.ts'
-import { readBytes } from '../../helpers/log-builder.ts'
-import { BASE, FORMS, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { readBytes } from '../../helpers/builders/log.ts'
+import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-node-pieces-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -45,7 +45,7 @@ describe.each([
     return output.result()
   }
 
-  test.each(FORMS)(
+  test.each(COMPRESSIONS)(
     'reproduces the nodes of snapshot.1%s in batches of any size',
     { tags: ['slow'] },
     async (end, pack) => {

@@ -2,10 +2,10 @@
 import { chmodSync, cpSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { copyTogether } from '../../helpers/doctor.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { backdate, scratchDirectory } from '../../helpers/volumes.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { backdate, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { copyMerged } from '../../helpers/oracles/server-start.ts'
 
 const MEMBER = '3.8.6/ensemble/server.1'
 
@@ -21,7 +21,7 @@ describe.each([
     ['644', '750'],
   ])('files with mode %s in a dataDir with mode %s give the same modes', async (fileMode, directoryMode) => {
     const cwd = scratchDirectory()
-    const data = copyTogether(MEMBER, join(cwd, 'data'))
+    const data = copyMerged(MEMBER, join(cwd, 'data'))
     cpSync(join(FIXTURES, MEMBER, 'data/myid'), join(data, 'myid'))
     for (const name of readdirSync(join(data, 'version-2'))) chmodSync(join(data, 'version-2', name), fileMode)
     chmodSync(join(data, 'version-2'), 0o755)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, expect, test } from 'vitest'
 import { startValueThread, ValueBatch } from '../../../src/datadir/write/values.ts'
-import { seeded } from '../../helpers/fixtures.ts'
+import { seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-values-'))
 const thread = startValueThread()

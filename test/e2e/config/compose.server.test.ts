@@ -3,9 +3,9 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { shellWords } from '../../../src/support/shell-words.ts'
-import { HAS_COMPOSE, startCompose } from '../../helpers/compose.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { regenerator, withLastingPermission } from '../../helpers/regenerate.ts'
+import { firstReleaseTemplate, regenerator } from '../../helpers/commands/config-generate.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { HAS_COMPOSE, startCompose } from '../../helpers/programs/compose.ts'
 
 const COMPOSE = 'docker compose -f out/compose/compose.yaml'
 const RECONFIG = { superuser: { user: 'super', password: 'secret' } }
@@ -74,7 +74,7 @@ describe.runIf(HAS_COMPOSE)('Compose', { timeout: 600_000 }, () => {
 
   test.runIf(FULL)('the containers of an earlier release are replaced one at a time', async () => {
     const { generate, eject, engine, names, follow, shell, root } = await setUp()
-    eject('compose/service.yaml', withLastingPermission)
+    eject('compose/service.yaml', firstReleaseTemplate)
     await generate('123')
     await shell(`INITIALIZE=yes ${COMPOSE} up --detach --wait`)
     expect(names()[0]).toBe('orders-orders-1-1')

@@ -5,9 +5,9 @@ import { loadMember } from '../../../src/config/files/load.ts'
 import { releaseOf } from '../../../src/config/release.ts'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { lintConfigs } from '../../../src/operations/config/lint.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const releases = RELEASES.filter((version) => FULL || ['3.4.14', '3.9.7'].includes(version))
 

@@ -15,7 +15,7 @@ import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import type { DiffResult } from '../../../src/operations/config/diff.ts'
 import type { LintResult } from '../../../src/operations/config/lint.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-config-'))
 afterAll(() => rmSync(stage, { recursive: true }))

@@ -3,9 +3,9 @@ import { dirname } from 'node:path'
 import { expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { planConvert } from '../../../src/operations/config/convert.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { modeOf, type RealServer, startServer, zkCli } from '../../helpers/server.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
+import { modeOf, type RealServer, startServer, zkCli } from '../../helpers/servers/server.ts'
 
 type Step = readonly [from: string, to: string, layout: 'dynamic' | 'static' | 'as-is']
 

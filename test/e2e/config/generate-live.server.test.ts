@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { planGenerate } from '../../../src/operations/config/generate/generate.ts'
 import { isRunning, readIdentity } from '../../../src/sandbox/process.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { install, serverCommand, serving, start, stockClient, stop } from '../../helpers/generated.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { install, serverCommand, serving, start, stockClient, stop } from '../../helpers/servers/generated-server.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 const PROFILES = ['dev', 'small', 'medium', 'large', 'observer', 'cross-dc']
 /** Voters and observers. */

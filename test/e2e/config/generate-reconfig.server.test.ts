@@ -2,10 +2,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { install, type StartedServer, serverCommand, serving, start, stop } from '../../helpers/generated.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import {
+  install,
+  type StartedServer,
+  serverCommand,
+  serving,
+  start,
+  stop,
+} from '../../helpers/servers/generated-server.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 test.for(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
   'only the superuser can reconfigure an ensemble generated with --reconfig on %s',

@@ -11,7 +11,7 @@ import type { TemplatesResult } from '../../../src/operations/config/generate/te
 import type { LintResult } from '../../../src/operations/config/lint.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import type { ChangeResult } from '../../../src/support/change.ts'
-import { ROOT, zkops } from '../../helpers/cli.ts'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-generate-'))
 afterAll(() => rmSync(stage, { recursive: true }))

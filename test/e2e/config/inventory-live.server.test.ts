@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { InventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { readInventory } from '../../../src/ensemble/inventory/read.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 let stage: string
 beforeAll(() => {

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { type JoinerOptions, planJoiner } from '../../../src/operations/config/joiner/joiner.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { makeJoiners } from '../../helpers/joiners.ts'
-import { startServer, zkCli } from '../../helpers/server.ts'
+import { createJoiners } from '../../helpers/commands/config-joiner.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
+import { startServer, zkCli } from '../../helpers/servers/server.ts'
 
 const conf = (port: number) => fourLetterCommand('127.0.0.1', port, 'conf', { timeoutMs: 5000 })
 const membersBy = async (port: number) => (await conf(port)).match(/^server\.\d+/gm)
@@ -20,7 +20,7 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.
       await using ensemble = await startEnsemble({ zookeeper: version, members: 3 })
       const first = ensemble.status.servers[0]!.clientPort
       await zkCli(first, 'create /before data')
-      const [member] = await makeJoiners(ensemble, version, folder, [4], 'participant')
+      const [member] = await createJoiners(ensemble, version, folder, [4], 'participant')
       const { config, clientPort, value } = member!
       {
         await using joiner = await startServer({ version, config, clientPort })
@@ -51,7 +51,7 @@ test.each(FULL ? ['3.5.10', '3.9.7'] : [])(
     const folder = mkdtempSync(join(tmpdir(), 'zkops-joiner-'))
     try {
       await using ensemble = await startEnsemble({ zookeeper: version, members: 3 })
-      const [member] = await makeJoiners(ensemble, version, folder, [9], 'observer')
+      const [member] = await createJoiners(ensemble, version, folder, [9], 'observer')
       const { config, clientPort, value } = member!
       await using joiner = await startServer({ version, config, clientPort })
       // once it has the members' configuration, in which it is not, it is a follower without a vote
@@ -115,7 +115,7 @@ test.each(FULL ? ['3.6.4', '3.9.7'] : [])(
     const folder = mkdtempSync(join(tmpdir(), 'zkops-joiner-'))
     try {
       await using ensemble = await startEnsemble({ zookeeper: version, members: 1 })
-      const [member] = await makeJoiners(ensemble, version, folder, [4], 'participant')
+      const [member] = await createJoiners(ensemble, version, folder, [4], 'participant')
       await ensemble.stop()
       await using joiner = await startServer({ version, ...member! })
       await expect(joiner.reach(8000, 'leader', 'standalone')).rejects.toThrow('not serving')

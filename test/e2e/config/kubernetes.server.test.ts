@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { startApiServer } from '../../helpers/kube-apiserver.ts'
-import { mustHave } from '../../helpers/tools.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
+import { shouldTestWith } from '../../helpers/programs/required.ts'
 
-test.runIf(FULL && mustHave('micromamba'))(
+test.runIf(FULL && shouldTestWith('micromamba'))(
   'a real API server accepts the generated manifests',
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), 'zkops-kubernetes-'))

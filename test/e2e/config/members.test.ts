@@ -8,7 +8,7 @@ import { parse } from 'yaml'
 import type { ConvertedFile } from '../../../src/operations/config/convert.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import type { ChangeResult } from '../../../src/support/change.ts'
-import { zkops } from '../../helpers/cli.ts'
+import { zkops } from '../../helpers/cli/run.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-members-'))
 afterAll(() => rmSync(stage, { recursive: true }))

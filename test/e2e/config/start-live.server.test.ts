@@ -9,10 +9,18 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { planGenerate } from '../../../src/operations/config/generate/generate.ts'
-import { BIN, run } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { mode, type StartedServer, serverCommand, serving, start, stockClient, stop } from '../../helpers/generated.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { BIN, run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import {
+  mode,
+  type StartedServer,
+  serverCommand,
+  serving,
+  start,
+  stockClient,
+  stop,
+} from '../../helpers/servers/generated-server.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 const IDS = [1, 2, 3]
 

@@ -8,10 +8,10 @@ import { type CompareDataResult, compareData } from '../../../src/operations/dat
 import { diagnose } from '../../../src/operations/data/doctor/doctor.ts'
 import { showEpochs } from '../../../src/operations/data/epoch/inspect.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { runJava } from '../../helpers/oracle.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const common = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
 
@@ -172,12 +172,12 @@ async function electionsOf(ensemble: TestEnsemble, members: readonly Kept[]): Pr
 /** A hole in one member: another that has all of it is named, one that lacks some of it is told of. */
 async function peersOf(version: string, members: readonly Kept[], behind: number): Promise<void> {
   const whole = members.filter(({ id }) => id !== behind)
-  const victim = new Victim(whole[0]!.logs)
+  const victim = new DamagedDirectory(whole[0]!.logs)
   const bad = victim.log()
   const kept = bad.bytes
   // the follower that stayed behind has the first two of these only
   const late = members.find(({ id }) => id === behind)!
-  const newest = new Victim(late.logs).log().zxidOf(-1)
+  const newest = new DamagedDirectory(late.logs).log().zxidOf(-1)
   const first = bad.records().findIndex((_, i) => bad.zxidOf(i) === newest - 1n)
   expect(first).toBeGreaterThan(0)
   const [firstLost, lastLost] = [bad.zxidOf(first), bad.zxidOf(-1)]

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { runJava } from '../../helpers/oracle.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test('running members have consistent epochs and logs, and cannot be repaired', async () => {
   await using ensemble = await startEnsemble({ zookeeper: '3.8' })

@@ -2,12 +2,12 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { loseTransactions, session } from '../../helpers/divergence.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { loseTransactions, session } from '../../helpers/commands/data-compare.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const TIMEOUT_MS = 600_000
 const WAIT = { timeout: 60_000, interval: 200 }
@@ -105,7 +105,7 @@ async function planResync(ensemble: TestEnsemble, id: number, ...flags: string[]
 /** The member has the only copy of `paths`, partly after a damaged record. */
 async function expectRefusedResync(ensemble: TestEnsemble, id: number, paths: readonly string[]): Promise<void> {
   const member = server(ensemble, id)
-  const log = new Victim(member.logDir).log()
+  const log = new DamagedDirectory(member.logDir).log()
   const damaged = log.records().find(({ at, end }) => log.bytes.subarray(at, end).includes(paths[5]!))!
   log.flip(damaged.at + 50).flip(damaged.at + 51)
   const files = folders(member).map((folder) => readdirSync(folder))
@@ -251,7 +251,7 @@ test.runIf(FULL)(
     expect(stale.exitCode, stale.stdout).toBe(0)
 
     restoreCurrent(server(ensemble, 1))
-    const log = new Victim(server(ensemble, 1).logDir).log()
+    const log = new DamagedDirectory(server(ensemble, 1).logDir).log()
     const index = log.records().findIndex(({ at, end }) => log.bytes.subarray(at, end).includes('/last'))
     log.restamp(index, (payload) => Buffer.from(payload.toString('latin1').replace('old', 'odd'), 'latin1'))
     await ensemble.start(1)

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { rowsOf, SCREEN_ROWS } from '../../helpers/screen-rows.ts'
+import { rowsOf, SCREEN_ROWS } from '../../helpers/assertions/screen-rows.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-screen-'))
 const logs = Array.from({ length: 20 }, (_, i) => writes(1, 3 * i + 1, 3 * i + 3))

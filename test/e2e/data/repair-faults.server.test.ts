@@ -6,13 +6,13 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ROOT, zkops } from '../../helpers/cli.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { copyTogether } from '../../helpers/doctor.ts'
-import { contents, expectSame, type FileState, fileStates } from '../../helpers/file-states.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { contents, expectSame, type FileState, fileStates } from '../../helpers/assertions/file-states.ts'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { copyMerged } from '../../helpers/oracles/server-start.ts'
 
-const FAULTS = ['--import', join(ROOT, 'test/helpers/faults.mjs')]
+const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const root = mkdtempSync(join(tmpdir(), 'zkops-repair-faults-'))
 afterAll(() => rmSync(root, { recursive: true }))
 
@@ -25,7 +25,7 @@ interface Case {
 }
 
 const flipMark = (dir: string) => {
-  const log = new Victim(dir).log()
+  const log = new DamagedDirectory(dir).log()
   log.flip(log.record(5).end - 1)
 }
 const repair = (dir: string) => ['data', 'repair', dir, '--server', '3.8', '--execute']
@@ -43,7 +43,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'data repair: truncate': {
     prepare: (dir) => {
-      const victim = new Victim(dir).keepOldestSnapshot()
+      const victim = new DamagedDirectory(dir).keepOldestSnapshot()
       victim.log(1).flip(victim.log(1).record(4).at + 40)
     },
     args: (dir) => {
@@ -54,13 +54,13 @@ const CASES: Readonly<Record<string, Case>> = {
   'data repair: trim': {
     fixture: '3.9.5/standalone',
     prepare: (dir) => {
-      const log = new Victim(dir).log(1)
+      const log = new DamagedDirectory(dir).log(1)
       const { at } = log.record(4)
       log.flip(at + 40).flip(at + 41)
     },
     args: (dir) => [...repair(dir), '--remedy', 'log.covered'],
   },
-  'data repair: names': { prepare: (dir) => new Victim(dir).log().rename('log.e0'), args: repair },
+  'data repair: names': { prepare: (dir) => new DamagedDirectory(dir).log().rename('log.e0'), args: repair },
   'data repair: resync': {
     fixture: '3.8.6/ensemble/server.3',
     prepare: flipFirst,
@@ -71,7 +71,7 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'data seed': {
     prepare: (dir) => {
-      const { version2, snapshots } = new Victim(dir)
+      const { version2, snapshots } = new DamagedDirectory(dir)
       for (const name of snapshots) writeFileSync(join(version2, name), 'no snapshot')
     },
     args: (dir) => ['data', 'seed', dir, '--zookeeper', '3.8', '--execute'],
@@ -97,7 +97,7 @@ const CASES: Readonly<Record<string, Case>> = {
 }
 
 function flipFirst(dir: string): void {
-  const log = new Victim(dir).log()
+  const log = new DamagedDirectory(dir).log()
   log.flip(log.record(2).at + 40)
 }
 
@@ -127,7 +127,7 @@ describe.each(Object.entries(CASES).filter(([name]) => FULL || SAMPLE.includes(n
     zkops(one.args(dir), { nodeArgs: FAULTS, env: { ZKOPS_FAULT: fault, ZKOPS_FAULT_AT: String(at) } })
 
   beforeAll(async () => {
-    copyTogether(one.fixture ?? '3.8.6/standalone', base)
+    copyMerged(one.fixture ?? '3.8.6/standalone', base)
     if (one !== CASES['data undo']) await one.prepare(base)
   })
   /** A directory before the command; an undo knows its directory by its path, so it is made each time. */

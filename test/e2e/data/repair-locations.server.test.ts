@@ -14,11 +14,11 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { copyTogether, startAll } from '../../helpers/doctor.ts'
-import { expectSame, fileStates } from '../../helpers/file-states.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
+import { expectSame, fileStates } from '../../helpers/assertions/file-states.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { copyMerged, startAll } from '../../helpers/oracles/server-start.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-places-'))
 chmodSync(root, 0o755)
@@ -28,8 +28,8 @@ const isRoot = process.getuid?.() === 0
 
 /** A directory whose newest log has a wrong end mark, at a place whose name is not easy. */
 function damaged(name: string): string {
-  const dir = copyTogether('3.8.6/standalone', join(root, `${name} ünïcode 日本`))
-  const log = new Victim(dir).log()
+  const dir = copyMerged('3.8.6/standalone', join(root, `${name} ünïcode 日本`))
+  const log = new DamagedDirectory(dir).log()
   log.flip(log.record(5).end - 1)
   return dir
 }
@@ -109,7 +109,7 @@ describe.skipIf(!mayMount)('with mounts', () => {
   })
 
   test('a full disk: the doctor reports no space for the startup snapshot', async () => {
-    const from = copyTogether('3.8.6/standalone', join(root, 'no room before'))
+    const from = copyMerged('3.8.6/standalone', join(root, 'no room before'))
     const dir = join(root, 'no room')
     await mounted(dir, 'size=1m')
     cpSync(from, dir, { recursive: true, preserveTimestamps: true })
@@ -185,7 +185,7 @@ test.skipIf(!isRoot)('another user: changes nothing and reports why', async () =
 test.skipIf(!isRoot)('files keep their owner', async () => {
   const dir = damaged('owned')
   for (const name of ['', ...readdirSync(join(dir, 'version-2'))]) chownSync(join(dir, 'version-2', name), 1234, 1234)
-  chmodSync(new Victim(dir).log().file, 0o640)
+  chmodSync(new DamagedDirectory(dir).log().file, 0o640)
   const before = fileStates(dir)
   expect((await repair(dir)).exitCode).toBe(0)
   const owned = fileStates(dir).map(({ line }) => line.split(' ').slice(2, 5).join(' '))

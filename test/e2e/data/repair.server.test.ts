@@ -10,14 +10,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { diagnose } from '../../../src/operations/data/doctor/doctor.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { ENTRIES, setApart, trimNewest } from '../../helpers/catalogue.ts'
-import type { CatalogueEntry } from '../../helpers/catalogue-entry.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { BIN, run } from '../../helpers/cli.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { copyTogether, type Outcome, predict, type StartCase, startAll } from '../../helpers/doctor.ts'
-import { expectSame, type FileState, fileStates } from '../../helpers/file-states.ts'
-import { FULL, recorded } from '../../helpers/fixtures.ts'
+import { expectSame, type FileState, fileStates } from '../../helpers/assertions/file-states.ts'
+import { BIN, run } from '../../helpers/cli/run.ts'
+import { ENTRIES, separateLogDir, trimNewest } from '../../helpers/damage/catalogue.ts'
+import type { CatalogueEntry } from '../../helpers/damage/catalogue-entry.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { copyMerged, type Outcome, predict, type StartCase, startAll } from '../../helpers/oracles/server-start.ts'
 
 let root: string
 let path: string
@@ -79,12 +79,12 @@ const isListing = new Ajv2020({ strict: false }).compile(await SCHEMAS['data-und
 async function repair(version: string, kind: Kind, n: number, seen: Set<string>): Promise<Repaired | undefined> {
   const { id, what, damage, role = 'standalone', flags = [], apart, peer } = kind
   const fixture = `${recorded(version)}/${role === 'quorum' ? 'ensemble/server.3' : 'standalone'}`
-  const dir = copyTogether(fixture, join(root, version, String(n)))
-  const victim = new Victim(dir)
+  const dir = copyMerged(fixture, join(root, version, String(n)))
+  const victim = new DamagedDirectory(dir)
   trimNewest(victim, role === 'standalone' ? 9 : 1)
   const whole = join(root, version, `${n}-peer`)
   if (peer) cpSync(dir, whole, { recursive: true })
-  const logDir = apart ? setApart(victim) : dir
+  const logDir = apart ? separateLogDir(victim) : dir
   damage(victim)
   const one: StartCase = { name: `${version} ${id} ${what}`, role, dataDir: dir, logDir, flags }
   const first = await firstRemedy(one, version, peer ? [whole] : [])
@@ -167,16 +167,16 @@ describe.each(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'])('%s', 
 
 async function intactOf(version: string) {
   const of = async (role: StartCase['role'], fixture: string) => {
-    const dataDir = copyTogether(`${recorded(version)}/${fixture}`, join(root, version, `intact-${role}`))
-    trimNewest(new Victim(dataDir), role === 'standalone' ? 9 : 1)
+    const dataDir = copyMerged(`${recorded(version)}/${fixture}`, join(root, version, `intact-${role}`))
+    trimNewest(new DamagedDirectory(dataDir), role === 'standalone' ? 9 : 1)
     return predict(version, { name: 'intact', role, dataDir, logDir: dataDir, flags: [] })
   }
   return { standalone: await of('standalone', 'standalone'), quorum: await of('quorum', 'ensemble/server.3') }
 }
 
 test('at most one of several concurrent repairs is applied', async () => {
-  const dir = copyTogether('3.8.6/standalone', join(root, 'twice'))
-  const log = new Victim(dir).log()
+  const dir = copyMerged('3.8.6/standalone', join(root, 'twice'))
+  const log = new DamagedDirectory(dir).log()
   log.flip(log.record(5).end - 1)
   const before = fileStates(dir)
   const command = `zkops data repair ${quoted(dir)} --server 3.8 --execute --json`
@@ -198,7 +198,7 @@ test('at most one of several concurrent repairs is applied', async () => {
 })
 
 test('an undo is refused once a server has run', async () => {
-  const dir = copyTogether('3.8.6/standalone', join(root, 'ran'))
+  const dir = copyMerged('3.8.6/standalone', join(root, 'ran'))
   writeFileSync(join(dir, 'version-2/log.f0'), '')
   const done = await paste(`zkops data repair ${quoted(dir)} --server 3.8 --execute --json`)
   expect(done.exitCode, done.stderr).toBe(0)

@@ -7,11 +7,11 @@ import type { Role } from '../../../src/datadir/startup/settings.ts'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { startServer } from '../../helpers/server.ts'
-import { createVolume, FAULTS, LAYOUTS, MATRIX, type MatrixCase, type Volume } from '../../helpers/volumes.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { createVolume, FAULTS, LAYOUTS, MATRIX, type MatrixCase, type Volume } from '../../helpers/fixtures/volumes.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
+import { startServer } from '../../helpers/servers/server.ts'
 
 const SAMPLE: readonly string[] = [
   'official image, standalone, no snapshot',

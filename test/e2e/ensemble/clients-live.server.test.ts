@@ -11,12 +11,12 @@ import type { EnsembleConnections } from '../../../src/operations/ensemble/clien
 import type { EnsembleSessions } from '../../../src/operations/ensemble/clients/sessions.ts'
 import type { EnsembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { BIN, zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { makeCertificates, tlsProperties } from '../../helpers/tls.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { createCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { BIN, zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 /* Sessions, connections and watches of real servers, by words and by AdminServers. */
 
@@ -263,7 +263,7 @@ test('with only srvr and no AdminServer, missing data is reported with the setti
 
 test('queries both client ports, and reports no disconnected session if one of them fails', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-clients-'))
-  const files = await makeCertificates(folder)
+  const files = await createCertificates(folder)
   const [securePort] = (await reservePorts(1)) as [number]
   await using ensemble = await startEnsemble({
     zookeeper: '3.8',

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import type { Pipeline } from '../../../src/operations/ensemble/pipeline.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 async function pipeline(connect: string): Promise<{ exitCode: number | null; result: Pipeline }> {
   const args = ['ensemble', 'pipeline', '--connect', connect, '--interval', '2s', '--json']

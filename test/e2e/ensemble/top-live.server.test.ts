@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { zkopsInPty } from '../../helpers/pty.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { zkopsInPty } from '../../helpers/cli/pty.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const RELEASES = FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.4.14', '3.9.7']
 

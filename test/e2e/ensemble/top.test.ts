@@ -3,16 +3,16 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { type FakeMember, fakeMember, fakeWords } from '../../helpers/fake-member.ts'
-import { type Pty, type PtyOptions, zkopsInPty } from '../../helpers/pty.ts'
+import { type Pty, type PtyOptions, zkopsInPty } from '../../helpers/cli/pty.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 /* The terminal, with a member that answers as a real one; real ensembles are in ensemble-top-live.test.ts. */
 
 let one: FakeMember
 let connect: string
 beforeAll(async () => {
-  one = await fakeMember({ kind: 'words', words: fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' }) })
+  one = await fakeMember({ kind: 'words', words: fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' }) })
   connect = `127.0.0.1:${one.port}`
 })
 afterAll(() => one[Symbol.asyncDispose]())
@@ -143,7 +143,7 @@ test('a dumb terminal gets successive tables', async () => {
 })
 
 test('names of members never reach a terminal raw', async () => {
-  const words = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5', version: '3.9.5\x1b]0;owned\x07\x1b[31m' })
+  const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5', version: '3.9.5\x1b]0;owned\x07\x1b[31m' })
   const cons =
     ' /\x1b[2J10.0.0.7:1[1](queued=0,recved=1,sent=1,sid=0x1,to=1)\n /10.\u009b31m0.7:1[1](queued=0,recved=1,sent=1,sid=0x1,to=1)\n'
   await using hostile = await fakeMember({ kind: 'words', words: { ...words, cons } })

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { canary, end, longCanary, STEPS, until } from '../../helpers/canary.ts'
-import { allSessions, treeOf } from '../../helpers/cluster-clients.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { allSessions, treeOf } from '../../helpers/clients/ensemble-state.ts'
+import { canary, STEPS, startCanary, stopCanary, until } from '../../helpers/commands/health-canary.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* Canaries on real ensembles: what they see, and that they leave nothing. */
 
@@ -60,12 +60,12 @@ describe.each(RELEASES)('%s', (zookeeper) => {
   })
 
   test.runIf(all)('an interrupted run cleans up', async () => {
-    expect(await end(await longCanary(ensemble.connect), 'SIGTERM')).toBe(130)
+    expect(await stopCanary(await startCanary(ensemble.connect), 'SIGTERM')).toBe(130)
     await nothingLeft()
   })
 
   test('the next run removes the znodes of a killed run before its sessions expire', async () => {
-    await end(await longCanary(ensemble.connect), 'SIGKILL')
+    await stopCanary(await startCanary(ensemble.connect), 'SIGKILL')
     const killed = await allSessions(ensemble)
     const { exitCode, codes } = await canary(ensemble.connect)
     expect(exitCode).toBe(0)
@@ -75,7 +75,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
 
   test.runIf(all)('concurrent runs do not disturb each other, and both pass', async () => {
     const known = await allSessions(ensemble)
-    const long = await longCanary(ensemble.connect)
+    const long = await startCanary(ensemble.connect)
     for (let i = 0; i < 2; i++) {
       const { exitCode, codes } = await canary(ensemble.connect)
       expect({ exitCode, codes: codes.filter((code) => code !== 'canary.parent-left') }).toEqual({
@@ -84,7 +84,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
       })
       expect(long.exitCode).toBeNull()
     }
-    expect(await end(long, 'SIGINT')).toBe(130)
+    expect(await stopCanary(long, 'SIGINT')).toBe(130)
     await nothingLeft(known)
   })
 
@@ -96,7 +96,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
     })
     const tree = await treeOf(ensemble)
     expect(await canary(connect, ['--parent', '/mine'])).toMatchObject({ exitCode: 0, codes: [] })
-    expect(await end(await longCanary(connect, '/mine/keep'), 'SIGKILL')).toBeNull()
+    expect(await stopCanary(await startCanary(connect, '/mine/keep'), 'SIGKILL')).toBeNull()
     const killed = await allSessions(ensemble)
     expect(await canary(connect, ['--parent', '/mine/keep'])).toMatchObject({ exitCode: 0 })
     expect(await treeOf(ensemble)).toEqual(tree)
@@ -108,7 +108,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
 
   if (FULL && zookeeper !== '3.4')
     test('a killed run leaves nothing once its sessions have expired', async () => {
-      await end(await longCanary(ensemble.connect), 'SIGKILL')
+      await stopCanary(await startCanary(ensemble.connect), 'SIGKILL')
       const gone = async () => JSON.stringify(await treeOf(ensemble)) === JSON.stringify(before)
       expect(await until(gone, 150_000)).toBe(true)
       expect(await allSessions(ensemble)).toEqual([])

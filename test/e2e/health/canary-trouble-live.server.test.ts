@@ -8,13 +8,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { canary, PATIENT } from '../../helpers/canary.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { connectedSessions } from '../../helpers/cluster-clients.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { PREFERRED_CLIENT } from '../../helpers/native-client.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { makeCertificates, type TestCertificates, tlsProperties } from '../../helpers/tls.ts'
+import { createCertificates, type TestCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { connectedSessions } from '../../helpers/clients/ensemble-state.ts'
+import { PREFERRED_CLIENT } from '../../helpers/clients/native-client.ts'
+import { canary, LENIENT_LIMITS } from '../../helpers/commands/health-canary.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 /* Canaries where something is in the way. */
 
@@ -48,7 +48,7 @@ describe('a standalone server', () => {
   let securePort: number
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-canary-'))
-    files = await makeCertificates(folder)
+    files = await createCertificates(folder)
     ;[securePort] = (await reservePorts(1)) as [number]
     ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
     await withSession({ connect: ensemble.connect, timeoutMs: 30_000 }, async (session) => {
@@ -116,7 +116,7 @@ describe('a standalone server', () => {
   })
 
   test('for Nagios, for cron, and without the native client', async () => {
-    const args = ['health', 'canary', '--connect', ensemble.connect, ...PATIENT]
+    const args = ['health', 'canary', '--connect', ensemble.connect, ...LENIENT_LIMITS]
     const nagios = await zkops([...args, '--format', 'nagios'])
     expect(nagios.exitCode).toBe(0)
     expect(nagios.stdout).toMatch(/^ZOOKEEPER OK: canary: 1 of 1 members passed \| 'create\w*'=[\d.]+ms;;;0;/)

@@ -3,24 +3,24 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { CertsResult } from '../../../src/operations/health/certs/check.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { CALM, health } from '../../helpers/health.ts'
-import { type Authority, javaAuthority, STORE_PASSWORD } from '../../helpers/keytool.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { createKeytoolCa, type KeytoolCa, STORE_PASSWORD } from '../../helpers/certificates/keytool.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { health, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* Real ensembles that speak TLS with each other and with clients. */
 
 let folder: string
-let authority: Authority
-let long: ReturnType<Authority['issue']>
-let short: ReturnType<Authority['issue']>
-let foreign: ReturnType<Authority['issue']>
-let expired: ReturnType<Authority['issue']>
+let authority: KeytoolCa
+let long: ReturnType<KeytoolCa['issue']>
+let short: ReturnType<KeytoolCa['issue']>
+let foreign: ReturnType<KeytoolCa['issue']>
+let expired: ReturnType<KeytoolCa['issue']>
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-certs-live-'))
-  authority = javaAuthority(folder)
+  authority = createKeytoolCa(folder)
   long = authority.issue('long')
   short = authority.issue('short', { days: 11 })
   foreign = authority.issue('foreign', { names: 'dns:zk9.example.org' })
@@ -78,7 +78,7 @@ describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zoo
     copyFileSync(long[kind], own)
     await using ensemble = await tlsEnsemble(zookeeper, kind, own)
     const config = ensemble.status.servers[0]!.config
-    const before = await health(['--config', config, ...CALM])
+    const before = await health(['--config', config, ...SKIP_LOAD_RULES])
     expect(before).toMatchObject({ status: 'ok', codes: [] })
     const leader = before.members.find(({ state }) => state === 'leading')!.id
 
@@ -116,7 +116,7 @@ describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zoo
     copyFileSync(long[kind], own)
 
     for (let i = 0; i < 10; i++) expect((await certs('--config', config)).exitCode).toBe(0)
-    const after = await health(['--config', config, ...CALM])
+    const after = await health(['--config', config, ...SKIP_LOAD_RULES])
     expect(after).toMatchObject({ status: 'ok', codes: [] })
     // Whichever interface answers first is the source, so only the states are compared.
     expect(after.members).toMatchObject(before.members.map(({ id, state }) => ({ id, state })))

@@ -6,13 +6,13 @@ import { withTargetFlags } from '../../../src/ensemble/remedies.ts'
 import { CANARY_FINDINGS } from '../../../src/operations/health/canary/findings.ts'
 import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import type { Finding } from '../../../src/support/finding.ts'
-import { canary } from '../../helpers/canary.ts'
-import { type Deployment, startDeployment } from '../../helpers/deployment.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { CALM, health, healthUntil, type Verdict } from '../../helpers/health.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { canary } from '../../helpers/commands/health-canary.ts'
+import { health, healthUntil, SKIP_LOAD_RULES, type Verdict } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
 
-const PATIENT = ['--timeout', '30s', ...CALM]
+const PATIENT = ['--timeout', '30s', ...SKIP_LOAD_RULES]
 const TIMEOUT_MS = 300_000
 const check = (...args: string[]): Promise<Verdict> => health([...args, ...PATIENT])
 const statesOf = ({ members }: Verdict): string[] => members.map(({ state }) => state).sort()

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { CALM, health, healthUntil, statesOf } from '../../helpers/health.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { health, healthUntil, SKIP_LOAD_RULES, statesOf } from '../../helpers/commands/health-check.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* One real ensemble of three voters and an observer through a bad night, each step with verdict, exit code and text. */
 
@@ -60,11 +60,11 @@ test('healthy: uses the inventory and the AdminServers, and names the zone that 
   const state = inFolder('inventory.json')
   // the next source starts after a third of it
   const patient = ['--timeout', '30s']
-  const verdict = await health(['--inventory', inventory, '--state', state, ...CALM, ...patient])
+  const verdict = await health(['--inventory', inventory, '--state', state, ...SKIP_LOAD_RULES, ...patient])
   expect(verdict.members.map(({ via }) => via)).toEqual(['admin', 'admin', 'admin', 'admin'])
   expect(verdict).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.domain-majority'] })
   // the first answers of an AdminServer are slow on a busy machine
-  const args = [...CALM, 'domain-majority', ...patient]
+  const args = [...SKIP_LOAD_RULES, 'domain-majority', ...patient]
   const again = await health(['--inventory', inventory, '--state', state, ...args])
   expect(again).toMatchObject({ exitCode: 0, status: 'ok', codes: [] })
 })

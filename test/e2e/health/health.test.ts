@@ -7,11 +7,17 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HealthResult } from '../../../src/operations/health/check.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { processIdentity } from '../../../src/support/process-identity.ts'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { barrier, type FakeMember, fakeMember, fakeWords, LOOKING_WORDS } from '../../helpers/fake-member.ts'
-import { health, statesOf } from '../../helpers/health.ts'
-import { mayMount } from '../../helpers/installed.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { CAN_MOUNT } from '../../helpers/cli/installed-machine.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { health, statesOf } from '../../helpers/commands/health-check.ts'
+import {
+  barrier,
+  type FakeMember,
+  fakeMember,
+  fakeResponses,
+  LOOKING_RESPONSES,
+} from '../../helpers/mocks/fake-member.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 /* What needs members that do what real ones do rarely: fakes that answer with the words of real servers. */
 
@@ -26,7 +32,7 @@ beforeAll(async () => {
   ]
   for (const id of [1, 2, 3]) {
     const words = () =>
-      fakeWords({ id, mode: id === 2 ? 'leader' : 'follower', zxid: '0x100000009', membership: membership() })
+      fakeResponses({ id, mode: id === 2 ? 'leader' : 'follower', zxid: '0x100000009', membership: membership() })
     members.push(
       await fakeMember({
         kind: 'words',
@@ -72,11 +78,11 @@ test('reports a member with a different configuration and one that is still sync
   const lines = ['server.1=127.0.0.1:1:2:participant;127.0.0.1:3', 'version=200000000']
   await using odd = await fakeMember({
     kind: 'words',
-    words: fakeWords({ id: 5, mode: 'follower', zxid: '0x100000009', membership: lines }),
+    words: fakeResponses({ id: 5, mode: 'follower', zxid: '0x100000009', membership: lines }),
   })
   const differs = await health(['--connect', `${connect},127.0.0.1:${odd.port}`, '--only', 'config-differs'])
   expect(differs).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.config-differs'] })
-  await using syncing = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
+  await using syncing = await fakeMember({ kind: 'words', words: LOOKING_RESPONSES })
   const args = ['--connect', `${connect},127.0.0.1:${syncing.port}`, '--state', file('syncing.json')]
   const first = await health(args)
   expect(first).toMatchObject({ exitCode: 1, status: 'warning' })
@@ -174,7 +180,7 @@ describe('Nagios', () => {
   })
 
   test('members that report no ids get distinct labels', { tags: ['slow'] }, async () => {
-    const words = { srvr: fakeWords({ id: 1, mode: 'follower', zxid: '0x5' }).srvr! }
+    const words = { srvr: fakeResponses({ id: 1, mode: 'follower', zxid: '0x5' }).srvr! }
     await using one = await fakeMember({ kind: 'words', words })
     await using two = await fakeMember({ kind: 'words', words })
     const places = [one, two].map(({ port }) => `127.0.0.1:${port}`)
@@ -314,7 +320,7 @@ describe('the state file', { tags: ['slow'] }, () => {
     expect(result.quorum!.serving).toBe(3)
   })
 
-  test.skipIf(!mayMount)('on a full disk is reported and left intact, with no partial file', async () => {
+  test.skipIf(!CAN_MOUNT)('on a full disk is reported and left intact, with no partial file', async () => {
     const once = `${process.execPath} ${BIN} health check --connect ${connect} --state full/state.json --json`
     const script = [
       'mkdir full && mount -t tmpfs -o size=64k tmpfs full',
@@ -355,7 +361,7 @@ test('forty-nine discovered members are queried in parallel and give one verdict
   const lines = () => many.map(({ port }, i) => `server.${i + 1}=127.0.0.1:1:2:${role(i + 1)};127.0.0.1:${port}`)
   for (let id = 1; id <= 50; id++) {
     const mode = id === 1 ? 'leader' : id < 8 ? 'follower' : 'observer'
-    const words = () => fakeWords({ id, mode, zxid: '0x100000009', membership: [...lines(), 'version=100000000'] })
+    const words = () => fakeResponses({ id, mode, zxid: '0x100000009', membership: [...lines(), 'version=100000000'] })
     many.push(
       await fakeMember({
         kind: 'words',
@@ -388,7 +394,7 @@ test('status prints rows, or JSON Lines with --watch, which excludes --json', { 
 })
 
 test('text from a member never reaches the terminal unescaped', { tags: ['slow'] }, async () => {
-  const words = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' })
+  const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' })
   const srvr = words.srvr!.replace('Mode: standalone', 'Mode: standalone\nX: \x1b[2J')
   await using evil = await fakeMember({
     kind: 'words',
@@ -406,7 +412,7 @@ test('text from a member never reaches the terminal unescaped', { tags: ['slow']
 })
 
 const isRoot = process.getuid!() === 0
-test.skipIf(!mayMount || !isRoot)(
+test.skipIf(!CAN_MOUNT || !isRoot)(
   'name lookups that hang do not delay the other members',
   { tags: ['slow'] },
   async () => {
@@ -431,7 +437,7 @@ test.skipIf(!mayMount || !isRoot)(
 test('the forecast is unknown, not unreachable, for members that respond without data', {
   tags: ['slow'],
 }, async () => {
-  await using looking = await fakeMember({ kind: 'words', words: LOOKING_WORDS })
+  await using looking = await fakeMember({ kind: 'words', words: LOOKING_RESPONSES })
   const forecast = (port: number) =>
     zkops(['health', 'forecast', '--connect', `127.0.0.1:${port}`, '--interval', '10ms', '--json'])
   const { exitCode, stdout } = await forecast(looking.port)

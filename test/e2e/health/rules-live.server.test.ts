@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import type { ForecastResult } from '../../../src/operations/health/forecast/forecast.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { CALM, health } from '../../helpers/health.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { health, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* What rules need beyond mntr, on real servers. */
 
@@ -25,7 +25,7 @@ describe.each(LINES)('%s', (zookeeper) => {
     const state = ['--state', join(folder, 'state.json')]
     // Only the AdminServer reports the heap, and four-letter commands take over after a third of the timeout.
     const patient = ['--timeout', '60s']
-    const first = await health(['--inventory', inventory, '--local', ...state, ...patient, ...CALM])
+    const first = await health(['--inventory', inventory, '--local', ...state, ...patient, ...SKIP_LOAD_RULES])
     expect(first).toMatchObject({ status: 'ok', codes: [] })
     const value = (name: string) => first.result.metrics.find((metric) => metric.name === name)?.value
     expect(value('heap_max')).toBeGreaterThan(2 ** 24)
@@ -39,7 +39,7 @@ describe.each(LINES)('%s', (zookeeper) => {
     appendFileSync(config, '\ntickTime=3000\n')
     const later = new Date(Date.now() + 120_000)
     utimesSync(config, later, later)
-    const changed = await health(['--inventory', inventory, '--local', ...state, ...patient, ...CALM])
+    const changed = await health(['--inventory', inventory, '--local', ...state, ...patient, ...SKIP_LOAD_RULES])
     expect(changed.codes).toEqual(['health.file-differs 0', 'health.restart-pending 0'])
     expect(changed.result.findings[0]!.message).toMatch(/tickTime \(running \d+, file 3000\)/)
 

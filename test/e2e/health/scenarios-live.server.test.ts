@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { fakeMember } from '../../helpers/fake-member.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { CALM, health, healthUntil } from '../../helpers/health.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { health, healthUntil, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { fakeMember } from '../../helpers/mocks/fake-member.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-scenarios-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -76,11 +76,14 @@ describe.each(FULL ? ['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.10'])('%s
   test('a follower is killed, is still syncing, and is then synced with a different configuration', async () => {
     await using ensemble = await startEnsemble({ zookeeper, members: 3 })
     await write(ensemble.connect, '/a', 20)
-    const healthy = await healthUntil(['--connect', at(ensemble, 1), ...CALM], ({ status }) => status === 'ok')
+    const healthy = await healthUntil(
+      ['--connect', at(ensemble, 1), ...SKIP_LOAD_RULES],
+      ({ status }) => status === 'ok',
+    )
     const leader = healthy.result.leader!
     const [follower, other] = [1, 2, 3].filter((id) => id !== leader) as [number, number]
     const state = join(folder, `syncing-${zookeeper}.json`)
-    const args = ['--connect', at(ensemble, other), '--state', state, ...CALM]
+    const args = ['--connect', at(ensemble, other), '--state', state, ...SKIP_LOAD_RULES]
 
     await ensemble.kill(follower)
     const killed = await healthUntil(args, ({ codes }) => codes.length > 0)
@@ -112,7 +115,7 @@ describe.each(FULL ? ['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.10'])('%s
     await started
     // in step, and its file still names another port than those of the others
     const back = await healthUntil(
-      ['--connect', at(ensemble, other), ...CALM],
+      ['--connect', at(ensemble, other), ...SKIP_LOAD_RULES],
       ({ result }) => result.quorum!.serving === 3,
     )
     expect(back).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.config-differs'] })
@@ -129,7 +132,7 @@ test('a member whose configuration cuts it off serves reads only', async () => {
   const [nobody] = await reservePorts(1)
   for (const other of [1, 2]) pointAt(ensemble, 3, other, 'election', nobody!)
   const started = ensemble.start(3).catch(() => {})
-  const args = ['--connect', ensemble.connect, ...CALM]
+  const args = ['--connect', ensemble.connect, ...SKIP_LOAD_RULES]
   const cutOff = await healthUntil(args, ({ codes }) => codes.includes('health.read-only 3'))
   expect(cutOff).toMatchObject({ exitCode: 1, status: 'critical' })
   expect(cutOff.codes).toEqual(['health.no-spare', 'health.read-only 3'])
@@ -143,11 +146,17 @@ test('garbage, endless or missing responses and a wrong password do not change t
   await using endless = await fakeMember({ kind: 'endless' })
   await using garbage = await fakeMember({ kind: 'garbage', bytes: Buffer.from([0xff, 0, 0x1b, 0x5b, 0x32, 0x4a]) })
   const odd = [silent, endless, garbage].map(({ port }) => `127.0.0.1:${port}`)
-  const verdict = await health(['--connect', [ensemble.connect, ...odd].join(','), '--timeout', '5s', ...CALM])
+  const verdict = await health([
+    '--connect',
+    [ensemble.connect, ...odd].join(','),
+    '--timeout',
+    '5s',
+    ...SKIP_LOAD_RULES,
+  ])
   expect(verdict).toMatchObject({ exitCode: 1, status: 'warning' })
   expect([...verdict.codes].sort()).toEqual(odd.map((place) => `health.member-down ${place}`).sort())
   expect(verdict.result.quorum).toEqual({ voters: 3, needed: 2, serving: 3, canLose: 1 })
-  const wrong = ['--connect', at(ensemble, 2), '--auth-user', 'super', ...CALM]
+  const wrong = ['--connect', at(ensemble, 2), '--auth-user', 'super', ...SKIP_LOAD_RULES]
   const env = { ZKOPS_PASSWORD: 'wrong' }
   expect(await health(wrong, { env })).toMatchObject({ exitCode: 0, status: 'ok', codes: [] })
 })
@@ -157,7 +166,7 @@ test('the zxid counter nears and passes its overflow without a reported rollback
   const jvmFlags = [`-Dzookeeper.testingonly.initialZxid=${0xffff_fff0}`]
   await using ensemble = await startEnsemble({ members: 3, jvmFlags })
   const state = join(folder, 'rollover.json')
-  const args = ['--connect', at(ensemble, 1), '--state', state, ...CALM]
+  const args = ['--connect', at(ensemble, 1), '--state', state, ...SKIP_LOAD_RULES]
   await write(ensemble.connect, '/a', 2)
   const near = await healthUntil(args, ({ codes }) => codes.includes('health.zxid-rollover'))
   expect(near).toMatchObject({ exitCode: 1, status: 'critical', codes: ['health.zxid-rollover'] })

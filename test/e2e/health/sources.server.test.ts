@@ -3,12 +3,12 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { run, zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { CALM, health, healthUntil, statesOf, type Verdict } from '../../helpers/health.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { startServer } from '../../helpers/server.ts'
+import { run, zkops } from '../../helpers/cli/run.ts'
+import { health, healthUntil, SKIP_LOAD_RULES, statesOf, type Verdict } from '../../helpers/commands/health-check.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
+import { startServer } from '../../helpers/servers/server.ts'
 
 /* Real ensembles of every line, and those that allow little. */
 
@@ -176,8 +176,8 @@ test.each([
     {
       await using ensemble = await startStatic(folder, hosts)
       const { places } = ensemble
-      await healthUntil(['--connect', places.join(','), ...CALM], ({ exitCode }) => exitCode === 0)
-      const one = await health(['--connect', places[0]!, ...CALM])
+      await healthUntil(['--connect', places.join(','), ...SKIP_LOAD_RULES], ({ exitCode }) => exitCode === 0)
+      const one = await health(['--connect', places[0]!, ...SKIP_LOAD_RULES])
       expect(one.status).toBe(states.includes('u') ? 'warning' : 'ok')
       expect(
         statesOf(one)
@@ -189,7 +189,7 @@ test.each([
       // whoever is not seen is not tried
       const canary = await zkops(['health', 'canary', '--connect', places[0]!, ...['--warn', 'create=off', 'read=off']])
       expect(canary.stdout).toMatch(states.includes('u') ? /1 of 1 members passed/ : /3 of 3 members passed/)
-      const all = await health(['--connect', places.join(','), ...CALM])
+      const all = await health(['--connect', places.join(','), ...SKIP_LOAD_RULES])
       expect(all).toMatchObject({ exitCode: 0, codes: [], result: { quorum: { voters: 3, serving: 3, canLose: 1 } } })
       expect(statesOf(all)).toMatch(/^1:\w+ing 2:\w+ing 3:\w+ing$/)
     }
@@ -201,7 +201,7 @@ test('with default AdminServer ports and only srvr, an observer is found and rep
   const folder = mkdtempSync(join(tmpdir(), 'zkops-usual-'))
   {
     await using ensemble = await startStatic(folder, ['127.0.5.1', '127.0.5.2'], ['standaloneEnabled=false'], 1)
-    const args = ['--connect', ensemble.places[0]!, ...CALM]
+    const args = ['--connect', ensemble.places[0]!, ...SKIP_LOAD_RULES]
     const isAdmin = ({ via }: { readonly via: string | null }) => via === 'admin'
     // An AdminServer responds before its member has synced.
     const healthy = await healthUntil(

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
-import { zkopsProcess } from '../../helpers/cli.ts'
-import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { zkopsProcess } from '../../helpers/cli/run.ts'
+import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 const HOSTS = ['zk1.invalid', 'zk2.invalid', 'zk3.invalid']
 
@@ -20,7 +20,7 @@ async function deployment({ hosts = HOSTS, before = '', fields = {}, running = [
     'version=100000000',
   ]
   for (const id of running) {
-    const words = fakeWords({ id, mode: id === 3 ? 'leader' : 'follower', zxid: '0x100000005', membership })
+    const words = fakeResponses({ id, mode: id === 3 ? 'leader' : 'follower', zxid: '0x100000005', membership })
     const member = await fakeMember({ kind: 'words', words }, ports[id - 1])
     onTestFinished(() => member[Symbol.asyncDispose]())
   }

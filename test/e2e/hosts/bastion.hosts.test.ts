@@ -1,19 +1,19 @@
 /* Operates an ensemble whose firewalls let the operator use nothing but ssh. Clients use TLS, and the AdminServer is on loopback. */
 import { expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
 
 const PORTS = [2181, 2281, 2888, 3888, 8080]
 const REACHABILITY = '--only member-down --only member-unreachable --only no-answer --only no-quorum'
 
 describeOnHosts('with only ssh', () => {
   test('an ensemble with client TLS is operated through exec', { timeout: 1_200_000 }, async () => {
-    using authority = createAuthority()
+    using authority = createOpensslCa()
     await using ensemble = await deployEnsemble({
       reconfig: true,
       properties: {

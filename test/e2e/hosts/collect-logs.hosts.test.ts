@@ -8,7 +8,7 @@ import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, startNetwork } from '../../helpers/hosts/network.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 const EXEC = 'ssh {host} sudo -n env PATH=/run/mocks:/run/busybox sh -c {command}'
 const CONFIG = 'tickTime=2000\nclientPort=2181\ndataDir=/srv/data\n'

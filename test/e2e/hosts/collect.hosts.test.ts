@@ -1,11 +1,11 @@
 /* Incidents on real servers. They share one ensemble, so each diagnosis also sees the earlier, repaired ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { DATA, HOST_INCIDENTS, type IncidentName, LOG_DISK, provoke } from '../../helpers/hosts/incidents.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
-import { expectValid } from '../../helpers/schema.ts'
 
 describeOnHosts('diagnose --collect', () => {
   let ensemble: HostEnsemble

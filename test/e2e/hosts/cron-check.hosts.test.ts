@@ -3,7 +3,7 @@
  * decides when a fault has begun and ended. ZKOPS_TEST_PACKAGE selects another build of zkops.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble, type EnsembleOptions, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import {
   addName,
@@ -20,7 +20,7 @@ import {
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness, type Witness } from '../../helpers/hosts/witness.ts'
-import { covering } from '../../helpers/sample.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 const VOTERS = [1, 2, 3]
 const LOG_DISK = '/var/lib/zookeeper-log'

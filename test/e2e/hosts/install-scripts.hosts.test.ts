@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { ROOT } from '../../helpers/cli.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands } from '../../helpers/hosts/printed.ts'

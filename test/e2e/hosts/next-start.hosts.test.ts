@@ -1,10 +1,10 @@
 /* Deployed files that a running server outlasts, with default settings: what a roll refuses, and what it rolls out. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { deploy, loadCertificate } from '../../faults/deployment.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { describeInFull, describeOnHosts } from '../../helpers/hosts/suite.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
 
 const CONFIG = '/etc/zookeeper/zoo.cfg'
 const JAVA_ENV = '/etc/zookeeper/java.env'
@@ -108,7 +108,7 @@ describeInFull('other ensembles', () => {
   })
 
   test('the certificate of a joiner that has adopted the membership is examined', async () => {
-    using authority = createAuthority()
+    using authority = createOpensslCa()
     await using ensemble = await deploy({ reconfig: true }, authority)
     await ensemble.startJoiner(4)
     await ensemble.serving(4)

@@ -1,7 +1,7 @@
 /* One deployment goes from differing static lists to a fourth member. The tests depend on their order. */
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
-import type { CliResult } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import type { CliResult } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until, within } from '../../helpers/hosts/until.ts'

@@ -1,17 +1,17 @@
 /* The probes against real members with quorum TLS and an observer master. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { deploy, loadCertificate } from '../../faults/deployment.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { createOpensslCa, type OpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
-import { type Authority, createAuthority } from '../../helpers/quorum-certificates.ts'
 
 describeOnHosts('probes', () => {
   describe.runIf(FULL)('with quorum TLS and an observer master', () => {
     let ensemble: HostEnsemble
-    let authority: Authority
+    let authority: OpensslCa
     beforeAll(async () => {
-      authority = createAuthority()
+      authority = createOpensslCa()
       const properties = { 'server.4': 'zk4:2888:3888:observer', observerMasterPort: 2191 }
       const servers = [1, 2, 3, 4].map((id) => ({ id, host: `zk${id}`, role: id === 4 ? 'observer' : 'participant' }))
       ensemble = await deploy({ members: 4, properties, inventory: { servers, timeout: '8s' } }, authority)

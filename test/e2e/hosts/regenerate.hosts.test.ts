@@ -1,6 +1,6 @@
 /* Changes a generated ensemble on hosts with only the steps that config generate prints. */
 import { expect, test } from 'vitest'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installZooKeeper, serving } from '../../helpers/hosts/server.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ROOT } from '../../helpers/cli.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
 import { deployEnsemble } from '../../helpers/hosts/ensemble.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'

@@ -3,11 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import type { CompareLogsResult } from '../../../src/operations/log/diff/compare.ts'
 import type { SandboxServer } from '../../../src/sandbox/observe.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { follow } from '../../helpers/follow.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { follow } from '../../helpers/commands/log-tail.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 type Diff = Omit<CompareLogsResult, 'common'> & { readonly exitCode: number | null }
 

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { create, creates, log } from '../../helpers/log-builder.ts'
+import { create, creates, log } from '../../helpers/builders/log.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const VERSIONS = ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.5', '3.10.0'] as const
 let folder: string

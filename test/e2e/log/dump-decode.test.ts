@@ -10,10 +10,10 @@ import { encodeBody } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { TxnBody } from '../../../src/formats/txnlog/types.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { BIN, zkops } from '../../helpers/cli.ts'
-import { parseCsv } from '../../helpers/csv.ts'
-import { FIXTURES, fixtureLogs } from '../../helpers/fixtures.ts'
-import { create, log, text, txn } from '../../helpers/log-builder.ts'
+import { parseCsv } from '../../helpers/assertions/csv.ts'
+import { create, log, text, txn } from '../../helpers/builders/log.ts'
+import { BIN, zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
 
 type Json = Record<string, unknown>
 interface Node extends Json {

@@ -6,10 +6,10 @@ import { gzipSync } from 'node:zlib'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { type CliOptions, zkops } from '../../helpers/cli.ts'
-import { parseCsv } from '../../helpers/csv.ts'
-import { FIXTURES, fixtureLogs } from '../../helpers/fixtures.ts'
-import { create, creates, log, record, txn } from '../../helpers/log-builder.ts'
+import { parseCsv } from '../../helpers/assertions/csv.ts'
+import { create, creates, log, record, txn } from '../../helpers/builders/log.ts'
+import { type CliOptions, zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
 
 type Line = Record<string, unknown> & { zxid: string; type: string; time: string; bytes: number; session: string }
 

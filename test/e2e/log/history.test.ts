@@ -7,10 +7,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { AclList } from '../../../src/formats/txnlog/types.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { parseCsv } from '../../helpers/csv.ts'
-import { FIXTURES, fixtureLogs } from '../../helpers/fixtures.ts'
-import { create, log, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
+import { parseCsv } from '../../helpers/assertions/csv.ts'
+import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
 
 type Json = Record<string, unknown>
 

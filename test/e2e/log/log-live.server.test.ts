@@ -7,11 +7,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { verify } from '../../helpers/dump.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { create, log, record } from '../../helpers/log-builder.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { create, log, record } from '../../helpers/builders/log.ts'
+import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-live-'))
 afterAll(() => rmSync(folder, { recursive: true }))

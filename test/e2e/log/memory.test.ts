@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { generateLog } from '../../../bench/generate-log.ts'
-import { peak } from '../../helpers/peak.ts'
+import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-memory-'))
 const small = join(folder, 'log.1')
@@ -23,8 +23,8 @@ test.each([
   ['salvage --dry-run', ['salvage', '--output', join(folder, 'new'), '--dry-run']],
   ['chop', ['chop', '--to-zxid', '0x100', '--output', join(folder, 'new'), '--dry-run']],
 ])('%s needs no more memory for a larger log', { tags: ['slow'] }, async (_name, args) => {
-  const little = await peak('log', ...args, small)
-  const much = await peak('log', ...args, large)
+  const little = await peakMemoryMiB('log', ...args, small)
+  const much = await peakMemoryMiB('log', ...args, large)
   expect(much).toBeLessThan(80)
   expect(much).toBeLessThan(little * 1.15)
 })

@@ -15,12 +15,12 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { ROOT, zkops } from '../../helpers/cli.ts'
-import { verify } from '../../helpers/dump.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { creates, log } from '../../helpers/log-builder.ts'
+import { creates, log } from '../../helpers/builders/log.ts'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
+import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
-const FAULTS = ['--import', join(ROOT, 'test/helpers/faults.mjs')]
+const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const folder = mkdtempSync(join(tmpdir(), 'zkops-faults-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 

@@ -12,9 +12,9 @@ import { planPatch } from '../../../src/operations/log/repair/patch.ts'
 import { planSalvage } from '../../../src/operations/log/repair/salvage.ts'
 import type { Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { dump, verify } from '../../helpers/dump.ts'
-import { FIXTURES, FULL, recorded, seeded } from '../../helpers/fixtures.ts'
-import { RELEASES, replayUpTo, type ServerStart, startOn } from '../../helpers/oracle.ts'
+import { dump, verify } from '../../helpers/commands/log-dump.ts'
+import { FIXTURES, FULL, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, replayUpTo, type ServerStart, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-repair-servers-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -10,9 +10,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { refusedByOlder, SERVERS, type ServerCase } from '../../../src/formats/txnlog/servers.ts'
 import type { Finding } from '../../../src/support/finding.ts'
-import { verify } from '../../helpers/dump.ts'
-import { create, creates, log, record, text, txn, writeOldFile } from '../../helpers/log-builder.ts'
-import { covers, RELEASES, type ServerStart, startOn } from '../../helpers/oracle.ts'
+import { create, creates, log, record, text, txn, writeOldFile } from '../../helpers/builders/log.ts'
+import { verify } from '../../helpers/commands/log-dump.ts'
+import { covers, RELEASES, type ServerStart, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-servers-'))
 afterAll(() => rmSync(folder, { recursive: true }))

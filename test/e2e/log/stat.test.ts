@@ -8,11 +8,11 @@ import { encodeBody } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { type CliOptions, zkops } from '../../helpers/cli.ts'
-import { parseCsv } from '../../helpers/csv.ts'
-import { FIXTURES, fixtureLogs } from '../../helpers/fixtures.ts'
-import { create, creates, log, text, txn } from '../../helpers/log-builder.ts'
-import { recount } from '../../helpers/recount.ts'
+import { parseCsv } from '../../helpers/assertions/csv.ts'
+import { create, creates, log, text, txn } from '../../helpers/builders/log.ts'
+import { type CliOptions, zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
+import { recount } from '../../helpers/oracles/log-stat.ts'
 
 const schema = await SCHEMAS['log-stat']!()
 

@@ -1,11 +1,11 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { follow, zxidsOf } from '../../helpers/follow.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { follow, zxidsOf } from '../../helpers/commands/log-tail.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const dumped = async (dir: string) => zxidsOf((await zkops(['log', 'dump', '--format', 'jsonl', dir])).stdout)
 

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { BIN, run, zkops } from '../../helpers/cli.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { follow } from '../../helpers/follow.ts'
-import { create, creates, log } from '../../helpers/log-builder.ts'
+import { create, creates, log } from '../../helpers/builders/log.ts'
+import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { follow } from '../../helpers/commands/log-tail.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const DIR = join(FIXTURES, '3.9.5/standalone/datalog')
 let folder: string

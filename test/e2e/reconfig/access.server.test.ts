@@ -4,12 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { type Deployment, startDeployment } from '../../helpers/deployment.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { growthOf } from '../../helpers/growth.ts'
-import { makeCertificates, tlsProperties } from '../../helpers/tls.ts'
+import { createCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { guideRunner } from '../../helpers/servers/add-member-guide.ts'
+import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
@@ -28,7 +28,7 @@ async function forward({ clientHost, ports }: ReturnType<Deployment['member']>):
 
 test.runIf(FULL)('skipACL needs no login, and a joiner is found among forwarded ports', async () => {
   await using deployment = await startDeployment({ layout: 'partly-reachable', properties: OPEN })
-  const { run, undo, voters, startJoiner } = growthOf(deployment)
+  const { run, undo, voters, startJoiner } = guideRunner(deployment)
   const { host, clientHost, ports, dir, dataDir } = deployment.member(4)
   const entry = `server.4=${host}:${ports.quorum}:${ports.election}`
   const target = `--connect ${(await Promise.all([1, 2, 3, 4].map(deployment.member).map(forward))).join(',')}`
@@ -54,8 +54,8 @@ test.runIf(FULL).each(['no', 'a loopback'])(
   'a TLS ensemble grows by a server with %s plaintext port',
   async (plaintext) => {
     await using deployment = await startDeployment({ members: 1, properties: OPEN })
-    const { run, undo, startJoiner } = growthOf(deployment)
-    const certificates = await makeCertificates(deployment.dir)
+    const { run, undo, startJoiner } = guideRunner(deployment)
+    const certificates = await createCertificates(deployment.dir)
     const first = deployment.member(1)
     const tls = {
       ...tlsProperties(certificates, first.ports.client),

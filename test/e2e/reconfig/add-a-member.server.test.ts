@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../src/config/super-digest.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { startDeployment } from '../../helpers/deployment.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { growthOf, LOGIN } from '../../helpers/growth.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { lostWrites, startWriter } from '../../helpers/writer.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { lostWrites, startWriter } from '../../helpers/clients/writer.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { guideRunner, LOGIN } from '../../helpers/servers/add-member-guide.ts'
+import { startDeployment } from '../../helpers/servers/deployment.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
@@ -16,7 +16,7 @@ const FOR_STANDALONE = FULL ? ['3.8.6', '3.9.7'] : ['3.9.7']
 
 test.each(FOR_ENSEMBLE)('the guide takes a static ensemble of %s to four members', async (zookeeper) => {
   await using deployment = await startDeployment({ zookeeper })
-  const { run, guide, enable, undo, voters, ...operator } = growthOf(deployment)
+  const { run, guide, enable, undo, voters, ...operator } = guideRunner(deployment)
   await run(`${guide('zkops config inventory init')} --execute`)
   await run(guide('(umask'))
 
@@ -68,7 +68,7 @@ test.each(FOR_ENSEMBLE)('the guide takes a static ensemble of %s to four members
 
 test.each(FOR_STANDALONE)('a standalone server of %s grows to three members', async (zookeeper) => {
   await using deployment = await startDeployment({ zookeeper, members: 0 })
-  const { run, guide, enable, voters, ...operator } = growthOf(deployment)
+  const { run, guide, enable, voters, ...operator } = guideRunner(deployment)
   const { connect, ports } = deployment.member(1)
   await withSession({ connect, timeoutMs: 20_000 }, (session) => session.create('/kept', Buffer.from('before')))
   await run(guide('(umask'))
@@ -88,7 +88,7 @@ test.each(FOR_STANDALONE)('a standalone server of %s grows to three members', as
 
 test.runIf(FULL)('the manual steps enable reconfig', async () => {
   await using deployment = await startDeployment({ zookeeper: '3.8.6' })
-  const { run, guide } = growthOf(deployment)
+  const { run, guide } = guideRunner(deployment)
   await run(guide('(umask'))
   const result = JSON.parse(
     await run(`zkops reconfig enable --connect ${deployment.member(1).connect} ${LOGIN} --json`, 5),
@@ -112,7 +112,7 @@ test.runIf(FULL)('the manual steps enable reconfig', async () => {
 
 test.runIf(FULL)('a superuser that is only on the command line is kept', async () => {
   await using deployment = await startDeployment({ members: 0, properties: { 'admin.enableServer': false } })
-  const { run, enable } = growthOf(deployment)
+  const { run, enable } = guideRunner(deployment)
   const flag = `SERVER_JVMFLAGS=-Dzookeeper.${SUPER_DIGEST_KEY}=${superDigest('super', 'existing')}\n`
   writeFileSync(join(deployment.dir, 'environment'), flag, { flag: 'a' })
   await deployment.stop(1)
@@ -128,7 +128,7 @@ test.runIf(FULL).each(['3.5.10', '3.9.7'])(
   'wildcard hosts do not spread, even if the restart is resumed (%s)',
   async (zookeeper) => {
     await using deployment = await startDeployment({ zookeeper, layout: 'wildcard' })
-    const { run, guide, enable, undo } = growthOf(deployment)
+    const { run, guide, enable, undo } = guideRunner(deployment)
     expect(await run(`${guide('zkops config inventory init')} --execute`)).not.toContain('0.0.0.0')
     await run(guide('(umask'))
     const leader = (await Promise.all([1, 2, 3].map(deployment.mode))).indexOf('leader') + 1
@@ -146,7 +146,7 @@ test.runIf(FULL).each(['3.5.10', '3.9.7'])(
 
 test.runIf(FULL)('a weighted ensemble needs downtime, and then accepts an observer', async () => {
   await using deployment = await startDeployment({ layout: 'weighted' })
-  const { run, guide, enable, undo, startJoiner } = growthOf(deployment)
+  const { run, guide, enable, undo, startJoiner } = guideRunner(deployment)
   deployment.writeInventory()
   await run(guide('(umask'))
   expect(await run(enable, 5)).toContain('--allow-downtime')
@@ -161,7 +161,7 @@ test.runIf(FULL)('a weighted ensemble needs downtime, and then accepts an observ
 
 test.runIf(FULL)('server lists that differ in their client addresses are refused', async () => {
   await using deployment = await startDeployment({ layout: 'loopback-clients' })
-  const { run, guide, enable } = growthOf(deployment)
+  const { run, guide, enable } = guideRunner(deployment)
   await run(guide('(umask'))
   const servers = deployment.members.map(({ id, host, clientHost, ports, config }) => ({
     id,
@@ -177,7 +177,7 @@ test.runIf(FULL)('server lists that differ in their client addresses are refused
 
 test('undo commands for files, and resume and abort after a stopped removal, work as printed', async () => {
   await using deployment = await startDeployment()
-  const { run, guide, enable, undo, voters } = growthOf(deployment)
+  const { run, guide, enable, undo, voters } = guideRunner(deployment)
   await undo(await run(`${guide('zkops config inventory init')} --execute`), '')
   await run('test ! -e zkops.yaml')
   deployment.writeInventory({ stop: `test ! -e ${deployment.dir}/blocked && ${deployment.executor.stop}` })

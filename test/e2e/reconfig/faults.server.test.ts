@@ -3,25 +3,25 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { BIN, ROOT, zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { type Joiner, type Operator, operatorOf } from '../../helpers/operator.ts'
-import { evenlySpaced } from '../../helpers/sample.ts'
-import { lostWrites, report, startWriter, type Writer } from '../../helpers/writer.ts'
+import { BIN, ROOT, zkops } from '../../helpers/cli/run.ts'
+import { lostWrites, reportDowntime, startWriter, type Writer } from '../../helpers/clients/writer.ts'
+import { createReconfigRunner, type Joiner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 120_000 })
 
-const FAULTS = join(ROOT, 'test/helpers/faults.mjs')
+const FAULTS = join(ROOT, 'test/helpers/cli/inject-faults.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'zkops-reconfig-'))
 let ensemble: TestEnsemble
-let user: Operator
+let user: ReconfigRunner
 let joiner: Joiner
 let writer: Writer
 
 beforeAll(async () => {
   ensemble = await startEnsemble({ members: 3 })
-  user = await operatorOf(ensemble, '3.9.7', folder)
+  user = await createReconfigRunner(ensemble, '3.9.7', folder)
   writer = await startWriter(ensemble.connect)
   joiner = await user.joiner(4)
   await joiner.reach('follower')
@@ -110,5 +110,5 @@ test('an abort keeps the completed steps and prints the undo', async () => {
 test('no acknowledged write was lost', async () => {
   await writer.stop()
   expect(await lostWrites(ensemble.connect, writer)).toEqual([])
-  report('killed and gone on with', writer)
+  reportDowntime('killed and gone on with', writer)
 })

@@ -3,13 +3,13 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { divergence, loseTransactions, resync, session, underWrites } from '../../helpers/divergence.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { makeJoiners } from '../../helpers/joiners.ts'
-import { operatorOf } from '../../helpers/operator.ts'
-import { idOfState, pids, roll } from '../../helpers/roller.ts'
-import { startServer } from '../../helpers/server.ts'
+import { createJoiners } from '../../helpers/commands/config-joiner.ts'
+import { divergence, loseTransactions, resync, session, underWrites } from '../../helpers/commands/data-compare.ts'
+import { createReconfigRunner } from '../../helpers/commands/reconfig.ts'
+import { idOfState, pids, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
+import { startServer } from '../../helpers/servers/server.ts'
 
 vi.setConfig({ testTimeout: 500_000 })
 
@@ -26,8 +26,8 @@ test.runIf(FULL)('a joiner with the tree of another ensemble', async () => {
   await trial.stop()
   await using ensemble = await startEnsemble({ members: 3 })
   await fill(ensemble.connect, '/app', 80)
-  await using user = await operatorOf(ensemble, '3.9.7', folder)
-  const made = (await makeJoiners(ensemble, '3.9.7', folder, [4], 'participant'))[0]!
+  await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
+  const made = (await createJoiners(ensemble, '3.9.7', folder, [4], 'participant'))[0]!
   const { dataDir, logDir } = trial.status.servers[0]!
   for (const [from, to] of Object.entries({ [dataDir]: 'data', [logDir]: 'log' })) {
     cpSync(join(from, 'version-2'), join(folder, '4', to, 'version-2'), { recursive: true })

@@ -2,11 +2,11 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { type Operator, operatorOf } from '../../helpers/operator.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { lostWrites, report, startWriter, type Writer } from '../../helpers/writer.ts'
+import { lostWrites, reportDowntime, startWriter, type Writer } from '../../helpers/clients/writer.ts'
+import { createReconfigRunner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 })
 
@@ -16,11 +16,11 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'
     const folder = mkdtempSync(join(tmpdir(), 'zkops-reconfig-'))
     let ensemble: TestEnsemble
     let writer: Writer
-    let user: Operator
+    let user: ReconfigRunner
 
     beforeAll(async () => {
       ensemble = await startEnsemble({ zookeeper: version, members: 3 })
-      user = await operatorOf(ensemble, version, folder)
+      user = await createReconfigRunner(ensemble, version, folder)
       writer = await startWriter(ensemble.connect)
     })
     afterAll(async () => {
@@ -121,7 +121,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'
       await writer.stop()
       expect(writer.acknowledged.length).toBeGreaterThan(100)
       expect(await lostWrites(ensemble.connect, writer)).toEqual([])
-      report(`members of ${version}`, writer)
+      reportDowntime(`members of ${version}`, writer)
     })
   },
 )

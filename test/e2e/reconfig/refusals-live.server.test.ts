@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { operatorOf } from '../../helpers/operator.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { createReconfigRunner } from '../../helpers/commands/reconfig.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 60_000 })
 
@@ -18,7 +18,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 test('refuses invalid joiners, a paused ensemble and a standalone server', async () => {
   await using ensemble = await startEnsemble({ members: 3 })
   await using other = await startEnsemble({ members: 1 })
-  await using user = await operatorOf(ensemble, '3.9.7', folder)
+  await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
   const { clientPort, quorumPort, electionPort } = other.status.servers[0]!
   const asOther = (id: number) => `server.${id}=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:${clientPort}`
   // it says itself which server it is
@@ -36,13 +36,13 @@ test('refuses invalid joiners, a paused ensemble and a standalone server', async
   await ensemble.resume()
 
   await using alone = await startEnsemble({ members: 0 })
-  await using owner = await operatorOf(alone, '3.9.7', join(folder, 'alone'))
+  await using owner = await createReconfigRunner(alone, '3.9.7', join(folder, 'alone'))
   await owner.refused('refused.not-kept', 'remove', '1')
 })
 
 test.runIf(FULL).each(['3.5.10', '3.9.7'])('reconfigEnabled=false (%s)', async (zookeeper) => {
   await using ensemble = await startEnsemble({ zookeeper, members: 4, properties: { reconfigEnabled: 'false' } })
-  await using user = await operatorOf(ensemble, zookeeper, folder)
+  await using user = await createReconfigRunner(ensemble, zookeeper, folder)
   const outcome = await user.reconfig(['remove', String(await user.follower()), '--execute'])
   expect(outcome.exitCode, outcome.text).toBe(5)
   expect(['refused.reconfig-disabled', 'refused.not-kept']).toContain(

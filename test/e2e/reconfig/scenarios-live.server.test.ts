@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { prepareReconfig } from '../../../src/operations/reconfig/change.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { type Operator, operatorOf } from '../../helpers/operator.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { lostWrites, report, startWriter } from '../../helpers/writer.ts'
+import { lostWrites, reportDowntime, startWriter } from '../../helpers/clients/writer.ts'
+import { createReconfigRunner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 60_000 })
 
@@ -21,10 +21,10 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 /** Runs `work` on a fresh ensemble while a client writes, and counts what was lost. */
 async function underLoad(
   options: Parameters<typeof startEnsemble>[0] & { readonly zookeeper: string },
-  work: (user: Operator, ensemble: TestEnsemble) => Promise<void>,
+  work: (user: ReconfigRunner, ensemble: TestEnsemble) => Promise<void>,
 ): Promise<void> {
   await using ensemble = await startEnsemble(options)
-  await using user = await operatorOf(ensemble, options.zookeeper, folder)
+  await using user = await createReconfigRunner(ensemble, options.zookeeper, folder)
   const writer = await startWriter(ensemble.connect)
   try {
     await work(user, ensemble)
@@ -32,7 +32,7 @@ async function underLoad(
     await writer.stop()
   }
   expect(await lostWrites(ensemble.connect, writer)).toEqual([])
-  report(expect.getState().currentTestName ?? '', writer)
+  reportDowntime(expect.getState().currentTestName ?? '', writer)
 }
 
 const lineOf = ({ status }: TestEnsemble, id: number, role = 'participant') => {
@@ -94,7 +94,7 @@ describe.each(FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper
 
 test('saved plans, and membership changes between saving and applying', async () => {
   await using ensemble = await startEnsemble({ members: 3, observers: 1 })
-  await using user = await operatorOf(ensemble, '3.9.7', folder)
+  await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
   const file = join(folder, 'plan.json')
   const saved = await user.reconfig(['remove', '4', '-o', file])
   expect(saved.exitCode, saved.text).toBe(0)

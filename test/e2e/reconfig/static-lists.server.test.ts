@@ -1,8 +1,8 @@
 import { appendFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { session } from '../../helpers/divergence.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { session } from '../../helpers/commands/data-compare.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test('the outdated /zookeeper/config of a leader is not mistaken for its server list', async () => {
   const properties = { reconfigEnabled: 'false', '4lw.commands.whitelist': 'srvr' }

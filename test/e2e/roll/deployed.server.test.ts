@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { type Deployment, startDeployment } from '../../helpers/deployment.ts'
-import { layoutLines } from '../../helpers/deployment-layouts.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { lostWrites, startWriter, type Writer } from '../../helpers/writer.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { lostWrites, startWriter, type Writer } from '../../helpers/clients/writer.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
+import { layoutLines } from '../../helpers/servers/deployment-layouts.ts'
 
 vi.setConfig({ testTimeout: 900_000 })
 
@@ -161,7 +161,7 @@ full('a login that a restart breaks stops the roll until it works again', async 
 })
 
 full('quorum certificates that expired in memory refuse a roll, unless the repair is accepted', async () => {
-  using authority = createAuthority()
+  using authority = createOpensslCa()
   const [keys, trusted] = ['keys.pem', 'ca.pem'].map((name) => join(scratch(), name))
   const expires = Date.now() + 120_000
   writeFileSync(keys!, authority.issue('zk', { expires }))

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { type Deployment, startDeployment } from '../../helpers/deployment.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { canSudo, startSshd } from '../../helpers/sshd.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { testWith } from '../../helpers/programs/required.ts'
+import { canSudo, startSshd } from '../../helpers/programs/sshd.ts'
+import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, vi } from 'vitest'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { serviceManagers } from '../../helpers/managers.ts'
-import { startLoad } from '../../helpers/roll-load.ts'
-import { pids, type Rolled, roll } from '../../helpers/roller.ts'
-import { startSshd } from '../../helpers/sshd.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { startLoad } from '../../helpers/clients/load.ts'
+import { pids, type RollRun, roll } from '../../helpers/commands/roll.ts'
+import { serviceManagers } from '../../helpers/mocks/service-managers.ts'
+import { testWith } from '../../helpers/programs/required.ts'
+import { startSshd } from '../../helpers/programs/sshd.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
 
@@ -37,7 +37,7 @@ testWith('sshd')('files and restarts by a real ssh, by docker and by kubectl, in
     ['docker exec -i zk{id} sh -c', "{here: 'docker restart zk{id}'}"],
     ['kubectl exec -i zookeeper-{ordinal} -c zookeeper -- sh -c', "{here: 'kubectl delete pod zookeeper-{ordinal}'}"],
   ]
-  const run = (given: readonly Way[], ...args: readonly string[]): Promise<Rolled> =>
+  const run = (given: readonly Way[], ...args: readonly string[]): Promise<RollRun> =>
     roll(ensemble, [...args, '--settle', '100ms', '--execute'], {
       access: inventory(ensemble, given),
       env: { PATH: path },

@@ -3,16 +3,16 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { BIN, ROOT, zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { type Load, startLoad } from '../../helpers/roll-load.ts'
-import { pids, roll } from '../../helpers/roller.ts'
-import { evenlySpaced } from '../../helpers/sample.ts'
+import { BIN, ROOT, zkops } from '../../helpers/cli/run.ts'
+import { type Load, startLoad } from '../../helpers/clients/load.ts'
+import { pids, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 3_600_000, hookTimeout: 120_000 })
 
-const FAULTS = join(ROOT, 'test/helpers/faults.mjs')
+const FAULTS = join(ROOT, 'test/helpers/cli/inject-faults.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'zkops-roll-faults-'))
 let ensemble: TestEnsemble
 let load: Load

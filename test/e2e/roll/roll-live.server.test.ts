@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { takeLock } from '../../../src/change/ensemble/lock-znode.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { startLoad } from '../../helpers/roll-load.ts'
-import { idOfState, pids, roll } from '../../helpers/roller.ts'
+import { startLoad } from '../../helpers/clients/load.ts'
+import { idOfState, pids, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 120_000 })
 

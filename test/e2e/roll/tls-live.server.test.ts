@@ -5,26 +5,26 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { journalsDirectory } from '../../../src/change/ensemble/journal.ts'
-import { BIN } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { startLoad } from '../../helpers/roll-load.ts'
-import { type Rolled, roll } from '../../helpers/roller.ts'
-import { makeCertificates, type TestCertificates } from '../../helpers/tls.ts'
+import { createCertificates, type TestCertificates } from '../../helpers/certificates/client-tls.ts'
+import { BIN } from '../../helpers/cli/run.ts'
+import { startLoad } from '../../helpers/clients/load.ts'
+import { type RollRun, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 900_000 })
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-roll-tls-'))
 let certificates: TestCertificates
 beforeAll(async () => {
-  certificates = await makeCertificates(folder)
+  certificates = await createCertificates(folder)
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const stores = () => ['--key-store', certificates.server, '--trust-store', certificates.ca]
 const QUICK = ['--settle', '50ms', '--execute']
 
-function expectDone({ exitCode, result, text }: Rolled): void {
+function expectDone({ exitCode, result, text }: RollRun): void {
   expect([exitCode, result.outcome], text).toEqual([0, 'done'])
   expect(
     result.verified!.filter(({ ok }) => ok !== true),

@@ -5,18 +5,18 @@ import { down, up } from '../../../src/sandbox/ensemble.ts'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { findSandbox } from '../../../src/sandbox/state.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { startLoad } from '../../helpers/roll-load.ts'
-import { type Rolled, roll } from '../../helpers/roller.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { startLoad } from '../../helpers/clients/load.ts'
+import { type RollRun, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
 const EXECUTE = ['--settle', '300ms', '--execute']
 
-function findingOf({ result }: Rolled, code: string): object | undefined {
+function findingOf({ result }: RollRun, code: string): object | undefined {
   return result.findings.find((finding) => finding.code === code)
 }
 
@@ -62,7 +62,7 @@ test.runIf(FULL)('the remedy of the warning keeps the AdminServer through the up
 test('the Java version is read from the AdminServer or the process, and is otherwise unknown', async () => {
   await using ensemble = await startEnsemble({ members: 1, properties: { '4lw.commands.whitelist': 'srvr' } })
   const { clientPort, adminPort, dataDir } = ensemble.status.servers[0]!
-  const plan = (admin: number | null, config?: string): Promise<Rolled> => {
+  const plan = (admin: number | null, config?: string): Promise<RollRun> => {
     const inventory = join(scratchDirectory(), 'zkops.yaml')
     const server = { id: 1, host: '127.0.0.1', ports: { client: clientPort, admin }, config }
     writeFileSync(

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test.each(['3.4.14', '3.9.7'])(
   '%s serves an emptied queue and an unlocked subtree',

@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-e2e-build-'))
 afterAll(() => rmSync(folder, { recursive: true }))

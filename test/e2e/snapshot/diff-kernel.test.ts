@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { SnapshotNode } from '../../../src/formats/snapshot/node.ts'
 import type { AclList } from '../../../src/formats/txnlog/types.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { OPEN_ACL, text } from '../../helpers/log-builder.ts'
-import { BASE, type NodeOptions, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { OPEN_ACL, text } from '../../helpers/builders/log.ts'
+import { BASE, type NodeOptions, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'zkops-diff-kernel-'))
 afterAll(() => rmSync(cwd, { recursive: true }))

@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { expect, test } from 'vitest'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const FOLDER = join(FIXTURES, '3.9.5/standalone/data/version-2')
 const BEFORE = join(FOLDER, 'snapshot.33')

@@ -7,9 +7,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { manifestCommands } from '../../helpers/manifest.ts'
+import { manifestCommands } from '../../helpers/cli/manifest.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const DATA = join(FIXTURES, '3.9.5/standalone/data')
 const LOGS = join(FIXTURES, '3.9.5/standalone/datalog')

@@ -3,9 +3,9 @@ import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { showSnapshot } from '../../../src/operations/snapshot/show.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test.each(FULL ? RELEASES : ['3.4.14', '3.9.7'])('%s: the zxid and znode count match srvr', async (version) => {
   await using ensemble = await startEnsemble({

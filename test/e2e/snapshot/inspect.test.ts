@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { describe, expect, test } from 'vitest'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const PLACE = join(FIXTURES, 'examples')
 const ajv = new Ajv2020({ strict: false })

@@ -8,11 +8,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES, FULL } from '../../helpers/fixtures.ts'
-import { create, creates, log, writeOldFile } from '../../helpers/log-builder.ts'
-import { peak } from '../../helpers/peak.ts'
-import { BASE, FORMS, node, snappy, snapshot } from '../../helpers/snapshot-builder.ts'
+import { create, creates, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
+import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
 
 const NODES = 100_000
 const LIMITED = { nodeArgs: ['--wasm-max-mem-pages=200'] }
@@ -81,7 +81,7 @@ test('snapshot diff compares two snapshots that do not fit in memory', { tags: [
 })
 
 test('snapshot du needs no more memory for a root with very many children', async () => {
-  expect(await peak('snapshot', 'du', file)).toBeLessThan(80)
+  expect(await peakMemoryMiB('snapshot', 'du', file)).toBeLessThan(80)
 })
 
 test.each([['verify'], ['salvage']])(
@@ -96,11 +96,11 @@ test.each([['verify'], ['salvage']])(
     writeFileSync(damaged, bytes)
     const flags = name === 'salvage' ? ['--output', join(folder, 'salvaged'), '--execute'] : []
     // not the 60 MiB that the length claims
-    expect(await peak('snapshot', name, damaged, ...flags)).toBeLessThan(name === 'verify' ? 80 : 90)
+    expect(await peakMemoryMiB('snapshot', name, damaged, ...flags)).toBeLessThan(name === 'verify' ? 80 : 90)
   },
 )
 
-describe.each(FORMS.filter(([end]) => FULL || end === '.gz'))('compressed as "%s"', (end, pack) => {
+describe.each(COMPRESSIONS.filter(([end]) => FULL || end === '.gz'))('compressed as "%s"', (end, pack) => {
   let small: string
   let large: string
   beforeAll(() => {
@@ -120,8 +120,8 @@ describe.each(FORMS.filter(([end]) => FULL || end === '.gz'))('compressed as "%s
     ['convert', ['--prune', '/app/n1', '--output', 'pruned', '--dry-run']],
   ])('snapshot %s needs no more memory for more znodes', { tags: ['slow'] }, async (name, more) => {
     const flags = more.map((flag) => (flag === 'tree.ncdu' ? join(folder, flag) : flag))
-    const little = await peak('snapshot', name, small, ...flags)
-    const much = await peak('snapshot', name, large, ...flags)
+    const little = await peakMemoryMiB('snapshot', name, small, ...flags)
+    const much = await peakMemoryMiB('snapshot', name, large, ...flags)
     expect(much).toBeLessThan(80)
     expect(much).toBeLessThan(little * 1.2)
   })
@@ -152,7 +152,7 @@ describe('a file with an extreme compression ratio', () => {
       const bomb = join(folder, `snapshot.2${end}`)
       writeFileSync(bomb, Buffer.concat([first, ...Array.from({ length: TIMES }, () => rest)]))
       expect((await zkops(['snapshot', 'verify', bomb])).exitCode).toBe(1)
-      expect(await peak('snapshot', 'verify', bomb)).toBeLessThan(most)
+      expect(await peakMemoryMiB('snapshot', 'verify', bomb)).toBeLessThan(most)
     }
   })
 })

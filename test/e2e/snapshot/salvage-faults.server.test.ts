@@ -6,10 +6,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { ROOT, zkops } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
-const FAULTS = ['--import', join(ROOT, 'test/helpers/faults.mjs')]
+const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const folder = mkdtempSync(join(tmpdir(), 'zkops-salvage-faults-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 const data = join(folder, 'data')

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { parseCsv } from '../../helpers/csv.ts'
-import { FIXTURES, FULL, fixtureSnapshots } from '../../helpers/fixtures.ts'
-import { runJava } from '../../helpers/oracle.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { parseCsv } from '../../helpers/assertions/csv.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, FULL, fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
 
 const EXAMPLE = join(FIXTURES, 'examples/snapshot.184')
 const ajv = new Ajv2020({ strict: false })

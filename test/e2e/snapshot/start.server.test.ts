@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
-import { BASE, FORMS, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const VERSIONS = FULL ? RELEASES : (['3.4.14', '3.9.7'] as const)
 
@@ -26,7 +26,7 @@ describe.each(VERSIONS)('%s', (version) => {
       : !isAtLeast(version, '3.9')
         ? { lastZxid: null }
         : {}
-    for (const [end, pack] of FORMS) {
+    for (const [end, pack] of COMPRESSIONS) {
       if (end !== '' && !isAtLeast(version, '3.6')) continue
       for (const place of [logs, data]) for (const name of readdirSync(place)) rmSync(join(place, name))
       writeFileSync(join(data, `snapshot.1${end}`), pack(snapshot(nodes, { blocks })))

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
-import { BIN, type CliResult, zkops } from '../../helpers/cli.ts'
-import { startEnsemble, type TestEnsemble } from '../../helpers/ensemble.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { makeCertificates, type TestCertificates, tlsProperties } from '../../helpers/tls.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { createCertificates, type TestCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { BIN, type CliResult, zkops } from '../../helpers/cli/run.ts'
+import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 let ensemble: TestEnsemble
 let folder: string
@@ -19,7 +19,7 @@ let securePort: number
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-znode-'))
-  files = await makeCertificates(folder)
+  files = await createCertificates(folder)
   ;[securePort] = (await reservePorts(1)) as [number]
   ensemble = await startEnsemble({ zookeeper: '3.8', members: 0, properties: tlsProperties(files, securePort) })
   await withSession({ connect: ensemble.connect, timeoutMs: 20_000 }, async (session) => {

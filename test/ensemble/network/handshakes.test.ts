@@ -2,12 +2,14 @@ import { X509Certificate } from 'node:crypto'
 import { afterAll, expect, test } from 'vitest'
 import { judgeHandshakes } from '../../../src/ensemble/network/handshakes.ts'
 import type { QuorumTls } from '../../../src/ensemble/network/quorum-tls.ts'
-import { createAuthority, type Flaw } from '../../helpers/quorum-certificates.ts'
+import { type CertificateDefect, createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 
-const authority = createAuthority()
+const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())
 
-const issue = (flaw?: Flaw, selfSigned = false) => [new X509Certificate(authority.issue('zk', { flaw, selfSigned }))]
+const issue = (flaw?: CertificateDefect, selfSigned = false) => [
+  new X509Certificate(authority.issue('zk', { flaw, selfSigned })),
+]
 const [GOOD, EXPIRED, CA] = [issue(), issue('expired'), [new X509Certificate(authority.trustStore)]]
 
 function member(id: number, given = {}): QuorumTls {
@@ -36,7 +38,7 @@ test('valid certificates pass in both directions', () => {
   expect(judged({}, [3])).toEqual({ passed: 6, faults: [], unchecked: new Map() })
 })
 
-test.each<[Flaw, string]>([
+test.each<[CertificateDefect, string]>([
   ['expired', 'that expired on'],
   ['not yet valid', 'that is not valid before'],
   ['no serverAuth', 'usage serverAuth'],

@@ -5,8 +5,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { readListeners } from '../../../src/ensemble/network/listeners.ts'
 import { probeFrom } from '../../../src/ensemble/network/probe.ts'
 import { preferredAddress } from '../../../src/ensemble/network/script.ts'
-import { fakeMember } from '../../helpers/fake-member.ts'
-import { reservePorts } from '../../helpers/ports.ts'
+import { fakeMember } from '../../helpers/mocks/fake-member.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 test.each([
   ['0101007F', '127.0.1.1'],

@@ -11,9 +11,9 @@ import { loadMember } from '../../../src/config/files/load.ts'
 import { type MemberHost, memberHost } from '../../../src/ensemble/member-host.ts'
 import { relayedChain } from '../../../src/ensemble/network/election-port.ts'
 import { readQuorumStore } from '../../../src/ensemble/network/quorum-stores.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 
-const authority = createAuthority()
+const authority = createOpensslCa()
 const directory = mkdtempSync(join(tmpdir(), 'zkops-quorum stores-'))
 afterAll(() => {
   authority[Symbol.dispose]()

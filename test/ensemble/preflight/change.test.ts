@@ -6,13 +6,13 @@ import { examinedIfPassed, firstRefusal, warningsOf } from '../../../src/ensembl
 import { judgeQuorumTls } from '../../../src/ensemble/preflight/quorum-tls.ts'
 import { preflight } from '../../../src/operations/ensemble/preflight.ts'
 import { checkMemberData } from '../../../src/znodes/members/gate.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
-import { list, listing, surveyedMember } from '../../helpers/surveyed-member.ts'
+import { list, listing, surveyedMember } from '../../helpers/builders/preflight-member.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
 
 vi.mock('../../../src/ensemble/network/quorum-tls.ts', () => ({ observeQuorumTls: vi.fn(async () => []) }))
 vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: vi.fn(async () => ({ answer: 'yes' })) }))
 
-const authority = createAuthority()
+const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())
 const issue = (flaw?) => [new X509Certificate(authority.issue('zk', { flaw }))]
 const [GOOD, EXPIRED, CA] = [issue(), issue('expired'), [new X509Certificate(authority.trustStore)]]

@@ -5,16 +5,16 @@ import { afterAll, expect, test, vi } from 'vitest'
 import { probeElectionPort } from '../../../src/ensemble/network/election-port.ts'
 import { readQuorumStore } from '../../../src/ensemble/network/quorum-stores.ts'
 import { preflight } from '../../../src/operations/ensemble/preflight.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
-import * as given from '../../helpers/surveyed-member.ts'
+import * as given from '../../helpers/builders/preflight-member.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 vi.mock('../../../src/ensemble/network/election-port.ts', () => ({ probeElectionPort: vi.fn() }))
 vi.mock('../../../src/ensemble/network/quorum-stores.ts', () => ({ readQuorumStore: vi.fn() }))
 vi.mock('../../../src/znodes/members/gate.ts', () => ({ checkMemberData: async () => ({ answer: 'yes' }) }))
 
-const { append, DENIED, deploy, edit, list, listing, move, names, storeDynamic, UNSEEN } = given
-const authority = createAuthority()
+const { append, DENIED, deploy, edit, list, listing, move, names, storeDynamic, UNKNOWN_ACCESS } = given
+const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())
 const issue = (flaw?) => [new X509Certificate(authority.issue('zk', { flaw }))]
 const [GOOD, CLIENT_ONLY, CA] = [issue(), issue('no serverAuth'), [new X509Certificate(authority.trustStore)]]
@@ -70,9 +70,9 @@ const HIDINGS = {
   process(m) {
     Object.assign(m.survey, { process: undefined, state: 'unknown' })
     const stores = m.survey.directories.map(({ store }) => store)
-    for (const one of [m.survey.configDir, ...stores]) one.writable = UNSEEN
+    for (const one of [m.survey.configDir, ...stores]) one.writable = UNKNOWN_ACCESS
     const files = m.survey.directories.flatMap(({ dataFiles }) => dataFiles)
-    for (const one of [...m.survey.paths.values(), ...files]) one.readable = UNSEEN
+    for (const one of [...m.survey.paths.values(), ...files]) one.readable = UNKNOWN_ACCESS
   },
   modes: (m) => m.survey.paths.clear(),
   'launcher files': (m) => Object.assign(m.survey.launchers[0], { status: 'denied', content: '' }),

@@ -2,10 +2,24 @@ import { expect, test } from 'vitest'
 import { releaseOf } from '../../../src/config/release.ts'
 import { judgeMember, nextStartFor } from '../../../src/ensemble/preflight/judge.ts'
 import { adoptsMembership } from '../../../src/ensemble/preflight/membership.ts'
-import * as given from '../../helpers/surveyed-member.ts'
+import * as given from '../../helpers/builders/preflight-member.ts'
 
-const { append, BASE, DENIED, deploy, edit, file, list, listing, move, names, stop, storeDynamic, touch, UNSEEN } =
-  given
+const {
+  append,
+  BASE,
+  DENIED,
+  deploy,
+  edit,
+  file,
+  list,
+  listing,
+  move,
+  names,
+  stop,
+  storeDynamic,
+  touch,
+  UNKNOWN_ACCESS,
+} = given
 
 function answersAfter(...changes) {
   const member = given.surveyedMember()
@@ -221,7 +235,11 @@ test.each([
     'config.rejected disk? data-directory? data-files?',
   ],
   ['a zoo.cfg of unknown mode', [set('survey.paths', new Map())], 'access? launcher?'],
-  ['a myid of unknown mode', [(m) => Object.assign(m.survey.paths.get('/data/myid'), { readable: UNSEEN })], 'access?'],
+  [
+    'a myid of unknown mode',
+    [(m) => Object.assign(m.survey.paths.get('/data/myid'), { readable: UNKNOWN_ACCESS })],
+    'access?',
+  ],
   ['a missing myid of no mode', [standalone, set('survey.files.myid', file('/data/none', '', 'missing'))], ''],
   [
     'an invalid heap size beside an unchanged file',
@@ -315,7 +333,7 @@ test.each([
   ['the swapped directories of 3.4.11', [...SWAPPED, release('3.4.11')], 'data-files?'],
   ['the same before an upgrade', [...SWAPPED, release('3.4.14')], 'moved-data data-rejected'],
   ['a standalone server of 3.4.11, which does not swap them', [standalone, release('3.4.11')], ''],
-  ['a log of unknown mode', [set('survey.dataLogDir.dataFiles.0.readable', UNSEEN)], 'data-files?'],
+  ['a log of unknown mode', [set('survey.dataLogDir.dataFiles.0.readable', UNKNOWN_ACCESS)], 'data-files?'],
   ['a stopped member without a snapshot', [snapshots(), release('3.4.14'), stop], 'launcher?'],
   ['a private log', [set('survey.dataLogDir.dataFiles.0.readable', DENIED)], 'data-rejected'],
   [
@@ -346,7 +364,7 @@ test.each([
     [`less space than data in ${key}`, [set(`survey.${key}.disk.freeBytes`, 2 ** 20)], 'disk!'],
     [`as much space as data in ${key}`, [set(`survey.${key}.disk.freeBytes`, 2 ** 24)], ''],
     [`unreported space in ${key}`, [set(`survey.${key}.disk`, undefined)], 'disk?'],
-    [`a version-2 of unknown mode in ${key}`, [set(`survey.${key}.store.writable`, UNSEEN)], 'disk?'],
+    [`a version-2 of unknown mode in ${key}`, [set(`survey.${key}.store.writable`, UNKNOWN_ACCESS)], 'disk?'],
     [`a read-only version-2 in ${key}`, [set(`survey.${key}.store.writable`, DENIED)], 'disk'],
     [`a read-only ${key} around a writable version-2`, [set(`survey.${key}.writable`, DENIED)], ''],
   ]),
@@ -364,7 +382,7 @@ test.each([
   ],
   [
     'a directory of unknown mode in a reconfig',
-    [set('survey.configDir.writable', UNSEEN), set('storesMembership', true)],
+    [set('survey.configDir.writable', UNKNOWN_ACCESS), set('storesMembership', true)],
     'config-directory?',
   ],
   [

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { assumedList, judgeRollout } from '../../../src/ensemble/preflight/rollout.ts'
 import { addressChanges, listChange } from '../../../src/ensemble/preflight/server-lists.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
-import { entries, list } from '../../helpers/surveyed-member.ts'
+import { entries, list } from '../../helpers/builders/preflight-member.ts'
 
 /** A list from words such as `1 2 3:observer group.1=1:2`. */
 function listOf(text, from = 'file') {

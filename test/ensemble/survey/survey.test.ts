@@ -5,7 +5,7 @@ import { chmodSync, chownSync, mkdirSync, rmSync, utimesSync, writeFileSync } fr
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
 const NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
-import { slowAdler32 } from '../../helpers/slow-adler32.ts'
+import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 
 test('known values', () => {
   expect(adler32(new Uint8Array())).toBe(1)

@@ -4,7 +4,7 @@ import { deflateRawSync, gunzipSync, gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { gunzip } from '../../../src/formats/compression/gunzip.ts'
 import { FormatError } from '../../../src/formats/errors.ts'
-import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
+import { FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const files = readdirSync(FIXTURES, { recursive: true, encoding: 'utf8' }).filter((name) =>
   /snapshot.*\.gz$/.test(name),

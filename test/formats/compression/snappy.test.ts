@@ -6,8 +6,8 @@ import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { decodeSnappyBlock, snappyDecoder } from '../../../src/formats/compression/snappy.ts'
 import { encodeSnappyBlock } from '../../../src/formats/compression/snappy-encode.ts'
 import { FormatError } from '../../../src/formats/errors.ts'
-import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
-import { snappy } from '../../helpers/snapshot-builder.ts'
+import { snappy } from '../../helpers/builders/snapshot.ts'
+import { FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const files = readdirSync(FIXTURES, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.snappy'))
 

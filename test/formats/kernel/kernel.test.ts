@@ -6,8 +6,8 @@ import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import { STOP } from '../../../src/formats/kernel/stop.ts'
 import { encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
-import { create, creates, OPEN_ACL, record, text, txn } from '../../helpers/log-builder.ts'
-import { slowAdler32 } from '../../helpers/slow-adler32.ts'
+import { create, creates, OPEN_ACL, record, text, txn } from '../../helpers/builders/log.ts'
+import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 
 const LIMIT = 2_097_150
 const wasm = createWasmKernel()!

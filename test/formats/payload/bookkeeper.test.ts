@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
 import { parseTextMessage } from '../../../src/formats/payload/protobuf-text.ts'
 import { secretIn } from '../../../src/formats/payload/secrets.ts'
-import { ledgerMetadata } from '../../helpers/ledger-builder.ts'
+import { ledgerMetadata } from '../../helpers/builders/ledger.ts'
 
 const PATH = Buffer.from('/ledgers/00/0000/L0001')
 const HEADER = 'BookieMetadataFormatVersion\t'

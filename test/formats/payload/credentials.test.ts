@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { secretIn } from '../../../src/formats/payload/secrets.ts'
-import { ledgerMetadata } from '../../helpers/ledger-builder.ts'
+import { ledgerMetadata } from '../../helpers/builders/ledger.ts'
 
 const secret = (path: string, data: string | Buffer): string | undefined =>
   secretIn(Buffer.from(`/chroot${path}`), Buffer.from(data))

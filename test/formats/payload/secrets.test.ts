@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isSecretPath, secretIn } from '../../../src/formats/payload/secrets.ts'
-import { text } from '../../helpers/log-builder.ts'
+import { text } from '../../helpers/builders/log.ts'
 
 test.each([
   ['/config/users/alice', '{"version":1,"config":{"SCRAM-SHA-512":"salt=…"}}', 'Kafka'],

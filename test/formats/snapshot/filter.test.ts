@@ -2,8 +2,8 @@ import { expect, test } from 'vitest'
 import { aclPattern, type NodeFilter, nodeFilter } from '../../../src/formats/snapshot/filter.ts'
 import { createSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
 import { scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
-import { OPEN_ACL, readBytes, text } from '../../helpers/log-builder.ts'
-import { type NodeOptions, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { OPEN_ACL, readBytes, text } from '../../helpers/builders/log.ts'
+import { type NodeOptions, node, snapshot } from '../../helpers/builders/snapshot.ts'
 
 const NODES: Readonly<Record<string, NodeOptions>> = {
   '': { aclRef: -1n },

@@ -15,8 +15,8 @@ import {
 import { plainSnapshotKernel } from '../../../src/formats/snapshot/kernel/plain.ts'
 import { type SnapshotEnd, type SnapshotPart, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { Siblings } from '../../../src/formats/snapshot/siblings.ts'
-import { FIXTURES, seeded } from '../../helpers/fixtures.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const wasm = createWasmSnapshotKernel()!
 const plain = plainSnapshotKernel()

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { juteWriter } from '../../../src/formats/jute/writer.ts'
 import { AFTER_DATA_BYTES, writeNode } from '../../../src/formats/snapshot/node.ts'
 import { hasControls, nodeEnd, plausiblePath, plausibleStat } from '../../../src/formats/snapshot/plausible.ts'
-import { type NodeOptions, node } from '../../helpers/snapshot-builder.ts'
+import { type NodeOptions, node } from '../../helpers/builders/snapshot.ts'
 
 /** Between bytes that would change the answer if they counted. */
 const isPath = (bytes: Buffer) => plausiblePath(Uint8Array.of(0, ...bytes, 0x80), 1, 1 + bytes.length)

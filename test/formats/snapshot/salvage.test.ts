@@ -2,9 +2,9 @@ import { expect, test } from 'vitest'
 import { createSnapshotKernel } from '../../../src/formats/snapshot/kernel/create.ts'
 import { FIRST_FREE } from '../../../src/formats/snapshot/kernel/kernel.ts'
 import { type SnapshotSurvey, surveySnapshot } from '../../../src/formats/snapshot/salvage/survey.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
-import { nodeRecords } from '../../helpers/snapshot-salvage.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { nodeRecords } from '../../helpers/commands/snapshot-salvage.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const MIB = 1 << 20
 

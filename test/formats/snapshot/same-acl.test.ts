@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { aclTable, CLOSED_ACL, OPEN_ACL } from '../../../src/formats/snapshot/acls.ts'
 import { sameAcls } from '../../../src/formats/snapshot/same-acl.ts'
 import type { AclList } from '../../../src/formats/txnlog/types.ts'
-import { text } from '../../helpers/log-builder.ts'
+import { text } from '../../helpers/builders/log.ts'
 
 const user = (id: string | null) => ({ perms: 1, scheme: text('sasl'), id: id === null ? null : text(id) })
 /** References with their lists, and a name for what they grant. */

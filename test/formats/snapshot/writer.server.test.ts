@@ -12,10 +12,10 @@ import { nodeAt } from '../../../src/formats/snapshot/node.ts'
 import { type SnapshotEnd, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../src/formats/snapshot/writer.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { fixtureSnapshots } from '../../helpers/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { BASE, FORMS, node, snappy, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
+import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {
@@ -103,7 +103,7 @@ test.each(RELEASES)('%s servers load written snapshots of every kind that they s
     ],
   } as const
   const files = BLOCKS.flatMap(([format, blocks]) =>
-    FORMS.filter(([end]) => end === '' || isAtLeast(version, '3.6')).map(([end, pack]) => {
+    COMPRESSIONS.filter(([end]) => end === '' || isAtLeast(version, '3.6')).map(([end, pack]) => {
       const file = join(folder, `${version}-${format}${end}`, `snapshot.1${end}`)
       mkdirSync(join(folder, `${version}-${format}${end}`))
       writeFileSync(file, pack(snapshot(nodes, { ...options, blocks })))

@@ -4,7 +4,7 @@ import { decodeTxn } from '../../../src/formats/txnlog/decode.ts'
 import { encodeBody, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
-import { text, txn } from '../../helpers/log-builder.ts'
+import { text, txn } from '../../helpers/builders/log.ts'
 
 const bytes = fc.uint8Array({ maxLength: 40 })
 const orNull = <T>(value: fc.Arbitrary<T>) => fc.option(value, { freq: 8 })

@@ -3,7 +3,7 @@ import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { recordFilter, type TxnFilter } from '../../../src/formats/txnlog/filter.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { scanLog } from '../../../src/formats/txnlog/scan.ts'
-import { closeSession, create, deletions, log, readBytes, record, txn } from '../../helpers/log-builder.ts'
+import { closeSession, create, deletions, log, readBytes, record, txn } from '../../helpers/builders/log.ts'
 
 const LARGE = create(2n, '/b', 'x'.repeat(200), { session: -2n })
 const LOG = log([

@@ -5,8 +5,8 @@ import { FIRST_FREE } from '../../../src/formats/kernel/kernel.ts'
 import { Window } from '../../../src/formats/kernel/window.ts'
 import { encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { verifyRecord } from '../../../src/formats/txnlog/proof.ts'
-import { seeded } from '../../helpers/fixtures.ts'
-import { create, creates, record } from '../../helpers/log-builder.ts'
+import { create, creates, record } from '../../helpers/builders/log.ts'
+import { seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const LIMIT = 2_097_150
 const END = Uint8Array.of(0x42)

@@ -3,7 +3,7 @@ import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { Window } from '../../../src/formats/kernel/window.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { examineRest } from '../../../src/formats/txnlog/rest.ts'
-import { create, readBytes, record } from '../../helpers/log-builder.ts'
+import { create, readBytes, record } from '../../helpers/builders/log.ts'
 
 const START = 100
 const kernel = createKernel()

@@ -3,7 +3,7 @@ import { encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { compareTxns } from '../../../src/formats/txnlog/same-txn.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
-import { closeSession, create, deletions, type TxnOptions, text, txn } from '../../helpers/log-builder.ts'
+import { closeSession, create, deletions, type TxnOptions, text, txn } from '../../helpers/builders/log.ts'
 
 const one = (options: TxnOptions = {}) => create(1n, '/a', 'x', options)
 const digest = (value: bigint, version = 2) => ({ digest: { version, value } })

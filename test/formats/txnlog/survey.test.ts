@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { surveyLog } from '../../../src/formats/txnlog/survey.ts'
-import { creates, log, readBytes } from '../../helpers/log-builder.ts'
+import { creates, log, readBytes } from '../../helpers/builders/log.ts'
 
 /** What is told of a log: records by their number, damages by their place. */
 async function surveyed(bytes: Buffer) {

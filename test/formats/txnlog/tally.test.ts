@@ -21,9 +21,9 @@ import {
 import { topKeys } from '../../../src/formats/txnlog/tally/top.ts'
 import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
-import { fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { create, log, readBytes, record, text, txn } from '../../helpers/log-builder.ts'
-import { slowAdler32 } from '../../helpers/slow-adler32.ts'
+import { create, log, readBytes, record, text, txn } from '../../helpers/builders/log.ts'
+import { fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 
 const LIMIT = payloadLimit(DEFAULT_JUTE_MAXBUFFER)
 const EXACT: TallyOptions = { bounds: null, depth: 2 }

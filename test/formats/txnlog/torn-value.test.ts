@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { createKernel } from '../../../src/formats/kernel/create.ts'
 import { scanLog } from '../../../src/formats/txnlog/scan.ts'
 import { tailOf } from '../../../src/formats/txnlog/tail.ts'
-import { create, creates, log, readBytes } from '../../helpers/log-builder.ts'
+import { create, creates, log, readBytes } from '../../helpers/builders/log.ts'
 
 async function tail(bytes: Uint8Array) {
   const batches = scanLog(createKernel(), readBytes(bytes), { limit: 1 << 20 })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { findByteFix } from '../../../src/formats/txnlog/wrong-byte.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 function recordOf(payload: Uint8Array): Uint8Array {
   const record = Buffer.alloc(12 + payload.length)

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { quoted } from '../../../src/support/shell-words.ts'
-import type { CliResult } from '../cli.ts'
+import type { CliResult } from '../cli/run.ts'
 import { PATH } from './namespace.ts'
 import { until } from './until.ts'
 

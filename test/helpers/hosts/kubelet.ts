@@ -10,8 +10,8 @@ import { PassThrough } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { quoted } from '../../../src/support/shell-words.ts'
-import type { ApiServer } from '../kube-apiserver.ts'
-import { makeCertificates } from '../tls.ts'
+import { createCertificates } from '../certificates/client-tls.ts'
+import type { ApiServer } from '../programs/kube-apiserver.ts'
 import type { Host } from './host.ts'
 import type { Network } from './network.ts'
 import { bootPodHost, type Container, type StartedContainer, startContainer } from './pods.ts'
@@ -36,7 +36,7 @@ const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as con
 export async function startKubelet(api: ApiServer, network: Network, directory: string) {
   const hosts = new Map<number, Host>()
   const pods = new Map<string, RunningPod>()
-  const pem = readFileSync((await makeCertificates(directory)).server)
+  const pem = readFileSync((await createCertificates(directory)).server)
   const podIn = (url: string): RunningPod | undefined => pods.get(url.split('/')[3]!)
   const server = createServer({ key: pem, cert: pem }, ({ url }, response) => {
     const log = url!.includes('previous=true') ? undefined : podIn(url!)?.process.output()

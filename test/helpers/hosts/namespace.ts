@@ -1,7 +1,7 @@
 /* The processes that hold namespaces open. Each exits when its input closes, so none outlives the test process. */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
-import { ROOT } from '../cli.ts'
+import { ROOT } from '../cli/run.ts'
 
 export const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDirectory } from '../../../src/sandbox/directories.ts'
-import { ROOT } from '../cli.ts'
+import { ROOT } from '../cli/run.ts'
 
 /** Returns a directory with zookeeper.deb, zookeeperd.deb and Apache's bin/. The first call downloads them with apt. */
 export function debianPackages(): string {

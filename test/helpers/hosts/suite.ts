@@ -1,11 +1,11 @@
 import { describe } from 'vitest'
-import { FULL } from '../fixtures.ts'
-import { mustHave } from '../tools.ts'
+import { FULL } from '../fixtures/fixtures.ts'
+import { shouldTestWith } from '../programs/required.ts'
 
 const isRoot = process.env.CI !== undefined || process.getuid?.() === 0
 const missing = [
   ...(isRoot ? [] : ['root']),
-  ...['ip', 'nft', 'sshd', 'sudo', 'apt-get', 'cron', 'faketime'].filter((program) => !mustHave(program)),
+  ...['ip', 'nft', 'sshd', 'sudo', 'apt-get', 'cron', 'faketime'].filter((program) => !shouldTestWith(program)),
 ]
 if (missing.length > 0) console.warn(`The tests on separate hosts are skipped. They need: ${missing.join(', ')}.`)
 

@@ -17,8 +17,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { reservePorts } from '../ports.ts'
-import { modeOf } from '../server.ts'
+import { reservePorts } from '../servers/ports.ts'
+import { modeOf } from '../servers/server.ts'
 import { openSession } from './client.ts'
 
 /** The pattern of conf/log4j.properties and conf/logback.xml in every release. */
@@ -33,7 +33,7 @@ const LOGBACK = `<configuration>
 <root level="INFO"><appender-ref ref="C"/></root>
 </configuration>`
 const SMALL_JVM = ['-Xmx64m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData', '-Duser.timezone=UTC']
-const PATIENCE_MS = 90_000
+const WAIT_TIMEOUT_MS = 90_000
 /** The key of zkCli.sh among the processes. */
 const CLIENT = 0
 
@@ -212,7 +212,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   private async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + Number(process.env.ZKOPS_TEST_PATIENCE_MS ?? PATIENCE_MS)
+    const deadline = performance.now() + Number(process.env.ZKOPS_TEST_PATIENCE_MS ?? WAIT_TIMEOUT_MS)
     while (!(await holds())) {
       if (performance.now() > deadline) {
         const logs = [...this.ids.map((id) => this.log(id)), this.clientLog()]

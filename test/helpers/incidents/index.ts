@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { FIXTURES } from '../fixtures.ts'
+import { FIXTURES } from '../fixtures/fixtures.ts'
 import { CLIENT_FAULTS } from './client-faults.ts'
 import { FIELD_FAULTS } from './field-faults.ts'
 import type { Incident } from './incident.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { FrameReader } from '../../../src/net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../../src/net/remote/script.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const LONG = `: ${'padding '.repeat(1000)}\n`
 const slow = { tags: ['slow'] }

@@ -3,10 +3,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { backup, create, type MemberFiles, writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { log } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { log } from '../../helpers/builders/log.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { backup, create, type MemberFiles, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 function repository() {
   const root = scratchDirectory()

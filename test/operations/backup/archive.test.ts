@@ -10,6 +10,7 @@ import { Catalog } from '../../../src/backup/catalog.ts'
 import { withRepository } from '../../../src/backup/repository.ts'
 import { backupStatus } from '../../../src/backup/status.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
+import { log, record } from '../../helpers/builders/log.ts'
 import {
   backup,
   create,
@@ -23,9 +24,8 @@ import {
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { log, record } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const WAIT = { timeout: 60_000, interval: 100 }
 

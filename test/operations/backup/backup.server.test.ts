@@ -2,12 +2,12 @@
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { backup, create, ranges, restored } from '../../helpers/backup.ts'
-import { loseEnsemble, readView, withRestoredEnsemble } from '../../helpers/backup-disaster.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FIXTURES, FULL, recorded, seeded } from '../../helpers/fixtures.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { backup, create, ranges, restored } from '../../helpers/commands/backup.ts'
+import { FIXTURES, FULL, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { loseEnsemble, readView, withRestoredEnsemble } from '../../helpers/servers/backup-disaster.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test.each(
   FULL

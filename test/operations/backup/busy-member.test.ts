@@ -9,9 +9,9 @@ import { Archiver } from '../../../src/operations/backup/archiver.ts'
 import { createBackup } from '../../../src/operations/backup/create.ts'
 import { localSource } from '../../../src/operations/backup/source/local.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { Ensemble, World } from '../../helpers/backup-model/ensemble.ts'
-import { Disk } from '../../helpers/backup-model/volume.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { Ensemble, World } from '../../helpers/models/backup/ensemble.ts'
+import { Disk } from '../../helpers/models/backup/volume.ts'
 
 const { signal } = new AbortController()
 

@@ -2,6 +2,7 @@
 import { cpSync, existsSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
 import {
   backup,
   create,
@@ -13,10 +14,9 @@ import {
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { ROOT, zkops } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 let root: string
 let repo: string
@@ -94,7 +94,7 @@ test('a superseded timeline expires completely, but its epoch stays recorded', {
 })
 
 describe.each(['KILL', 'ENOSPC'])('%s at a step of', (fault) => {
-  const FAULTS = ['--import', join(ROOT, 'test/helpers/faults.mjs')]
+  const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 
   test.each(FULL || fault === 'KILL' ? ['create', 'expire', 'restore'] : ['create'])(
     '%s leaves the backups restorable',

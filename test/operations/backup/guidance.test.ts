@@ -3,9 +3,18 @@
 import { rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
-import { backup, create, flipByte, namesOf, objectFiles, restored, writeMember, writes } from '../../helpers/backup.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
+import {
+  backup,
+  create,
+  flipByte,
+  namesOf,
+  objectFiles,
+  restored,
+  writeMember,
+  writes,
+} from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const LATER_MS = 1_764_000_000_000
 const BETWEEN = new Date(LATER_MS - 60_000).toISOString()

@@ -2,6 +2,7 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
+import { log } from '../../helpers/builders/log.ts'
 import {
   backup,
   create,
@@ -14,10 +15,9 @@ import {
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { log } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 let root: string
 let repo: string

@@ -5,11 +5,11 @@
 // @module-tag slow
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { type History, newTally, runHistory, STEP_WEIGHTS, type Step } from '../../helpers/backup-model/history.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { type History, newTally, runHistory, STEP_WEIGHTS, type Step } from '../../helpers/models/backup/history.ts'
 
 vi.mock('../../../src/backup/store/open.ts', async () => {
-  const { memoryStore } = await import('../../helpers/backup-model/memory-store.ts')
+  const { memoryStore } = await import('../../helpers/models/backup/memory-store.ts')
   return { openStore: async () => memoryStore }
 })
 // Every member of the model has a process, even if it is frozen or cut off.

@@ -9,10 +9,10 @@ import type { History } from '../../../src/backup/history.ts'
 import { startEarlyReplay } from '../../../src/operations/backup/early-replay.ts'
 import { SourceReplay } from '../../../src/operations/backup/replay-source.ts'
 import { localSource } from '../../../src/operations/backup/source/local.ts'
-import { hex, READING, snapshotOf, writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { zkopsProcess } from '../../helpers/cli.ts'
-import { log } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { log } from '../../helpers/builders/log.ts'
+import { zkopsProcess } from '../../helpers/cli/run.ts'
+import { hex, READ_OPTIONS, snapshotOf, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 /** A member with a snapshot at transaction 2, and logs with 1 to 3 and 4 to 6. */
 async function member() {
@@ -23,9 +23,9 @@ async function member() {
       [zxid(1, 2), writes(1, 1, 2)],
     ],
   })
-  const source = await localSource({ directory }, READING.signal)
+  const source = await localSource({ directory }, READ_OPTIONS.signal)
   const [listing, open] = [await source.list(), vi.spyOn(source, 'open')]
-  const replay = new SourceReplay(source, READING, async (places) => startEarlyReplay(places))
+  const replay = new SourceReplay(source, READ_OPTIONS, async (places) => startEarlyReplay(places))
   onTestFinished(() => replay.close())
   return {
     /** The pause lets the replay catch up. The results do not depend on whether it does. */

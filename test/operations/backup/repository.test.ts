@@ -10,6 +10,9 @@ import { fetchPointInTime, fetchRange } from '../../../src/backup/fetch.ts'
 import { withRepository } from '../../../src/backup/repository.ts'
 import { backupStatus } from '../../../src/backup/status.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { snappy } from '../../helpers/builders/snapshot.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import {
   backup,
   create,
@@ -17,20 +20,17 @@ import {
   hex,
   namesOf,
   objectFiles,
-  READING,
+  READ_OPTIONS,
   ranges,
   restored,
   snapshotOf,
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { FIXTURES, FULL } from '../../helpers/fixtures.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { openOfflineTree, openTree } from '../../helpers/input.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { snappy } from '../../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { openOfflineTree, openTree } from '../../helpers/commands/open-input.ts'
+import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 let root: string
 let repo: string
@@ -66,8 +66,8 @@ describe.each(RELEASES)('files of ZooKeeper %s', (release) => {
         const output = join(root, hex(point))
         expect((await backup('restore', repo, '--at', hex(point), '--output', output, '--execute')).exitCode).toBe(0)
         const [ours, theirs] = [
-          await openTree({ ...READING, location: output }),
-          await openTree({ ...READING, location: last, at: { zxid: point } }),
+          await openTree({ ...READ_OPTIONS, location: output }),
+          await openTree({ ...READ_OPTIONS, location: last, at: { zxid: point } }),
         ]
         expect([ours.zxid, ours.tree.digest(), ours.tree.sessions()]).toEqual([
           point,
@@ -101,7 +101,7 @@ test('the stored membership of a restore names no original member', { tags: ['sl
   await create(repo, SERVER)
   const configOf = async (location: string) =>
     Buffer.from(
-      (await (await openOfflineTree({ ...READING, location })).data('/zookeeper/config')) as Uint8Array,
+      (await (await openOfflineTree({ ...READ_OPTIONS, location })).data('/zookeeper/config')) as Uint8Array,
     ).toString()
   expect(await configOf(SERVER)).toContain('127.0.0.1')
   await backup('restore', repo, '--output', join(root, 'one'), '--execute')
@@ -276,8 +276,8 @@ test('only the needed objects are fetched', async () => {
   await create(repo, threeLogs())
   await withRepository({ repo }, {}, async (repository) => {
     const catalog = await new Catalog(repository).refresh()
-    const moment = await fetchPointInTime(catalog, { ...READING, at: { zxid: zxid(1, 15) } })
-    const range = await fetchRange(catalog, { ...READING, fromZxid: zxid(1, 22), toZxid: zxid(1, 23) })
+    const moment = await fetchPointInTime(catalog, { ...READ_OPTIONS, at: { zxid: zxid(1, 15) } })
+    const range = await fetchRange(catalog, { ...READ_OPTIONS, fromZxid: zxid(1, 22), toZxid: zxid(1, 23) })
     expect(readdirSync(join(moment.directory, 'version-2'))).toEqual(['log.10000000b', 'snapshot.10000000a'])
     const { stdout } = await zkopsInProcess(['log', 'dump', range.directory, '--format', 'jsonl'])
     expect(

@@ -18,6 +18,8 @@ import { beforeEach, expect, test } from 'vitest'
 import { requireDecryptable } from '../../../src/backup/encryption.ts'
 import { decodeDocument, encodeDocument } from '../../../src/backup/format.ts'
 import { backupStatus } from '../../../src/backup/status.ts'
+import { log } from '../../helpers/builders/log.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import {
   backup,
   create,
@@ -29,12 +31,10 @@ import {
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { restoreByHand } from '../../helpers/backup-manual.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { log } from '../../helpers/log-builder.ts'
-import { mustHave } from '../../helpers/tools.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { restoreByHand } from '../../helpers/commands/manual-restore.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { shouldTestWith } from '../../helpers/programs/required.ts'
 
 const WAIT = { timeout: 60_000, interval: 100 }
 const all = writes(1, 1, 9)
@@ -135,31 +135,34 @@ test('an archiver stores nothing while its repository is missing, and fails if i
   expect(existsSync(join(repo, 'timelines'))).toBe(false)
 }, 120_000)
 
-test.runIf(mustHave('jq'))('the manual procedure restores the backups of three members without zkops', async () => {
-  const [discarded, next] = [writes(1, 10, 11), writes(2, 1, 6)]
-  await create(repo, member)
-  await create(
-    repo,
-    writeMember(join(root, 'b'), { logs: [[...all, ...discarded]], snapshots: [[zxid(1, 3), all.slice(0, 3)]] }),
-  )
-  await create(repo, writeMember(join(root, 'c'), { logs: [all, next.slice(0, 3)] }))
-  // Archivers store overlapping copies, as these separate repositories do.
-  const other = join(root, 'other')
-  await create(
-    other,
-    writeMember(join(root, 'a'), { logs: [all.slice(0, 7), all.slice(7), next.slice(0, 1), next.slice(1)] }),
-  )
-  for (const file of objectFiles(other, /^manifests|\.gz$/)) renameSync(file, join(repo, file.slice(other.length)))
-  const logged = async (until?: string): Promise<string[]> => {
-    const { stdout } = await zkopsInProcess(['log', 'dump', await restoreByHand(repo, until), '--format', 'jsonl'])
-    return stdout
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line).zxid)
-  }
-  expect(await logged()).toEqual(namesOf(all, next))
-  expect(await logged('0x200000004')).toEqual(namesOf(all, next.slice(0, 4)))
-})
+test.runIf(shouldTestWith('jq'))(
+  'the manual procedure restores the backups of three members without zkops',
+  async () => {
+    const [discarded, next] = [writes(1, 10, 11), writes(2, 1, 6)]
+    await create(repo, member)
+    await create(
+      repo,
+      writeMember(join(root, 'b'), { logs: [[...all, ...discarded]], snapshots: [[zxid(1, 3), all.slice(0, 3)]] }),
+    )
+    await create(repo, writeMember(join(root, 'c'), { logs: [all, next.slice(0, 3)] }))
+    // Archivers store overlapping copies, as these separate repositories do.
+    const other = join(root, 'other')
+    await create(
+      other,
+      writeMember(join(root, 'a'), { logs: [all.slice(0, 7), all.slice(7), next.slice(0, 1), next.slice(1)] }),
+    )
+    for (const file of objectFiles(other, /^manifests|\.gz$/)) renameSync(file, join(repo, file.slice(other.length)))
+    const logged = async (until?: string): Promise<string[]> => {
+      const { stdout } = await zkopsInProcess(['log', 'dump', await restoreByHand(repo, until), '--format', 'jsonl'])
+      return stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line).zxid)
+    }
+    expect(await logged()).toEqual(namesOf(all, next))
+    expect(await logged('0x200000004')).toEqual(namesOf(all, next.slice(0, 4)))
+  },
+)
 
 test('missing objects are found by one listing, and the restore uses those that are left', async () => {
   const snapshots = [1, 2, 3, 4, 5, 6, 7, 8].map((count) => [zxid(1, count), all.slice(0, count)] as const)

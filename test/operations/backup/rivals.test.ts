@@ -5,6 +5,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { Catalog } from '../../../src/backup/catalog.ts'
 import { timelinesText } from '../../../src/backup/live-timelines.ts'
 import { withRepository } from '../../../src/backup/repository.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import {
   backup,
   create,
@@ -14,9 +15,8 @@ import {
   restored,
   writeMember,
   writes,
-} from '../../helpers/backup.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const CLONE_MS = 1_764_000_000_000
 const LATER_MS = CLONE_MS + 3_600_000

@@ -18,8 +18,8 @@ import {
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const LATER_MS = 1_764_000_000_000
 const STARTED = ['backup.new-timeline', 'backup.rolled-back']

@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { openStore } from '../../../src/backup/store/open.ts'
-import { backup, create, writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { backup, create, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const REPO = 's3://bucket/zk'
 let endpoint: string

@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
 import { expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
-import { loseEnsemble, readView, withRestoredEnsemble } from '../../helpers/backup-disaster.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES, FULL, seeded } from '../../helpers/fixtures.ts'
-import { HAS_MINIO, startMinio } from '../../helpers/minio.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { HAS_MINIO, startMinio } from '../../helpers/programs/minio.ts'
+import { loseEnsemble, readView, withRestoredEnsemble } from '../../helpers/servers/backup-disaster.ts'
 
 test.runIf(HAS_MINIO)('a backup is created, verified, read and restored', { timeout: 240_000 }, async () => {
   await using minio = await startMinio()

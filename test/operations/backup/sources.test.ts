@@ -10,22 +10,22 @@ import { createBackup } from '../../../src/operations/backup/create.ts'
 import { identify } from '../../../src/operations/backup/ship/identify.ts'
 import { localSource } from '../../../src/operations/backup/source/local.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { text } from '../../helpers/builders/log.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import {
   backup,
   create,
   namesOf,
-  READING,
+  READ_OPTIONS,
   ranges,
   restored,
   timeOf,
   writeMember,
   writes,
   zxid,
-} from '../../helpers/backup.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { openTree } from '../../helpers/input.ts'
-import { text } from '../../helpers/log-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+} from '../../helpers/commands/backup.ts'
+import { openTree } from '../../helpers/commands/open-input.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 let root: string
 let repo: string
@@ -75,7 +75,7 @@ test.each([true, false])('an offline edit is backed up (marker: %s)', async (has
   if (!hasMarker) rmSync(join(member, 'zkops-restore.json'))
   expect((await create(repo, member)).json.timeline).toBe(hasMarker ? 2 : 1)
   await backup('restore', repo, '--output', join(root, 'out'), '--execute')
-  expect((await openTree({ ...READING, location: join(root, 'out') })).tree.children('/0x1')).toEqual([])
+  expect((await openTree({ ...READ_OPTIONS, location: join(root, 'out') })).tree.children('/0x1')).toEqual([])
 })
 
 test('a clock that was ahead makes a time ambiguous, and does not stop the expiry', async () => {
@@ -104,11 +104,11 @@ test('a member is recognized although its snapshot sync came after the listing',
       [zxid(2, 7), synced],
     ],
   })
-  const source = await localSource({ directory: member }, READING.signal)
+  const source = await localSource({ directory: member }, READ_OPTIONS.signal)
   const listing = await source.list()
   const stale = { ...listing, snapshots: listing.snapshots.slice(0, 1) }
   const found = await withRepository({ repo }, {}, async (repository) =>
-    identify(await new Catalog(repository, true).refresh(), source, stale, { ...READING, kernel: createKernel() }),
+    identify(await new Catalog(repository, true).refresh(), source, stale, { ...READ_OPTIONS, kernel: createKernel() }),
   )
   expect(found).toMatchObject({ timeline: { id: 1 }, isNew: false })
 })

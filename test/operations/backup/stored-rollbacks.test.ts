@@ -3,11 +3,11 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { backup, restored } from '../../helpers/backup.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
+import { backup, restored } from '../../helpers/commands/backup.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 type Facts = Record<'old' | 'current', { readonly zxid: string; readonly timeMs: number }>
 

@@ -5,8 +5,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { readMember } from '../../../src/config/files/read-member.ts'
 import { RELEASE_LINES } from '../../../src/config/release.ts'
 import { type ConvertOptions, planConvert } from '../../../src/operations/config/convert.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { RELEASES, runJava } from '../../helpers/oracle.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
 
 let root: string
 beforeEach(() => {

@@ -19,9 +19,9 @@ import { parse, parseAllDocuments } from 'yaml'
 import { EXTRAS, type Extra } from '../../../src/operations/config/generate/extras/extra.ts'
 import { type GenerateOptions, planGenerate } from '../../../src/operations/config/generate/generate.ts'
 import { lintConfigs } from '../../../src/operations/config/lint.ts'
-import { ROOT, run } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { ROOT, run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-extras-'))
 process.env.XDG_CONFIG_HOME = join(stage, 'nothing')

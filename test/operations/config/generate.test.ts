@@ -27,9 +27,9 @@ import { lintConfigs } from '../../../src/operations/config/lint.ts'
 import { statLogs } from '../../../src/operations/log/stat/stat.ts'
 import { showSnapshot } from '../../../src/operations/snapshot/show.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { ROOT } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-generate-'))
 const empty = mkdtempSync(join(tmpdir(), 'zkops-xdg-'))

@@ -7,8 +7,8 @@ import { RELEASE_LINES } from '../../../src/config/release.ts'
 import { type JoinerOptions, planJoiner } from '../../../src/operations/config/joiner/joiner.ts'
 import { unitOf } from '../../../src/operations/config/joiner/service.ts'
 import { lintConfigs } from '../../../src/operations/config/lint.ts'
-import { run } from '../../helpers/cli.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 let root: string
 beforeEach(() => {

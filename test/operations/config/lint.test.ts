@@ -6,7 +6,7 @@ import { reachesLevel } from '../../../src/cli/flags/lint.ts'
 import { type LintOptions, type LintResult, lintConfigs } from '../../../src/operations/config/lint.ts'
 import { sarifText } from '../../../src/render/config/sarif.ts'
 import { SOUND, TYPICAL_CONFIGS } from '../../config/typical-configs.ts'
-import { ROOT, zkops } from '../../helpers/cli.ts'
+import { ROOT, zkops } from '../../helpers/cli/run.ts'
 
 let root: string
 beforeEach(() => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type GenerateOptions, planGenerate } from '../../../src/operations/config/generate/generate.ts'
 import { shellWords } from '../../../src/support/shell-words.ts'
-import { run, zkops } from '../../helpers/cli.ts'
+import { run, zkops } from '../../helpers/cli/run.ts'
 
 let output: string
 beforeEach(() => {

@@ -9,9 +9,9 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { rendered } from '../../../src/operations/config/generate/templates.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { judgeRollingChange } from '../../../src/quorum/rolling-change.ts'
-import { run } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { testWith } from '../../helpers/tools.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { testWith } from '../../helpers/programs/required.ts'
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
 

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { readInventory } from '../../../src/ensemble/inventory/read.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { regenerator, withLastingPermission } from '../../helpers/regenerate.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { firstReleaseTemplate, regenerator } from '../../helpers/commands/config-generate.ts'
 
 const COMPOSE = { extras: ['compose'] } as const
 const PODS = { extras: ['kubernetes'] } as const
@@ -91,7 +91,7 @@ describe('Compose', () => {
 
   test('an ejected service keeps its container names, and its persistent INITIALIZE is reported', async () => {
     const { generate, eject, read } = regenerator(COMPOSE)
-    eject('compose/service.yaml', withLastingPermission)
+    eject('compose/service.yaml', firstReleaseTemplate)
     expect((await generate('1')).finding('generate.first-start')?.severity).toBe('warning')
     expect(read('zkops.yaml')).toContain('exec: docker exec -i orders-orders-{id}-1 sh -c\n')
   })

@@ -13,10 +13,10 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { dataCompareText } from '../../../src/render/data/compare.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { writes } from '../../helpers/backup.ts'
-import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures.ts'
-import { creates, log } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { creates, log } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { writes } from '../../helpers/commands/backup.ts'
+import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-compare-'))
 afterAll(() => rmSync(folder, { recursive: true }))

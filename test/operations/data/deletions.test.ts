@@ -4,9 +4,9 @@ import { expect, test } from 'vitest'
 import { deletionsOf } from '../../../src/operations/data/deletions.ts'
 import { readMemberTree } from '../../../src/operations/data/member-tree.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { create, log, writeOldFile } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { create, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const options = { juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
 const X = { created: { zxid: 5n, timeMs: 1n }, mzxid: 5n, mtime: 1n, pzxid: 5n, version: 0, aversion: 0 }

@@ -8,25 +8,25 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { DoctorResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { damagedCopy, ENTRIES } from '../../helpers/catalogue.ts'
-import type { CatalogueEntry } from '../../helpers/catalogue-entry.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { MEMBER_PERMISSION_ENTRIES, PERMISSION_ENTRIES } from '../../helpers/catalogue-permissions.ts'
-import { randomDamage, Victim } from '../../helpers/damages.ts'
+import { damagedCopy, ENTRIES } from '../../helpers/damage/catalogue.ts'
+import type { CatalogueEntry } from '../../helpers/damage/catalogue-entry.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { MEMBER_PERMISSION_ENTRIES, PERMISSION_ENTRIES } from '../../helpers/damage/catalogue-permissions.ts'
+import { DamagedDirectory, randomDamage } from '../../helpers/damage/damaged-directory.ts'
+import { fixtureSources, randomStart } from '../../helpers/damage/random-start.ts'
+import { FIXTURE_RELEASES, FULL, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
 import {
-  askDoctor,
-  copyTogether,
+  copyMerged,
   type DoctorCase,
   historyOf,
+  mismatches,
   type Predicted,
   predict,
+  runDoctor,
   startAll,
   UNPRIVILEGED,
-  wrongIn,
-} from '../../helpers/doctor.ts'
-import { FIXTURE_RELEASES, FULL, recorded, seeded } from '../../helpers/fixtures.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { fixtureSources, randomStart } from '../../helpers/random-start.ts'
+} from '../../helpers/oracles/server-start.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 let root: string
 beforeAll(() => {
@@ -57,7 +57,7 @@ async function compare(version: string, all: readonly DoctorCase[], jvmFlags: re
   const theirs = await startAll(version, all, jvmFlags)
   expect(theirs).toHaveLength(all.length)
   const wrong = all.flatMap((one, i) => {
-    const found = wrongIn(ours[i]!, theirs[i]!, one)
+    const found = mismatches(ours[i]!, theirs[i]!, one)
     return found.length === 0 ? [] : [{ case: one.name, wrong: found }]
   })
   expect(wrong).toEqual([])
@@ -104,7 +104,7 @@ describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(
 
   // before 3.6 it would end this process, too
   test.skipIf(!isAtLeast(version, '3.6'))('a directory has the name of the startup snapshot', async () => {
-    const damage = (victim: Victim) =>
+    const damage = (victim: DamagedDirectory) =>
       void mkdirSync(join(victim.version2, `snapshot.${victim.log().zxidOf(-1).toString(16)}`))
     await compare(
       version,
@@ -120,7 +120,7 @@ describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(
         ...cases(`${recorded(version)}/${MEMBER}`, MEMBER_PERMISSION_ENTRIES, `${version}-member-permissions`),
       ]
       const ours: DoctorResult['prediction'][] = []
-      for (const one of all) ours.push((await askDoctor(version, one)).prediction)
+      for (const one of all) ours.push((await runDoctor(version, one)).prediction)
       const theirs = await startAll(version, all, [], UNPRIVILEGED)
       const wrong = all.flatMap(({ name, role }, i) => {
         const [our, their] = [ours[i]!, theirs[i]!]
@@ -159,9 +159,9 @@ describe('random damage', () => {
       const random = seeded(Number(version.replaceAll('.', '')))
       const fixture = `${recorded(version)}/standalone`
       const all = Array.from({ length: count }, (_, i): DoctorCase => {
-        const dir = copyTogether(fixture, join(root, `random-${version}-${i}`))
+        const dir = copyMerged(fixture, join(root, `random-${version}-${i}`))
         const history = historyOf(dir)
-        const told = randomDamage(new Victim(dir), random)
+        const told = randomDamage(new DamagedDirectory(dir), random)
         return { name: `${fixture} ${i}: ${told}`, role: 'standalone', dataDir: dir, logDir: dir, flags: [], history }
       })
       await compare(version, all)

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
-import type { Victim } from '../../helpers/damages.ts'
+import { create } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import {
   advisedFlag,
   copyOf,
@@ -12,16 +13,15 @@ import {
   sessionOwning,
   withCode,
   withLogs,
-} from '../../helpers/diagnosis.ts'
-import { type StartCase, startAll } from '../../helpers/doctor.ts'
-import { FULL, recorded } from '../../helpers/fixtures.ts'
-import { create } from '../../helpers/log-builder.ts'
-import { startOn } from '../../helpers/oracle.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { startServer } from '../../helpers/server.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+} from '../../helpers/commands/data-doctor.ts'
+import type { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { type StartCase, startAll } from '../../helpers/oracles/server-start.ts'
+import { startOn } from '../../helpers/oracles/zookeeper.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
+import { startServer } from '../../helpers/servers/server.ts'
 
-function standalone({ dir }: Victim, ...flags: string[]): StartCase {
+function standalone({ dir }: DamagedDirectory, ...flags: string[]): StartCase {
   return { name: dir, role: 'standalone', dataDir: dir, logDir: dir, flags }
 }
 
@@ -101,7 +101,7 @@ test.each(FULL ? ['3.4.14', '3.5.10', '3.8.6'] : ['3.8.6'])(
 test.each(['3.5.10', '3.8.6'])('data that a start of %s lost is found afterwards', async (server) => {
   const [emptied, trusted, intact] = [1, 2, 3].map(() =>
     copyOf(`${recorded(server)}/standalone`).keepOldestSnapshot(),
-  ) as [Victim, Victim, Victim]
+  ) as [DamagedDirectory, DamagedDirectory, DamagedDirectory]
   for (const victim of [emptied, trusted]) victim.log(victim.logs.length - 1).remove()
   trusted.snapshot().remove()
   const cases = [standalone(emptied), standalone(trusted, 'zookeeper.snapshot.trust.empty=true'), standalone(intact)]

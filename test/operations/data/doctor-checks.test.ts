@@ -6,12 +6,20 @@ import { heapFindings } from '../../../src/datadir/startup/heap.ts'
 import { isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { lintSnapshot } from '../../../src/operations/snapshot/lint/lint.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { nodeIn, pathsIn } from '../../helpers/damages.ts'
-import { advisedFlag, copyOf, doctor, repair, sessionOwning, withCode, withLogs } from '../../helpers/diagnosis.ts'
-import { closeSession, create } from '../../helpers/log-builder.ts'
-import { fixtureSources } from '../../helpers/random-start.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { closeSession, create } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import {
+  advisedFlag,
+  copyOf,
+  doctor,
+  repair,
+  sessionOwning,
+  withCode,
+  withLogs,
+} from '../../helpers/commands/data-doctor.ts'
+import { nodeOffsets, pathsIn } from '../../helpers/damage/damaged-directory.ts'
+import { fixtureSources } from '../../helpers/damage/random-start.ts'
 
 const NO_BLOCKS = { blocks: { digest: null, lastZxid: null } }
 
@@ -92,7 +100,7 @@ describe('undefined ACL', () => {
   test('the znode is named, and an older snapshot repairs it', { tags: ['slow'] }, async () => {
     const victim = copyOf('3.8.6/standalone')
     const path = pathsIn(victim.snapshot().bytes).at(-1)!
-    victim.snapshot().reseal((bytes) => void bytes.writeBigInt64BE(42n, nodeIn(bytes, path).aclAt))
+    victim.snapshot().reseal((bytes) => void bytes.writeBigInt64BE(42n, nodeOffsets(bytes, path).aclAt))
     const result = await doctor(victim.dir)
     expect(withCode(result, 'data.acl-undefined')).toMatchObject([{ path, evidence: { aclId: 42n } }])
     expect(isHealthyResult(result)).toBe(false)

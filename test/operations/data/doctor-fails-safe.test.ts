@@ -4,11 +4,11 @@ import { gzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import { isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { isHarmless } from '../../../src/operations/data/doctor/harmless.ts'
-import { run, zkops } from '../../helpers/cli.ts'
-import { copyOf, doctor, withCode, withLogs } from '../../helpers/diagnosis.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { create, record } from '../../helpers/log-builder.ts'
-import { isolatedCopy } from '../../helpers/volumes.ts'
+import { create, record } from '../../helpers/builders/log.ts'
+import { run, zkops } from '../../helpers/cli/run.ts'
+import { copyOf, doctor, withCode, withLogs } from '../../helpers/commands/data-doctor.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { isolatedCopy } from '../../helpers/fixtures/volumes.ts'
 
 test('a warning is a fault unless it is listed, and an error always is', () => {
   const harmless = (code: string, severity: 'info' | 'warning' | 'error') => isHarmless({ code, severity, message: '' })

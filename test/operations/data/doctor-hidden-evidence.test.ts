@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { type DoctorOptions, isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { planRepair } from '../../../src/operations/data/repair/repair.ts'
-import { hex, READING, writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { doctor, repair, temporaryDirectory } from '../../helpers/diagnosis.ts'
-import { seeded } from '../../helpers/fixtures.ts'
-import { log } from '../../helpers/log-builder.ts'
+import { log } from '../../helpers/builders/log.ts'
+import { hex, READ_OPTIONS, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
+import { doctor, repair, temporaryDirectory } from '../../helpers/commands/data-doctor.ts'
+import { seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const FIRST_SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? 6)
@@ -105,7 +105,7 @@ test('deleted logs are a loss of unknown size, and a repair is refused instead o
   removeLogs(1, 5, 9)
   expect((await doctor(dir, { logDir: dir })).loss).toMatchObject([{ records: null, firstZxid: null, silent: true }])
   const { change } = await planRepair({
-    ...READING,
+    ...READ_OPTIONS,
     dir,
     logDir: dir,
     server: '3.5.10',

@@ -3,26 +3,26 @@ import { chmodSync, copyFileSync, mkdirSync, readdirSync, writeFileSync } from '
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
-import { damagedCopy, ENTRIES, setApart } from '../../helpers/catalogue.ts'
-import { type CatalogueEntry, entry } from '../../helpers/catalogue-entry.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { removeSnapshots } from '../../helpers/catalogue-snapshots.ts'
-import { ROOT } from '../../helpers/cli.ts'
-import { copyOf, doctor, repair, temporaryDirectory, withCode } from '../../helpers/diagnosis.ts'
+import { create, record } from '../../helpers/builders/log.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
+import { copyOf, doctor, repair, temporaryDirectory, withCode } from '../../helpers/commands/data-doctor.ts'
+import { damagedCopy, ENTRIES, separateLogDir } from '../../helpers/damage/catalogue.ts'
+import { type CatalogueEntry, entry } from '../../helpers/damage/catalogue-entry.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { removeSnapshots } from '../../helpers/damage/catalogue-snapshots.ts'
+import { FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
 import {
-  askDoctor,
   type DoctorCase,
+  mismatches,
   type Predicted,
   predict,
+  runDoctor,
   startAll,
   UNPRIVILEGED,
-  wrongIn,
-} from '../../helpers/doctor.ts'
-import { FULL, recorded } from '../../helpers/fixtures.ts'
-import { create, record } from '../../helpers/log-builder.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { reservePorts } from '../../helpers/ports.ts'
-import { startServer } from '../../helpers/server.ts'
+} from '../../helpers/oracles/server-start.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
+import { startServer } from '../../helpers/servers/server.ts'
 
 /** The first run installs the releases. */
 const TIMEOUT = { timeout: 600_000 }
@@ -66,7 +66,7 @@ async function outcomes(version: string, cases: readonly DoctorCase[], jvmFlags:
   const predicted: Predicted[] = []
   for (const one of cases) predicted.push(await predict(version, one))
   const real = await startAll(version, cases, jvmFlags)
-  for (const [i, one] of cases.entries()) expect.soft(wrongIn(predicted[i]!, real[i]!, one), one.name).toEqual([])
+  for (const [i, one] of cases.entries()) expect.soft(mismatches(predicted[i]!, real[i]!, one), one.name).toEqual([])
   return real.map(({ serves, lastZxid, nodes, message }) => (serves ? `serves ${lastZxid}, ${nodes} znodes` : message))
 }
 
@@ -107,7 +107,7 @@ test.each(
 )('%s on a directory that is not writable', TIMEOUT, async (version, serves) => {
   const one = caseFor(version, 'nothing')
   chmodSync(join(one.dataDir, 'version-2'), 0o500)
-  const result = await askDoctor(version, one)
+  const result = await runDoctor(version, one)
   const [real] = await startAll(version, [one], [], UNPRIVILEGED)
   chmodSync(join(one.dataDir, 'version-2'), 0o700)
   expect([result.prediction.outcome === 'serves', real!.serves, isHealthyResult(result)]).toEqual([
@@ -140,7 +140,7 @@ test.runIf(FULL)('3.4.6 loses the logs that are left in dataDir, until they are 
 
 test('a 3.4.11 member swaps its directories, and one repair prepares them for 3.4.14', TIMEOUT, async () => {
   const victim = copyOf('3.4.14/ensemble/server.3')
-  const [dataDir, logDir] = [setApart(victim), victim.dir]
+  const [dataDir, logDir] = [separateLogDir(victim), victim.dir]
   const [clientPort, ...ports] = await reservePorts(7)
   const config = join(dataDir, 'zoo.cfg')
   const lines = [

@@ -10,8 +10,8 @@ import { afterAll, expect, test } from 'vitest'
 import { diagnose } from '../../../src/operations/data/doctor/doctor.ts'
 import { planRepair, type RepairOptions } from '../../../src/operations/data/repair/repair.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { fixtureSources, randomStart } from '../../helpers/random-start.ts'
+import { fixtureSources, randomStart } from '../../helpers/damage/random-start.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'zkops-recovery-'))
 afterAll(() => rmSync(root, { recursive: true }))

@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { doctor, withLogs } from '../../helpers/diagnosis.ts'
-import { create } from '../../helpers/log-builder.ts'
-import { startOn } from '../../helpers/oracle.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { create } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { doctor, withLogs } from '../../helpers/commands/data-doctor.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { startOn } from '../../helpers/oracles/zookeeper.ts'
 
 test.each([
   ['3.8.6', 'refuses'],

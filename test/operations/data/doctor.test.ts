@@ -29,19 +29,19 @@ import { doctorText } from '../../../src/render/data/doctor.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { ENTRIES, setApart } from '../../helpers/catalogue.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { askDoctor, copyTogether } from '../../helpers/doctor.ts'
-import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { ENTRIES, separateLogDir } from '../../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { copyMerged, runDoctor } from '../../helpers/oracles/server-start.ts'
 
 const isResult = new Ajv2020({ strict: false }).compile(await SCHEMAS['data-doctor']!())
 
-function victim(fixture = '3.8.6/standalone'): Victim {
+function victim(fixture = '3.8.6/standalone'): DamagedDirectory {
   const dir = mkdtempSync(join(tmpdir(), 'zkops-doctor-'))
   onTestFinished(() => rmSync(dir, { recursive: true }))
-  return new Victim(copyTogether(fixture, dir))
+  return new DamagedDirectory(copyMerged(fixture, dir))
 }
 
 async function doctor(dir: string, options: Partial<DoctorOptions> = {}): Promise<DoctorResult> {
@@ -118,7 +118,7 @@ describe('losses', () => {
     v.log().drop(3, 6)
     const peer = victim()
     const logDir = join(scratchDirectory(), 'logs')
-    renameSync(setApart(peer), logDir)
+    renameSync(separateLogDir(peer), logDir)
     const expectNoLogs = async () => {
       const { loss, findings } = await doctor(v.dir, { peers: [peer.dir] })
       expect(loss[0]).toMatchObject({ firstZxid: 0x4dn })
@@ -156,7 +156,7 @@ describe('losses', () => {
 
   test('heals or patches a damaged last record only if its checksum survives', { tags: ['slow'] }, async () => {
     const peer = victim().dir
-    const codes = async ({ dir }: Victim) => {
+    const codes = async ({ dir }: DamagedDirectory) => {
       const { prediction, remedies } = await doctor(dir, { peers: [peer] })
       expect(prediction.outcome).toBe('refuses')
       return remedies.map(({ code }) => code)
@@ -268,12 +268,13 @@ describe('losses', () => {
   })
 
   test('corrects a wrong byte only if digests verify the result', { tags: ['slow'] }, async () => {
-    const codes = async (damage: (v: Victim) => void, options: Parameters<typeof doctor>[1] = {}) => {
+    const codes = async (damage: (v: DamagedDirectory) => void, options: Parameters<typeof doctor>[1] = {}) => {
       const v = victim()
       damage(v)
       return (await doctor(v.dir, options)).remedies.map(({ code }) => code)
     }
-    const byte = (v: Victim, record: number, at: number) => void v.log().flip(v.log().record(record).at + at, 5)
+    const byte = (v: DamagedDirectory, record: number, at: number) =>
+      void v.log().flip(v.log().record(record).at + at, 5)
     expect(await codes((v) => byte(v, 4, 7))).toEqual(['log.heal', 'log.truncate'])
     expect(
       await codes((v) => {
@@ -285,7 +286,7 @@ describe('losses', () => {
       'log.truncate',
     ])
     // two wrong bytes that look like one between them
-    const alike = (v: Victim) => {
+    const alike = (v: DamagedDirectory) => {
       v.log().edit((bytes) => {
         const { at, end } = v.log().record(4)
         const from = bytes.indexOf('/', at + 44) + 1
@@ -301,7 +302,7 @@ describe('losses', () => {
 
 test('a snapshot without logs is an error if a separate log directory is expected', async () => {
   const v = victim()
-  const logDir = setApart(v)
+  const logDir = separateLogDir(v)
   const told = async (logDir?: string, role: 'standalone' | 'quorum' = 'standalone') => {
     const result = await doctor(v.dir, { logDir, role })
     const { severity } = result.findings.find(({ code }) => code === 'data.no-logs') ?? {}
@@ -341,7 +342,7 @@ test('without a usable snapshot, builds one from complete logs, or up to the dam
 
 test('reports a later log without digests that follows logs with digests', async () => {
   const v = victim()
-  const foreign = new Victim(join(FIXTURES, '3.5.10/ensemble/server.1/datalog')).log().bytes
+  const foreign = new DamagedDirectory(join(FIXTURES, '3.5.10/ensemble/server.1/datalog')).log().bytes
   const name = `log.${foreign.readBigInt64BE(16 + 24).toString(16)}`
   v.write(name, foreign)
   const { prediction, findings } = await doctor(v.dir)
@@ -410,7 +411,7 @@ test('epoch files that would beat newer data are suspicious, unless a peer reach
     const codes = result.findings.map(({ code }) => code).filter((code) => code.startsWith('epoch.'))
     return [result.prediction.outcome, ...codes, isHealthyResult(result)]
   }
-  const write = (to: Victim) => {
+  const write = (to: DamagedDirectory) => {
     for (const name of ['currentEpoch', 'acceptedEpoch']) to.write(name, '50')
   }
   expect(await told()).toEqual(['serves', true])
@@ -468,7 +469,7 @@ test('every case of the catalogue: a valid result, known codes, text without con
   const seen = new Set<string>()
   for (const { damage, role, flags = [], apart } of [...ENTRIES, ...MEMBER_ENTRIES]) {
     const v = victim(role === 'quorum' ? '3.8.6/ensemble/server.3' : '3.8.6/standalone')
-    const logDir = apart ? setApart(v) : undefined
+    const logDir = apart ? separateLogDir(v) : undefined
     damage(v)
     const result = await doctor(v.dir, { role: role ?? 'standalone', jvmFlags: flags, logDir })
     const { prediction, findings, remedies } = result
@@ -502,7 +503,7 @@ test('every case of the catalogue: a valid result, known codes, text without con
 })
 
 describe('configuration', () => {
-  const member = (v: Victim, lines: readonly string[]) => {
+  const member = (v: DamagedDirectory, lines: readonly string[]) => {
     const file = join(v.dir, 'zoo.cfg')
     const servers = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${2000 + id}:${3000 + id};${4000 + id}`)
     writeFileSync(
@@ -597,7 +598,7 @@ test('the only remedy for an unreadable snapshot is to fix its permissions', { t
   const { file } = v.snapshot()
   const remedies = async () => {
     const asked = { name: '', role: 'standalone', dataDir: v.dir, logDir: v.dir, flags: [] } as const
-    return (await askDoctor('3.8', asked)).remedies.map(({ command }) => command)
+    return (await runDoctor('3.8', asked)).remedies.map(({ command }) => command)
   }
   chmodSync(file, 0)
   expect(await remedies()).toEqual([`chmod -R u+rwX ${file}`])

@@ -15,8 +15,8 @@ import { planUndo } from '../../../src/operations/data/repair/undo.ts'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures.ts'
-import { loadEpochs, RELEASES } from '../../helpers/oracle.ts'
+import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { loadEpochs, RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-epoch-'))
 afterAll(() => rmSync(folder, { recursive: true }))

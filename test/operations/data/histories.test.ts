@@ -3,15 +3,15 @@
  * is lost. ZKOPS_MODEL_RUNS sets the number of histories, and ZKOPS_MODEL_SEED the first seed.
  */
 import { expect, test, vi } from 'vitest'
-import { useTestClock } from '../../helpers/clock.ts'
-import { ZKOPS } from '../../helpers/data-model/advisor.ts'
-import { KINDS } from '../../helpers/data-model/history.ts'
-import { followAdvice } from '../../helpers/data-model/operator.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { ZKOPS } from '../../helpers/models/data/advisor.ts'
+import { KINDS } from '../../helpers/models/data/history.ts'
+import { followAdvice } from '../../helpers/models/data/operator.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 vi.mock('../../../src/change/znodes/connection.ts', async (original) => ({
   ...(await original()),
-  withConnection: (await import('../../helpers/data-model/sessions.ts')).withConnection,
+  withConnection: (await import('../../helpers/models/data/sessions.ts')).withConnection,
 }))
 
 const first = Number(process.env.ZKOPS_MODEL_SEED ?? 1)

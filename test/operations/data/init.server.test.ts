@@ -14,9 +14,9 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
 import { changeLockFor } from '../../../src/change/files/change-lock.ts'
 import { type InitOptions, planInit } from '../../../src/operations/data/init.ts'
-import { run } from '../../helpers/cli.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { loadEpochs } from '../../helpers/oracle.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { loadEpochs } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-init-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -14,8 +14,8 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { dataLsText } from '../../../src/render/data/ls.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURE_RELEASES, FIXTURES, fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { writeOldFile } from '../../helpers/log-builder.ts'
+import { writeOldFile } from '../../helpers/builders/log.ts'
+import { FIXTURE_RELEASES, FIXTURES, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-ls-'))
 afterAll(() => rmSync(folder, { recursive: true }))

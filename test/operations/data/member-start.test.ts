@@ -7,10 +7,10 @@ import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { compareData } from '../../../src/operations/data/compare.ts'
 import { isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { planEpochRepair } from '../../../src/operations/data/epoch/repair.ts'
-import { READING, writeMember, writes, zxid } from '../../helpers/backup.ts'
-import { doctor, repair, temporaryDirectory } from '../../helpers/diagnosis.ts'
-import { text, txn } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { text, txn } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { READ_OPTIONS, writeMember, writes, zxid } from '../../helpers/commands/backup.ts'
+import { doctor, repair, temporaryDirectory } from '../../helpers/commands/data-doctor.ts'
 
 /** A member whose snapshot has /a with this ACL id. Only id 1 is defined. */
 function member(id: number, aclRef: bigint, path: string): string {
@@ -27,7 +27,7 @@ function member(id: number, aclRef: bigint, path: string): string {
 
 test('a member whose start breaks a znode is not intact', async () => {
   const directories = [member(1, 7n, '/b'), member(2, 7n, '/b')]
-  const { directories: rows, truth, findings } = await compareData({ ...READING, directories, trees: false })
+  const { directories: rows, truth, findings } = await compareData({ ...READ_OPTIONS, directories, trees: false })
   expect([rows.map(({ sound }) => sound), truth]).toEqual([[false, false], null])
   expect(findings).toContainEqual(
     expect.objectContaining({
@@ -41,7 +41,7 @@ test('a member whose start breaks a znode is not intact', async () => {
 test('a member that does not start wins no election and is not recommended', async () => {
   const directories = [member(1, 1n, '/a'), member(2, 1n, '/a'), member(3, 7n, '/a')]
   expect((await doctor(directories[2]!, { server: undefined })).prediction.reason).toBe('data.acl-missing')
-  const result = await compareData({ ...READING, directories, trees: false })
+  const result = await compareData({ ...READ_OPTIONS, directories, trees: false })
   expect([result.directories[2]!.sound, result.wouldWin, result.truth], result.why).toEqual([
     false,
     directories[1],
@@ -79,7 +79,7 @@ test('the doctor offers no epoch repair that would be refused', async () => {
     snapshot(BASE, { blocks: { digest: { zxid: 0n, version: 2, value: 0n }, lastZxid: null } }),
   )
   for (const dir of [synced(15), mismatched]) {
-    expect((await planEpochRepair({ ...READING, directories: [dir] })).refused?.code).toBe('refused.unproven')
+    expect((await planEpochRepair({ ...READ_OPTIONS, directories: [dir] })).refused?.code).toBe('refused.unproven')
     const { remedies } = await doctor(dir, { server: undefined })
     expect(remedies.map(({ code }) => code)).not.toContain('epoch.repair')
   }

@@ -11,9 +11,9 @@ import { restore } from '../../../src/datadir/read/restore.ts'
 import { snapshotFile } from '../../../src/datadir/snapshot-files.ts'
 import { planPurge } from '../../../src/operations/data/purge.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { randomDamage, Victim } from '../../helpers/damages.ts'
-import { copyTogether, historyOf } from '../../helpers/doctor.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
+import { DamagedDirectory, randomDamage } from '../../helpers/damage/damaged-directory.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { copyMerged, historyOf } from '../../helpers/oracles/server-start.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-window-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -46,7 +46,7 @@ const zxidOf = (name: string) => BigInt(`0x${name.split('.')[1]}`)
 
 /** First records' zxids and times of all logs, in order. */
 function logsOf(dir: string): readonly { readonly zxid: bigint; readonly timeMs: number }[] {
-  const victim = new Victim(dir)
+  const victim = new DamagedDirectory(dir)
   return victim.logs.flatMap((name) => {
     const bytes = readFileSync(join(victim.version2, name))
     if (bytes.length < 60 || bytes.readInt32BE(24) === 0) return []
@@ -56,8 +56,8 @@ function logsOf(dir: string): readonly { readonly zxid: bigint; readonly timeMs:
 
 async function check(source: string, random: () => number, damaged: boolean, i: number): Promise<'purged' | 'kept'> {
   const pick = (most: number) => Math.floor(random() * most)
-  const dir = copyTogether(source, join(folder, `${i}`))
-  const told = damaged ? randomDamage(new Victim(dir), random) : 'whole'
+  const dir = copyMerged(source, join(folder, `${i}`))
+  const told = damaged ? randomDamage(new DamagedDirectory(dir), random) : 'whole'
   for (const name of FOREIGN) writeFileSync(join(dir, 'version-2', name), 'mine')
   const copy = join(folder, `${i}-copy`)
   cpSync(dir, copy, { recursive: true })

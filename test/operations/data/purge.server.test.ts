@@ -21,9 +21,9 @@ import { PURGE_FINDINGS } from '../../../src/operations/data/findings.ts'
 import { type PurgeOptions, planPurge } from '../../../src/operations/data/purge.ts'
 import { planUndo } from '../../../src/operations/data/repair/undo.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { runJava, startOn } from '../../helpers/oracle.ts'
-import { isolatedCopy } from '../../helpers/volumes.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { isolatedCopy } from '../../helpers/fixtures/volumes.ts'
+import { runJava, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-purge-'))
 afterAll(() => rmSync(folder, { recursive: true }))

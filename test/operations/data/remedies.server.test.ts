@@ -28,14 +28,14 @@ import { planRepair } from '../../../src/operations/data/repair/repair.ts'
 import { planUndo } from '../../../src/operations/data/repair/undo.ts'
 import { explain } from '../../../src/operations/meta/explain.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { ENTRIES, setApart, trimNewest } from '../../helpers/catalogue.ts'
-import { MEMBER_ENTRIES } from '../../helpers/catalogue-members.ts'
-import { run } from '../../helpers/cli.ts'
-import { Victim, Victimized } from '../../helpers/damages.ts'
-import { copyTogether, startAll } from '../../helpers/doctor.ts'
-import { expectSame, fileStates } from '../../helpers/file-states.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { build } from '../../helpers/snapshot-build.ts'
+import { expectSame, fileStates } from '../../helpers/assertions/file-states.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { build } from '../../helpers/commands/snapshot-build.ts'
+import { ENTRIES, separateLogDir, trimNewest } from '../../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { DamagedDirectory, DamagedFile } from '../../helpers/damage/damaged-directory.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { copyMerged, startAll } from '../../helpers/oracles/server-start.ts'
 
 const root = mkdtempSync(join(tmpdir(), "zkops it's ünusual-"))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -72,12 +72,12 @@ describe.each(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (
     const codes = new Set<string>()
     for (const [n, { damage, role = 'standalone', flags, apart }] of [...ENTRIES, ...MEMBER_ENTRIES].entries()) {
       const fixture = role === 'quorum' ? '3.8.6/ensemble/server.3' : '3.8.6/standalone'
-      const dir = copyTogether(fixture, join(root, `${server} ${n}`))
-      const victim = new Victim(dir)
+      const dir = copyMerged(fixture, join(root, `${server} ${n}`))
+      const victim = new DamagedDirectory(dir)
       trimNewest(victim, role === 'standalone' ? 9 : 1)
       const peer = `${dir} peer`
       cpSync(dir, peer, { recursive: true })
-      const logDir = apart ? setApart(victim) : undefined
+      const logDir = apart ? separateLogDir(victim) : undefined
       damage(victim)
       const options: DoctorOptions = {
         dir,
@@ -107,7 +107,7 @@ test('the remedy commands for configurations, myid and directories also parse', 
   // a server reads its configuration as Latin-1
   const plain = mkdtempSync(join(tmpdir(), 'zkops plain-'))
   onTestFinished(() => rmSync(plain, { recursive: true }))
-  const dir = copyTogether('3.8.6/ensemble/server.3', join(plain, 'member'))
+  const dir = copyMerged('3.8.6/ensemble/server.3', join(plain, 'member'))
   const config = join(plain, 'zoo cfg', 'zoo.cfg')
   mkdirSync(join(plain, 'zoo cfg'))
   const servers = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${2000 + id}:${3000 + id};${4000 + id}`)
@@ -134,12 +134,12 @@ describe('data repair', () => {
     signal: new AbortController().signal,
     progress: noProgress,
   })
-  const broken = (name: string, damage: (victim: Victim) => void, fixture = '3.8.6/standalone') => {
-    const victim = new Victim(copyTogether(fixture, join(root, name)))
+  const broken = (name: string, damage: (victim: DamagedDirectory) => void, fixture = '3.8.6/standalone') => {
+    const victim = new DamagedDirectory(copyMerged(fixture, join(root, name)))
     damage(victim)
     return victim.dir
   }
-  const flipped = (victim: Victim) => {
+  const flipped = (victim: DamagedDirectory) => {
     const { at } = victim.log().record(2)
     victim
       .log()
@@ -191,7 +191,7 @@ describe('data repair', () => {
   })
 
   test('damage in a log that the snapshot covers loses nothing', async () => {
-    const damage = (victim: Victim) => {
+    const damage = (victim: DamagedDirectory) => {
       const { at } = victim.log(1).record(5)
       victim
         .log(1)
@@ -213,20 +213,20 @@ describe('data repair', () => {
 
   describe('damage that the snapshot covers, in a log that continues after it', () => {
     // log.4a ends with 0x6a, the snapshot is that of 0x69
-    const hit = (log: Victimized, record: number) => {
+    const hit = (log: DamagedFile, record: number) => {
       const { at } = log.record(record)
       log.flip(at + 40).flip(at + 41)
     }
-    const zeroed = (log: Victimized) => {
+    const zeroed = (log: DamagedFile) => {
       const { at } = log.record(4)
       writeFileSync(log.file, readFileSync(log.file).fill(0, at, at + 300))
     }
-    const both = (later: number, record: number) => (victim: Victim) => {
+    const both = (later: number, record: number) => (victim: DamagedDirectory) => {
       hit(victim.log(later), record)
       hit(victim.log(1), 4)
     }
 
-    test.each<[string, string, (victim: Victim) => void, readonly string[], string]>([
+    test.each<[string, string, (victim: DamagedDirectory) => void, readonly string[], string]>([
       ['a checksum', '3.9.7', (victim) => hit(victim.log(1), 4), ['log.covered'], '0x73'],
       ['the first record', '3.9.7', (victim) => hit(victim.log(1), 0), ['log.covered'], '0x73'],
       ['up to the last covered record', '3.9.7', both(1, 31), ['log.covered'], '0x73'],
@@ -235,8 +235,8 @@ describe('data repair', () => {
       ['and the next log', '3.9.7', both(0, 4), ['log.covered', 'log.truncate'], '0x6e'],
       ['and the record that is needed', '3.9.7', both(1, 32), ['log.covered', 'log.truncate'], '0x69'],
     ])('%s', async (name, server, damage, way, lastZxid) => {
-      const dir = copyTogether('3.9.5/standalone', join(root, `front ${name}`))
-      damage(new Victim(dir))
+      const dir = copyMerged('3.9.5/standalone', join(root, `front ${name}`))
+      damage(new DamagedDirectory(dir))
       for (const remedy of way) {
         const { change } = await planRepair({ ...options(dir), server, acceptLoss: remedy === 'log.truncate' })
         expect([change.refused, change.plan.base.remedy]).toEqual([null, remedy])
@@ -248,8 +248,8 @@ describe('data repair', () => {
     })
 
     test('a requested truncation also removes the damage', async () => {
-      const dir = copyTogether('3.9.5/standalone', join(root, 'front cut'))
-      hit(new Victim(dir).log(1), 4)
+      const dir = copyMerged('3.9.5/standalone', join(root, 'front cut'))
+      hit(new DamagedDirectory(dir).log(1), 4)
       const { change, typed } = await planRepair({ ...options(dir), remedy: 'log.truncate', acceptLoss: true })
       expect(typed).toBe('0x6a..0x73')
       // of 0x6a and of 0x69, both behind the damage
@@ -291,14 +291,14 @@ describe('data repair', () => {
 
   test('quarantines a partial copy that a server opens instead of the log, without loss', async () => {
     const dir = broken('copied in part', () => {}, '3.5.10/standalone')
-    const victim = new Victim(dir)
+    const victim = new DamagedDirectory(dir)
     const { file, bytes } = victim.log()
     const { end } = victim.log().record(12)
     // A server opens only one of the logs that are named below its snapshot.
     const [zxid, output] = [victim.lastName + 4n, `${dir} built`]
     await build({ location: dir, at: { zxid }, zookeeper: '3.5', output })
     victim.snapshot().remove()
-    victim.write(`snapshot.${zxid.toString(16)}`, new Victim(output).snapshot().bytes)
+    victim.write(`snapshot.${zxid.toString(16)}`, new DamagedDirectory(output).snapshot().bytes)
     const whole = (await diagnose(options(dir))).prediction.lastZxid
     // which one of equal zxids that is depends on the order of the directory
     for (let i = 0; ; i++) {
@@ -367,8 +367,8 @@ describe('data repair', () => {
   })
 
   test('never overwrites a different file when moving misplaced files', async () => {
-    const victim = new Victim(copyTogether('3.8.6/standalone', join(root, 'mixed')))
-    const logDir = setApart(victim)
+    const victim = new DamagedDirectory(copyMerged('3.8.6/standalone', join(root, 'mixed')))
+    const logDir = separateLogDir(victim)
     const [log] = readdirSync(join(logDir, 'version-2'))
     victim.write(log!, 'x'.repeat(100))
     const mixed = { ...options(victim.dir), role: 'standalone', logDir } as const
@@ -379,7 +379,7 @@ describe('data repair', () => {
     expect((await planRepair(mixed)).change.refused?.code).toBe('refused.other-command')
     // a second history, begun while the logs lay elsewhere
     victim.write(log!, '')
-    const real = new Victimized(join(logDir, 'version-2/log.1'))
+    const real = new DamagedFile(join(logDir, 'version-2/log.1'))
     victim.write('log.2', real.bytes.subarray(0, real.record(3).end))
     const [second] = (await diagnose(mixed)).remedies
     expect(second).toMatchObject({ code: null, why: expect.stringMatching(/^log\.2 .* overlaps the logs .* to 0x73/) })
@@ -469,7 +469,7 @@ describe('data repair', () => {
     expectSame(fileStates(dir), before)
     rmSync(file)
 
-    const late = new Victim(dir).log().file
+    const late = new DamagedDirectory(dir).log().file
     let writing = false
     const during = await planRepair({
       ...options(dir),

@@ -5,8 +5,8 @@ import { planText } from '../../../src/render/common/plan.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import type { Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { isolatedCopy } from '../../helpers/volumes.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { isolatedCopy } from '../../helpers/fixtures/volumes.ts'
 
 test('a resync suggests --connect for verification, and reports no zxid for the empty member', {
   tags: ['slow'],

@@ -3,10 +3,10 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { create, log, writeOldFile } from '../../helpers/log-builder.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { create, log, writeOldFile } from '../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const [E1, E2] = [0x1_0000_0000n, 0x2_0000_0000n]
 const DEAD = E1 + 11n

@@ -12,8 +12,8 @@ import { planSeed } from '../../../src/operations/data/repair/seed.ts'
 import { type BuildOptions, planBuild } from '../../../src/operations/snapshot/build/build.ts'
 import type { Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { isolatedCopy, scratchDirectory } from '../../helpers/volumes.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { isolatedCopy, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const WORK = { juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
 const STANDALONE = join(FIXTURES, '3.8.6/standalone')

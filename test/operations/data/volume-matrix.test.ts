@@ -4,10 +4,10 @@ import { expect, test } from 'vitest'
 import { diagnose, isHealthyResult } from '../../../src/operations/data/doctor/doctor.ts'
 import { planRepair } from '../../../src/operations/data/repair/repair.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { Victim } from '../../helpers/damages.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { covering } from '../../helpers/sample.ts'
-import { backdate, createVolume, FAULTS, MATRIX, type MatrixCase } from '../../helpers/volumes.ts'
+import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { backdate, createVolume, FAULTS, MATRIX, type MatrixCase } from '../../helpers/fixtures/volumes.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 const SOURCES = {
   standalone: { path: '3.8.6/standalone', lastZxid: 0x73n },
@@ -56,5 +56,5 @@ test.each(CASES)('$layout.name, $role, $fault', { tags: ['slow'] }, async ({ lay
     remedies: [],
   })
   expect(isHealthyResult(after)).toBe(true)
-  if (layout.dataLogDir !== undefined) expect(new Victim(volume.dataLogDir).snapshots).toEqual([])
+  if (layout.dataLogDir !== undefined) expect(new DamagedDirectory(volume.dataLogDir).snapshots).toEqual([])
 })

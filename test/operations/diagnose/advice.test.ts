@@ -1,6 +1,6 @@
 /* The message and the remedy follow from the whole record, in the logs of servers and of clients. */
 import { expect, test } from 'vitest'
-import { diagnoseFiles, frame, record } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, frame, record } from '../../helpers/fixtures/server-logs.ts'
 
 const HANDSHAKE = 'javax.net.ssl.SSLHandshakeException: '
 const FOLLOWING = ['Exception when following the leader', 'java.net.SocketTimeoutException: Read timed out']

@@ -6,9 +6,9 @@ import { gzipSync } from 'node:zlib'
 import { afterAll, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { parseTimeZone } from '../../../src/support/time-zone.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { diagnoseFiles, diagnosePaths, LAYOUTS, recording } from '../../helpers/server-logs.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { diagnoseFiles, diagnosePaths, LAYOUTS, recording } from '../../helpers/fixtures/server-logs.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'zkops-histories-'))
 afterAll(() => rmSync(scratch, { recursive: true }))

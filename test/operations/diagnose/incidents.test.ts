@@ -4,8 +4,8 @@ import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnosePage } from '../../../src/render/diagnose/page.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
-import { bundle } from '../../helpers/bundle.ts'
-import { diagnoseFiles, frame, record } from '../../helpers/server-logs.ts'
+import { bundle } from '../../helpers/builders/bundle.ts'
+import { diagnoseFiles, frame, record } from '../../helpers/fixtures/server-logs.ts'
 
 const HOUR = 3600
 const info = (at: number, id: number, ...messages: readonly string[]) =>

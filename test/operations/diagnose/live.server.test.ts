@@ -1,10 +1,10 @@
 /* A few incidents are provoked again, to check the recordings and the unedited logs of running servers. */
 import { expect, test } from 'vitest'
 import { lineOf, resolveRelease } from '../../../src/sandbox/releases.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { diagnosePaths } from '../../helpers/fixtures/server-logs.ts'
 import { Cluster } from '../../helpers/incidents/cluster.ts'
 import { INCIDENTS, RECORDED_RELEASES } from '../../helpers/incidents/index.ts'
-import { diagnosePaths } from '../../helpers/server-logs.ts'
 
 const NAMES = ['epoch-accepted', 'oversized-request', 'log-checksum']
 const CASES = RECORDED_RELEASES.map((version) => resolveRelease(lineOf(version))).flatMap((version, i) =>

@@ -1,7 +1,7 @@
 /* Faults that show only in the logs of several members, and records behind unknown prefixes. */
 import { expect, test } from 'vitest'
 import { incidentRange } from '../../../src/render/diagnose/incident.ts'
-import { diagnoseFiles, frame, record } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, frame, record } from '../../helpers/fixtures/server-logs.ts'
 
 const TIMED_OUT = 'java.net.SocketTimeoutException: connect timed out'
 const DAY = 86_400

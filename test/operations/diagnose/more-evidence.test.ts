@@ -5,10 +5,10 @@
 // @module-tag slow
 import { describe, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
-import { observed } from '../../helpers/bundle.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { observed } from '../../helpers/builders/bundle.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { diagnoseFiles, LAYOUTS, type Logs, record, recording } from '../../helpers/fixtures/server-logs.ts'
 import { INCIDENTS, RECORDED_RELEASES } from '../../helpers/incidents/index.ts'
-import { diagnoseFiles, LAYOUTS, type Logs, record, recording } from '../../helpers/server-logs.ts'
 
 const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const RECORD_START = /^(?=\d{4}-\d\d-\d\d )/m

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extract } from 'tar'
 import { expect, test } from 'vitest'
-import { FIXTURES } from '../../helpers/fixtures.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { diagnosePaths } from '../../helpers/fixtures/server-logs.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { HOST_INCIDENTS } from '../../helpers/hosts/incidents.ts'
-import { diagnosePaths } from '../../helpers/server-logs.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
 
 const DIRECTORY = join(FIXTURES, 'incident-pairs')
 const PAIRS = readdirSync(DIRECTORY).flatMap((file) => /^(.*)\.json$/.exec(file)?.[1] ?? [])

@@ -1,6 +1,6 @@
 /* The paths of a server, as its log shows them. */
 import { expect, test } from 'vitest'
-import { diagnoseFiles, LAYOUTS, recording } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, LAYOUTS, recording } from '../../helpers/fixtures/server-logs.ts'
 
 /** A failed start of a server that was given these paths. Without `directory`, the log does not show user.dir. */
 function started(config: string, dataDir: string, directory?: string): string {

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
-import { checked, type MockMember } from '../../helpers/bundle.ts'
-import { diagnoseFiles, record } from '../../helpers/server-logs.ts'
+import { checked, type MockMember } from '../../helpers/builders/bundle.ts'
+import { diagnoseFiles, record } from '../../helpers/fixtures/server-logs.ts'
 
 const DAY = 86_400
 const IDS = [1, 2, 3]

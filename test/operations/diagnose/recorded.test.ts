@@ -3,10 +3,10 @@
 import { describe, expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { zoneNotes } from '../../../src/render/diagnose/timeline.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { clientRecording, diagnoseFiles, LAYOUTS, recording, undated } from '../../helpers/fixtures/server-logs.ts'
 import { INCIDENTS, RECORDED_RELEASES, SAMPLED_INCIDENTS, SAMPLED_RELEASES } from '../../helpers/incidents/index.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { clientRecording, diagnoseFiles, LAYOUTS, recording, undated } from '../../helpers/server-logs.ts'
 
 const CASES = [...RECORDED_RELEASES, ...SAMPLED_RELEASES].flatMap((version) => {
   const minor = Number(version.split('.')[1])

@@ -4,9 +4,9 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
 import { codeOfServerMessage } from '../../../src/serverlog/lookup.ts'
 import { signatureOf } from '../../../src/serverlog/record.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { diagnoseFiles, record, recording } from '../../helpers/fixtures/server-logs.ts'
 import { INCIDENTS, RECORDED_RELEASES } from '../../helpers/incidents/index.ts'
-import { diagnoseFiles, record, recording } from '../../helpers/server-logs.ts'
 
 const CLOSE = 'Exception causing close of session 0x0'
 const RECORDS = [

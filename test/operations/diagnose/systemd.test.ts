@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { diagnoseFiles } from '../../helpers/server-logs.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { diagnoseFiles } from '../../helpers/fixtures/server-logs.ts'
 
 const journal = (name: string) => readFileSync(join(FIXTURES, 'systemd', `${name}.journal`), 'utf8')
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
-import { diagnoseFiles, frame, record } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, frame, record } from '../../helpers/fixtures/server-logs.ts'
 
 const SERVING = record(0, 1, 'INFO', 'Learner received UPTODATE message')
 const BANNER = 'ZooKeeper JMX enabled by default\nUsing config: /opt/zk/zoo.cfg\n'

@@ -1,7 +1,7 @@
 /* A diagnosis names what it examined, and the right record and server. */
 import { expect, test } from 'vitest'
 import { noCauseText } from '../../../src/render/diagnose/timeline.ts'
-import { diagnoseFiles, record } from '../../helpers/server-logs.ts'
+import { diagnoseFiles, record } from '../../helpers/fixtures/server-logs.ts'
 
 test('the headline says so if nothing was examined', async () => {
   const result = await diagnoseFiles({ 'zk.log': record(0, 1, 'INFO', 'Learner received UPTODATE message') })

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { ensembleConnections } from '../../../src/operations/ensemble/clients/connections.ts'
 import { ensembleSessions, type SessionsOptions } from '../../../src/operations/ensemble/clients/sessions.ts'
 import { ensembleWatches } from '../../../src/operations/ensemble/clients/watches.ts'
-import { type FakeMember, fakeMember, fakeWords } from '../../helpers/fake-member.ts'
+import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 /* What real members do rarely: fakes that answer with the words of real servers. */
 
@@ -20,7 +20,7 @@ beforeAll(async () => {
             (port, i) => `server.${i + 1}=127.0.0.1:1${i}:2${i}:participant;127.0.0.1:${port}`,
           )
           const mode = id === 2 ? 'leader' : 'follower'
-          const own = fakeWords({ id, mode, zxid: '0x100000009', membership: [...membership, 'version=100000000'] })
+          const own = fakeResponses({ id, mode, zxid: '0x100000009', membership: [...membership, 'version=100000000'] })
           const all = { ...own, conf: `maxClientCnxns=10\n${own.conf}`, cons: '\n' }
           return Object.defineProperties(all, Object.getOwnPropertyDescriptors(words[id - 1]!))
         },

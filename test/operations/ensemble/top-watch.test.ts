@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { type TopOptions, type TopSample, watchTop } from '../../../src/operations/ensemble/top/watch.ts'
 import { watchStatus } from '../../../src/operations/ensemble/watch.ts'
-import { type FakeMember, fakeMember, fakeWords } from '../../helpers/fake-member.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { type FakeMember, fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const connectOf = (...members: readonly FakeMember[]) => members.map(({ port }) => `127.0.0.1:${port}`).join(',')
 
@@ -20,8 +20,9 @@ async function looks(given: TopOptions): Promise<readonly TopSample[]> {
 const CONS = ' /10.0.0.7:40122[1](queued=0,recved=12,sent=12,sid=0x1,lop=PING)\n'
 
 const leader = () =>
-  fakeMember({ kind: 'words', words: { ...fakeWords({ id: 1, mode: 'leader', zxid: '0x100000005' }), cons: CONS } })
-const follower = () => fakeMember({ kind: 'words', words: fakeWords({ id: 2, mode: 'follower', zxid: '0x100000005' }) })
+  fakeMember({ kind: 'words', words: { ...fakeResponses({ id: 1, mode: 'leader', zxid: '0x100000005' }), cons: CONS } })
+const follower = () =>
+  fakeMember({ kind: 'words', words: fakeResponses({ id: 2, mode: 'follower', zxid: '0x100000005' }) })
 
 test('a hung member keeps its row while the others are updated', { tags: ['slow'] }, async () => {
   await using one = await leader()
@@ -45,7 +46,7 @@ test('a hung member keeps its row while the others are updated', { tags: ['slow'
 })
 
 test('the first sample waits for a member that responds more slowly than the interval', async () => {
-  const words = fakeWords({ id: 1, mode: 'standalone', zxid: '0x5' })
+  const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' })
   await using distant = await fakeMember({ kind: 'words', words, hold: () => sleep(20) })
   const [first] = await looks(options(connectOf(distant), { count: 1, everyMs: 10 }))
   expect(first!.members.map(({ state }) => state)).toEqual(['standalone'])

@@ -4,7 +4,7 @@ import type { MemberResponse } from '../../../src/net/observe/model.ts'
 import { appendSample, NO_HISTORY } from '../../../src/operations/ensemble/top/history.ts'
 import { NO_RATES, ratesBetween, type TimedResponse } from '../../../src/operations/ensemble/top/rates.ts'
 import { handleKey, initialView, type TopView, visibleMembers } from '../../../src/operations/ensemble/top/view.ts'
-import { topLook, topMember } from '../../helpers/top.ts'
+import { topMember, topSample } from '../../helpers/builders/top-sample.ts'
 
 const moment = (atMs: number, zxid: bigint | null, metrics: Record<string, number>): TimedResponse => ({
   atMs,
@@ -70,7 +70,7 @@ test('the history never grows beyond what a screen shows, and forgets members th
   for (let i = 0; i < 5000; i++) {
     history = appendSample(
       history,
-      topLook({ requestsPerS: i, members: [topMember({ id: (i % 50) + 1, requestsPerS: i })] }),
+      topSample({ requestsPerS: i, members: [topMember({ id: (i % 50) + 1, requestsPerS: i })] }),
     )
   }
   expect(history.requests).toHaveLength(240)

@@ -15,7 +15,7 @@ import { canarySentence, canaryText } from '../../../src/render/health/canary.ts
 import { canaryNagios } from '../../../src/render/health/nagios.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
 import { processIdentity } from '../../../src/support/process-identity.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
 
 const NO_FLAGS = { warn: [], critical: [] }
 

@@ -7,8 +7,8 @@ import { createServer, type TlsOptions } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { servedChain } from '../../../src/net/served-chain.ts'
 import { checkCertificates } from '../../../src/operations/health/certs/check.ts'
-import { expectValid } from '../../helpers/schema.ts'
-import { makeCertificates, type TestCertificates } from '../../helpers/tls.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { createCertificates, type TestCertificates } from '../../helpers/certificates/client-tls.ts'
 
 const DAY = 86_400_000
 const signal = new AbortController().signal
@@ -17,7 +17,7 @@ let stage: string
 let pem: TestCertificates
 beforeAll(async () => {
   stage = mkdtempSync(join(tmpdir(), 'zkops-certs-'))
-  pem = await makeCertificates(stage)
+  pem = await createCertificates(stage)
 })
 afterAll(() => rmSync(stage, { recursive: true }))
 

@@ -1,8 +1,8 @@
 /* The members are mocks, because a real server does not let a test write between two responses. */
 // @module-tag slow
 import { expect, test } from 'vitest'
-import { zkops } from '../../helpers/cli.ts'
-import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 /** A client creates 20 ephemerals whenever member 1 has answered srvr but not yet mntr. Member 3 lacks `lost` znodes. */
 async function differences(command: string[], lost: number) {
@@ -11,7 +11,7 @@ async function differences(command: string[], lost: number) {
     const writesAt = (command: string) => 20 * (command === 'mntr' && id === 1 ? round + 1 : round)
     const words = () => {
       const zxid = `0x${(2 ** 32 + writesAt('srvr') + id).toString(16)}`
-      return fakeWords({ id, mode: id === 2 ? 'leader' : 'follower', zxid })
+      return fakeResponses({ id, mode: id === 2 ? 'leader' : 'follower', zxid })
     }
     return fakeMember({
       kind: 'words',

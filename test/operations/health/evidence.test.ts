@@ -15,9 +15,9 @@ import { CANARY_FINDINGS } from '../../../src/operations/health/canary/findings.
 import { type CheckOptions, checkHealth, type HealthResult } from '../../../src/operations/health/check.ts'
 import { HEALTH_FINDINGS } from '../../../src/operations/health/findings.ts'
 import { healthNagios } from '../../../src/render/health/nagios.ts'
-import { run } from '../../helpers/cli.ts'
-import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
-import { makeCertificates } from '../../helpers/tls.ts'
+import { createCertificates } from '../../helpers/certificates/client-tls.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-evidence-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -37,7 +37,7 @@ async function start(
         kind: 'words',
         get words() {
           const membership = addresses.map((address, i) => `server.${i + 1}=127.0.0.1:1${i}:2${i};${address}`)
-          const words = fakeWords({ id, mode: id === 1 ? 'leader' : 'follower', zxid: '0x100000009', membership })
+          const words = fakeResponses({ id, mode: id === 1 ? 'leader' : 'follower', zxid: '0x100000009', membership })
           return edit({ ...words, conf: words.conf!.replace('tickTime=2000', 'tickTime=10') }, id)
         },
       }),
@@ -146,7 +146,7 @@ test('every command in a remedy receives the target flags', () => {
 })
 
 test('TLS files that cannot be used are input errors', async () => {
-  const { ca, clientCert: cert, clientKey: key, server } = await makeCertificates(folder)
+  const { ca, clientCert: cert, clientKey: key, server } = await createCertificates(folder)
   const [jks, p12, encrypted] = ['trust.jks', 'ops.p12', 'encrypted.key'].map((name) => join(folder, name))
   writeFileSync(jks!, Buffer.from('feedfeed0000000200000000', 'hex'))
   await run('openssl', ['pkcs12', '-export', '-in', cert, '-inkey', key, '-passout', 'pass:secret', '-out', p12!])

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { observeMember } from '../../../src/net/observe/member.ts'
 import { checkHealth } from '../../../src/operations/health/check.ts'
-import { useFakeClock } from '../../helpers/fake-clock.ts'
-import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
+import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
+import { useFakeClock } from '../../helpers/runner/fake-clock.ts'
 
 vi.mock('../../../src/net/observe/member.ts', { spy: true })
 
@@ -12,8 +12,8 @@ const TIMEOUT_MS = 100_000
 
 test('a hung member costs a health check one timeout', async () => {
   const zxid = '0x100000005'
-  await using leader = await fakeMember({ kind: 'words', words: fakeWords({ id: 1, mode: 'leader', zxid }) })
-  await using follower = await fakeMember({ kind: 'words', words: fakeWords({ id: 2, mode: 'follower', zxid }) })
+  await using leader = await fakeMember({ kind: 'words', words: fakeResponses({ id: 1, mode: 'leader', zxid }) })
+  await using follower = await fakeMember({ kind: 'words', words: fakeResponses({ id: 2, mode: 'follower', zxid }) })
   await using hung = await fakeMember({ kind: 'silent' })
   const connect = [leader, follower, hung].map(({ port }) => `127.0.0.1:${port}`).join(',')
   const lists = { warn: [], critical: [], only: [], skip: [] }

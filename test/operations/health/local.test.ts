@@ -6,7 +6,7 @@ import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import type { ObservedMember } from '../../../src/net/observe/model.ts'
 import { surveyHosts } from '../../../src/operations/health/local.ts'
-import { useFakeClock } from '../../helpers/fake-clock.ts'
+import { useFakeClock } from '../../helpers/runner/fake-clock.ts'
 
 const folder = mkdtempSync(join(tmpdir(), "zkops machine's "))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -15,9 +15,9 @@ import { linksFrom, namesIn } from '../../../src/operations/health/network/links
 import { compareNames } from '../../../src/operations/health/network/names.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { networkText } from '../../../src/render/health/network.ts'
-import { run } from '../../helpers/cli.ts'
-import { fakeMember, fakeWords } from '../../helpers/fake-member.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { fakeMember, fakeResponses } from '../../helpers/mocks/fake-member.ts'
 
 const SIGNAL = new AbortController().signal
 
@@ -343,7 +343,7 @@ describe('from members, through exec', () => {
       const quorum = id === 1 ? listeners[0]!.port : shut
       return `server.${id}=127.0.0.1:${quorum}:${listeners[id]!.port}:participant`
     })
-    const words = (id: number, mode: 'leader' | 'follower') => fakeWords({ id, mode, zxid: '0x5', membership })
+    const words = (id: number, mode: 'leader' | 'follower') => fakeResponses({ id, mode, zxid: '0x5', membership })
     await using one = await fakeMember({ kind: 'words', words: words(1, 'leader') })
     await using two = await fakeMember({ kind: 'words', words: words(2, 'follower') })
     const inventory = join(folder, 'zkops.yaml')

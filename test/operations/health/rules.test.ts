@@ -10,7 +10,7 @@ import { unitText } from '../../../src/operations/health/rule.ts'
 import { RULES } from '../../../src/operations/health/rules/index.ts'
 import { healthView } from '../../../src/operations/health/view.ts'
 import type { Severity } from '../../../src/support/finding.ts'
-import { ROOT } from '../../helpers/cli.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
 import { LINES, NOW, RULE_CASES, type RuleCase, requests } from './rule-cases.ts'
 import { ago, EXPECTED, findings, limits, MINUTE, overview, stateBefore } from './rule-views.ts'
 

@@ -8,8 +8,8 @@ import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { type CompareLogsResult, compareLogs } from '../../../src/operations/log/diff/compare.ts'
 import { explain } from '../../../src/operations/meta/explain.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FULL, fixtureLogs } from '../../helpers/fixtures.ts'
-import { create, creates, log, text, txn } from '../../helpers/log-builder.ts'
+import { create, creates, log, text, txn } from '../../helpers/builders/log.ts'
+import { FULL, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
 
 let stage: string
 beforeAll(() => {

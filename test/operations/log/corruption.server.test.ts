@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import type { Servers } from '../../../src/formats/txnlog/servers.ts'
 import type { Finding } from '../../../src/support/finding.ts'
-import { verify } from '../../helpers/dump.ts'
-import { FULL, fixtureLogs, recorded, seeded } from '../../helpers/fixtures.ts'
-import { usedBytes, writeOldFile } from '../../helpers/log-builder.ts'
-import { covers, RELEASES, readWithServer } from '../../helpers/oracle.ts'
+import { usedBytes, writeOldFile } from '../../helpers/builders/log.ts'
+import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL, fixtureLogs, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { covers, RELEASES, readWithServer } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {

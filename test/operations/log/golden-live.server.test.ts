@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
-import { dump } from '../../helpers/dump.ts'
-import { startEnsemble } from '../../helpers/ensemble.ts'
-import { FULL, fixtureLogs, golden, recorded, seeded } from '../../helpers/fixtures.ts'
-import { dumpWithServer, RELEASES, runJava } from '../../helpers/oracle.ts'
+import { dump } from '../../helpers/commands/log-dump.ts'
+import { FULL, fixtureLogs, golden, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { dumpWithServer, RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 // The recorded readings of every line are compared in golden.test.ts.
 describe.each(FULL ? RELEASES : ['3.4.14', '3.9.7', '3.10.0'])('%s, live', (version) => {

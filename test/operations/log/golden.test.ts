@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { decodeTxn } from '../../../src/formats/txnlog/decode.ts'
 import { encodeBody, encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
-import { dump, verify } from '../../helpers/dump.ts'
-import { FIXTURE_RELEASES, fixtureLogs, golden } from '../../helpers/fixtures.ts'
+import { dump, verify } from '../../helpers/commands/log-dump.ts'
+import { FIXTURE_RELEASES, fixtureLogs, golden } from '../../helpers/fixtures/fixtures.ts'
 
 const logs = fixtureLogs()
 

@@ -10,9 +10,9 @@ import { planPatch } from '../../../src/operations/log/repair/patch.ts'
 import { planSalvage } from '../../../src/operations/log/repair/salvage.ts'
 import type { Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { verify } from '../../helpers/dump.ts'
-import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { create, creates, log, record, txn, writeOldFile } from '../../helpers/log-builder.ts'
+import { create, creates, log, record, txn, writeOldFile } from '../../helpers/builders/log.ts'
+import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-repair-'))
 afterAll(() => rmSync(folder, { recursive: true }))

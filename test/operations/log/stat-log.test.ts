@@ -10,10 +10,10 @@ import { type StatLogOptions, statLogs } from '../../../src/operations/log/stat/
 import { ZkopsError } from '../../../src/support/errors.ts'
 import { hex64 } from '../../../src/support/hex.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { dump } from '../../helpers/dump.ts'
-import { FIXTURES, FULL, fixtureLogs, golden, seeded } from '../../helpers/fixtures.ts'
-import { create, creates, log, text, txn, writeOldFile } from '../../helpers/log-builder.ts'
-import { type Rows, recount } from '../../helpers/recount.ts'
+import { create, creates, log, text, txn, writeOldFile } from '../../helpers/builders/log.ts'
+import { dump } from '../../helpers/commands/log-dump.ts'
+import { FIXTURES, FULL, fixtureLogs, golden, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { type Rows, recount } from '../../helpers/oracles/log-stat.ts'
 
 let folder: string
 beforeAll(() => {

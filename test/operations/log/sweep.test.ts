@@ -5,10 +5,10 @@ import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { LOG_FINDINGS } from '../../../src/formats/txnlog/findings.ts'
 import { ZkopsError } from '../../../src/support/errors.ts'
-import { dump, verify } from '../../helpers/dump.ts'
-import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { usedBytes, writeOldFile } from '../../helpers/log-builder.ts'
-import { covering } from '../../helpers/sample.ts'
+import { usedBytes, writeOldFile } from '../../helpers/builders/log.ts'
+import { dump, verify } from '../../helpers/commands/log-dump.ts'
+import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {

@@ -22,7 +22,7 @@ import { explain } from '../../../src/operations/meta/explain.ts'
 import { txnJson } from '../../../src/render/log/txn-json.ts'
 import type { Finding } from '../../../src/support/finding.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { create, creates, log, record } from '../../helpers/log-builder.ts'
+import { create, creates, log, record } from '../../helpers/builders/log.ts'
 
 let stage: string
 let dir: string

@@ -8,8 +8,8 @@ import { DEFAULT_JUTE_MAXBUFFER } from '../../../src/formats/txnlog/scan.ts'
 import { verifyLogs } from '../../../src/operations/log/verify.ts'
 import { VerifyAhead } from '../../../src/operations/log/verify-ahead.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FULL, seeded } from '../../helpers/fixtures.ts'
-import { creates, log, text, txn, writeOldFile } from '../../helpers/log-builder.ts'
+import { creates, log, text, txn, writeOldFile } from '../../helpers/builders/log.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-verify-ahead-'))
 afterAll(() => rmSync(folder, { recursive: true }))

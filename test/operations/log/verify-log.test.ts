@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { verifyLogs } from '../../../src/operations/log/verify.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { creates, log } from '../../helpers/log-builder.ts'
+import { creates, log } from '../../helpers/builders/log.ts'
 
 test('does not report the logs of several members as read twice by one server', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zkops-members-'))

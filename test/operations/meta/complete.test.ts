@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { complete } from '../../../src/operations/meta/complete/complete.ts'
-import { ROOT } from '../../helpers/cli.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
 
 const valuesFor = async (...words: string[]): Promise<readonly string[]> =>
   (await complete(ROOT, 'zsh', words)).candidates.map(({ value }) => value)

@@ -6,7 +6,7 @@ import { listsOf } from '../../../src/cli/flags/list.ts'
 import { type SimulateOptions, simulateQuorum } from '../../../src/operations/quorum/simulate.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { simulationText } from '../../../src/render/quorum/simulate.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
 
 let folder: string
 beforeAll(() => {

@@ -15,9 +15,9 @@ import { prepareResume } from '../../../src/operations/reconfig/resume.ts'
 import { prepareSaved, readSavedPlan } from '../../../src/operations/reconfig/saved-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { hex64 } from '../../../src/support/hex.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { Crash, type ModelEnsemble, modelEnsemble, PASSWORD } from '../../helpers/model-ensemble.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { Crash, type ModelEnsemble, modelEnsemble, PASSWORD } from '../../helpers/mocks/model-ensemble.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 const time = useTestClock()
 

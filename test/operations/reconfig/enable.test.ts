@@ -7,7 +7,7 @@ import { listExplanations } from '../../../src/operations/meta/explain.ts'
 import { type EditOptions, planEdits, undoOf } from '../../../src/operations/reconfig/enable/edits.ts'
 import type { MemberSurvey } from '../../../src/operations/reconfig/enable/survey.ts'
 import type { RollMember } from '../../../src/operations/roll/view.ts'
-import { ROOT } from '../../helpers/cli.ts'
+import { ROOT } from '../../helpers/cli/run.ts'
 
 const DIGEST = superDigest('super', 'secret')
 const SWITCHES = { reconfigEnabled: 'true', standaloneEnabled: 'false' }

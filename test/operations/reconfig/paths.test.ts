@@ -3,9 +3,9 @@ import { probeFrom } from '../../../src/ensemble/network/probe.ts'
 import { reach } from '../../../src/net/reach.ts'
 import { pathChecks } from '../../../src/operations/reconfig/paths.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { type MockNetwork, mockLook } from '../../helpers/mock-network.ts'
-import { rollView } from '../../helpers/roll-view.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
+import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 vi.mock('../../../src/ensemble/network/probe.ts')
 vi.mock('../../../src/net/reach.ts')
@@ -27,7 +27,7 @@ interface Case extends Omit<MockNetwork, 'leader'> {
 /** Returns `result code: detail` by check. */
 async function checked(given: Case): Promise<Readonly<Record<string, string>>> {
   const { before = THREE, after = FOUR, states = 'FFLF', listed = [1, 2, 3, 4], accepted = false } = given
-  vi.mocked(probeFrom).mockImplementation(mockLook({ leader: 3, ...given }))
+  vi.mocked(probeFrom).mockImplementation(mockProbe({ leader: 3, ...given }))
   const { overview } = rollView({ states })
   const [membership, to] = [parseMembership(before), parseMembership(after)]
   const joining = [...to.lines].filter(([id]) => !membership.servers.has(id))

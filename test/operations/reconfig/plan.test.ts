@@ -11,7 +11,7 @@ import {
 import { checkPlan } from '../../../src/quorum/check-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'
-import { FULL } from '../../helpers/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 const line = (id: number, role = 'participant', host = `zk${id}`) =>
   `server.${id}=${host}:2888:3888:${role};0.0.0.0:2181`

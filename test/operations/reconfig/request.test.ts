@@ -6,7 +6,7 @@ import { request } from '../../../src/operations/reconfig/request.ts'
 import type { Sessions } from '../../../src/operations/reconfig/sessions.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { type ErrorCode, ZkopsError } from '../../../src/support/errors.ts'
-import { useTestClock } from '../../helpers/clock.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 const time = useTestClock()
 

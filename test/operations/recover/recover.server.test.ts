@@ -9,9 +9,9 @@ import { RECOVER_FINDINGS } from '../../../src/operations/recover/findings.ts'
 import { planRecover, type RecoverOptions } from '../../../src/operations/recover/recover.ts'
 import { hex64 } from '../../../src/support/hex.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-recover-'))
 afterAll(() => rmSync(folder, { recursive: true }))

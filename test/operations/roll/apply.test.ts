@@ -13,9 +13,9 @@ import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { prepareResume } from '../../../src/operations/roll/resume.ts'
 import type { RollApplied, RollKindOf, RollOptions, RollPhase } from '../../../src/operations/roll/work.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { FakeEnsemble } from '../../helpers/fake-ensemble.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 const time = useTestClock()
 

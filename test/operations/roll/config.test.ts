@@ -7,8 +7,8 @@ import type { RollApplied, RollKindOf } from '../../../src/operations/roll/work.
 import { planText } from '../../../src/render/common/plan.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { configDiffsText } from '../../../src/render/roll/roll.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { fakeHosts, setting } from '../../helpers/fake-hosts.ts'
+import { fakeHosts, setting } from '../../helpers/mocks/fake-hosts.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
 

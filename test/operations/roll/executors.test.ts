@@ -11,10 +11,10 @@ import { memberCommand } from '../../../src/net/remote/command.ts'
 import { podCommandOf } from '../../../src/net/remote/kubectl.ts'
 import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { fakeHosts, setting } from '../../helpers/fake-hosts.ts'
-import { canSudo, startSshd } from '../../helpers/sshd.ts'
-import { mustHave, testWith } from '../../helpers/tools.ts'
+import { fakeHosts, setting } from '../../helpers/mocks/fake-hosts.ts'
+import { shouldTestWith, testWith } from '../../helpers/programs/required.ts'
+import { canSudo, startSshd } from '../../helpers/programs/sshd.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
 
@@ -73,7 +73,7 @@ testWith('sshd')(
   },
 )
 
-test.runIf(mustHave('sshd') && canSudo('nobody'))(
+test.runIf(shouldTestWith('sshd') && canSudo('nobody'))(
   'sudo over a real ssh determines the permissions',
   { tags: ['slow'] },
   async () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { startWatch } from '../../../src/operations/roll/failed-start.ts'
 import { clock } from '../../../src/support/clock.ts'
-import { useTestClock } from '../../helpers/clock.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
 

@@ -12,8 +12,8 @@ import { hasRestarted, type Trace } from '../../../src/operations/roll/trace.ts'
 import { configText, sameConfig, viewOf } from '../../../src/operations/roll/view.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { membersOf, quorumSystem, universeOf } from '../../../src/quorum/quorum.ts'
-import { FULL } from '../../helpers/fixtures.ts'
-import { rollView, type Spec } from '../../helpers/roll-view.ts'
+import { rollView, type Spec } from '../../helpers/builders/roll-view.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 const all = (spec: Spec) => [...spec.states].map((_, i) => i + 1)
 const refused = (spec: Spec, ids = all(spec)) => refusalOf(rollView(spec), ids)?.code.replace('refused.', '')

@@ -2,10 +2,10 @@ import { describe, expect, test, vi } from 'vitest'
 import { probeFrom } from '../../../src/ensemble/network/probe.ts'
 import { checkPaths, type PathJudgement, requirePaths } from '../../../src/operations/roll/paths.ts'
 import type { RollView } from '../../../src/operations/roll/view.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { type MockNetwork, mockLook } from '../../helpers/mock-network.ts'
-import { rollView } from '../../helpers/roll-view.ts'
-import { surveyedMember } from '../../helpers/surveyed-member.ts'
+import { surveyedMember } from '../../helpers/builders/preflight-member.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
+import { type MockNetwork, mockProbe } from '../../helpers/mocks/network.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 vi.mock('../../../src/ensemble/network/probe.ts')
 useTestClock()
@@ -23,7 +23,7 @@ function scene(given: Case): readonly [RollView, Parameters<typeof checkPaths>[2
   const view = rollView({ states, observers: states.includes('O') ? [states.indexOf('O') + 1] : [] })
   vi.mocked(probeFrom)
     .mockReset()
-    .mockImplementation(mockLook({ leader: states.indexOf('L') + 1, ...given }))
+    .mockImplementation(mockProbe({ leader: states.indexOf('L') + 1, ...given }))
   const ports = { quorum: 2888, election: 3888 }
   const servers = view.members.map(({ id }) => ({ id, host: `zk${id}`, exec, config: null, ports, addresses: [] }))
   const phase = { newConfig: () => (newConfig === undefined ? undefined : Buffer.from(newConfig)) }
@@ -176,7 +176,7 @@ describe('a roll is allowed', () => {
 
   test('if a fault does not show a second time', async () => {
     const [view, roll] = scene({})
-    vi.mocked(probeFrom).mockImplementationOnce(mockLook({ leader: 3, outcomes: { '2:3888': 'refused' } }))
+    vi.mocked(probeFrom).mockImplementationOnce(mockProbe({ leader: 3, outcomes: { '2:3888': 'refused' } }))
     expect((await checkPaths(view, [1, 2, 3], roll)).refused).toBeNull()
     expect(probeFrom).toHaveBeenCalledTimes(6)
   })

@@ -10,8 +10,8 @@ import { upgradeKind } from '../../../src/operations/roll/upgrade.ts'
 import type { RollKindOf, RollOptions } from '../../../src/operations/roll/work.ts'
 import { writeState } from '../../../src/sandbox/state.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { useTestClock } from '../../helpers/clock.ts'
-import { FakeEnsemble } from '../../helpers/fake-ensemble.ts'
+import { FakeEnsemble } from '../../helpers/mocks/fake-ensemble.ts'
+import { useTestClock } from '../../helpers/runner/test-clock.ts'
 
 useTestClock()
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { preflightNotes, rollPreflight } from '../../../src/operations/roll/preflight.ts'
-import { rollView } from '../../helpers/roll-view.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
 
 // This mock finds a fault in the disk and in the files of every member that it is asked about.
 vi.mock('../../../src/operations/ensemble/preflight.ts', () => ({

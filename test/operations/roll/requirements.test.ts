@@ -3,7 +3,7 @@ import { releaseOf } from '../../../src/config/release.ts'
 import type { Judgement } from '../../../src/ensemble/verify-executors.ts'
 import { checkRequirements, hasRequirements } from '../../../src/operations/roll/requirements.ts'
 import { javaMajor } from '../../../src/support/java-version.ts'
-import { rollView } from '../../helpers/roll-view.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
 
 interface Case {
   readonly to?: string

@@ -3,7 +3,7 @@ import { judgeRollout } from '../../../src/ensemble/preflight/rollout.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import { inRestartOrder, refusalOf } from '../../../src/operations/roll/gates.ts'
 import { rolloutObserver, rolloutRefusal } from '../../../src/operations/roll/rollout.ts'
-import { rollView } from '../../helpers/roll-view.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
 
 const list = (size) =>
   membershipOf(

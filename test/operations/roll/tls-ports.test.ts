@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { TLSSocket } from 'node:tls'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { memberPorts } from '../../../src/operations/roll/tls-ports.ts'
-import { makeCertificates } from '../../helpers/tls.ts'
+import { createCertificates } from '../../helpers/certificates/client-tls.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-tls-ports-'))
 afterAll(() => rmSync(folder, { recursive: true }))
-const pem = readFileSync((await makeCertificates(folder)).server)
+const pem = readFileSync((await createCertificates(folder)).server)
 
 test.each([
   { what: 'stalls once', connections: ['silent', 'tls', 'tls'], protocol: 'tls' },

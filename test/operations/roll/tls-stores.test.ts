@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs'
 import { afterAll, expect, test, vi } from 'vitest'
 import { tlsKind } from '../../../src/operations/roll/tls.ts'
-import { fakeHosts } from '../../helpers/fake-hosts.ts'
-import { createAuthority } from '../../helpers/quorum-certificates.ts'
+import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
+import { fakeHosts } from '../../helpers/mocks/fake-hosts.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
-const authority = createAuthority()
+const authority = createOpensslCa()
 afterAll(() => authority[Symbol.dispose]())
 
 test.each([

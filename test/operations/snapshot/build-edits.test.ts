@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { OPEN_ACL } from '../../../src/formats/snapshot/acls.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { build, planned } from '../../helpers/snapshot-build.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { build, plannedBuild } from '../../helpers/commands/snapshot-build.ts'
 
 const LOCKED = [{ perms: 31, scheme: Buffer.from('digest'), id: Buffer.from('app:hash') }]
 
@@ -64,7 +64,7 @@ test('--reset-acl resets only the subtree, and /zookeeper/config only if it is s
 
 test('--reset-acl repairs an undefined ACL', async () => {
   const given = source([['/lost', { aclRef: 9n }]])
-  expect((await planned(given)).refused.code).toBe('refused.acls-lost')
+  expect((await plannedBuild(given)).refused.code).toBe('refused.acls-lost')
   expect((await build({ ...given, resetAcl: ['/lost'] })).outcome).toBe('done')
 })
 
@@ -75,7 +75,7 @@ test.each([
   [{ empty: ['/missing'] }, 'input.no-znode'],
   [{ resetAcl: ['/missing'] }, 'input.no-znode'],
 ])('%j is an error', async (edits, code) => {
-  await expect(planned({ ...source(TREE), ...edits })).rejects.toMatchObject({ code })
+  await expect(plannedBuild({ ...source(TREE), ...edits })).rejects.toMatchObject({ code })
 })
 
 test('the lint finding prints a command that empties the parent', async () => {

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { build } from '../../helpers/snapshot-build.ts'
-import { type RestoreCase, restoreWithServer, startsOf, zxidsOf } from '../../helpers/tree-oracle.ts'
+import { build } from '../../helpers/commands/snapshot-build.ts'
+import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { type RestoreCase, restoreWithServer, startsOf, zxidsOf } from '../../helpers/oracles/tree.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 function placesOf(version: string): readonly string[] {
   return readdirSync(join(FIXTURES, recorded(version))).flatMap((name) => {

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { proofOf } from '../../../src/operations/snapshot/build/proof.ts'
-import { FIXTURES } from '../../helpers/fixtures.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { build, planned } from '../../helpers/snapshot-build.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { build, plannedBuild } from '../../helpers/commands/snapshot-build.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 
 const EXAMPLES = join(FIXTURES, 'examples')
 const at = (zxid: bigint) => ({ zxid })
@@ -71,10 +71,10 @@ test('never lowers acceptedEpoch, and takes currentEpoch from the zxid', async (
 test('restores to just before a deletion, and before a zxid', async () => {
   const output = join(scratch(), 'new')
   const path = '/app/queue/item-0000000001'
-  const { plan } = await planned({ location: EXAMPLES, output, at: { beforeDelete: path } })
+  const { plan } = await plannedBuild({ location: EXAMPLES, output, at: { beforeDelete: path } })
   expect(plan.base).toMatchObject({ zxid: 0xfn, moment: `just before 0x10, which deletes ${path}` })
-  expect((await planned({ location: EXAMPLES, output, at: { beforeZxid: 0x10n } })).plan.base.zxid).toBe(0xfn)
-  const none = await planned({ location: EXAMPLES, output, at: { beforeDelete: '/app' } })
+  expect((await plannedBuild({ location: EXAMPLES, output, at: { beforeZxid: 0x10n } })).plan.base.zxid).toBe(0xfn)
+  const none = await plannedBuild({ location: EXAMPLES, output, at: { beforeDelete: '/app' } })
   expect(none).toMatchObject({ refused: { code: 'refused.not-deleted' }, plan: { steps: [] } })
 })
 
@@ -120,13 +120,13 @@ test('writes the format of each release line and compression', { tags: ['slow'] 
     await build({ location: output, logDir: join(location, 'version-2'), output: again })
     const { file: _, ...same } = await verifyOne(join(folder, '3.9'))
     expect(await verifyOne(again)).toMatchObject(same)
-    await expect(planned({ location, output: join(folder, 'x'), compression, zookeeper: '3.5' })).rejects.toMatchObject(
-      {
-        code: 'usage',
-      },
-    )
+    await expect(
+      plannedBuild({ location, output: join(folder, 'x'), compression, zookeeper: '3.5' }),
+    ).rejects.toMatchObject({
+      code: 'usage',
+    })
   }
-  await expect(planned({ location, output: join(folder, 'x'), zookeeper: '3.3' })).rejects.toMatchObject({
+  await expect(plannedBuild({ location, output: join(folder, 'x'), zookeeper: '3.3' })).rejects.toMatchObject({
     code: 'usage',
   })
 })
@@ -144,7 +144,7 @@ test('also refuses 3.4 for a tree that has only containers', async () => {
   const location = scratch()
   const container = node('/c', { ephemeralOwner: -(2n ** 63n) })
   writeFileSync(join(location, 'snapshot.1'), snapshot([...BASE, container]))
-  const { refused } = await planned({ location, output: join(location, 'new'), zookeeper: '3.4' })
+  const { refused } = await plannedBuild({ location, output: join(location, 'new'), zookeeper: '3.4' })
   expect(refused).toMatchObject({ code: 'refused.not-in-line', counterexample: { containers: 1, ttls: 0 } })
 })
 
@@ -152,7 +152,7 @@ test('refuses an undefined ACL, and restricts it to the superuser if the loss is
   const location = scratch()
   const output = join(location, 'new')
   writeFileSync(join(location, 'snapshot.1'), snapshot([...BASE, node('/a', { aclRef: 99n })]))
-  const { refused } = await planned({ location, output })
+  const { refused } = await plannedBuild({ location, output })
   expect(refused).toMatchObject({ code: 'refused.acls-lost', counterexample: { acl: 99n } })
   await build({ location, output, acceptLoss: true })
   expect(await verifyOne(output)).toMatchObject({ verdict: 'valid', acls: 1, findings: [] })
@@ -162,19 +162,19 @@ test('refuses a gap after the snapshot, between records, and just before the res
   const folder = scratch()
   const output = join(folder, 'new')
   // 0x43 to 0x184 are in no log
-  expect(await planned({ location: EXAMPLES, output, at: at(0x100n) })).toMatchObject({
+  expect(await plannedBuild({ location: EXAMPLES, output, at: at(0x100n) })).toMatchObject({
     refused: { code: 'refused.hole', counterexample: { after: 0x42n, before: 0x185n } },
   })
   const logs = join(folder, 'logs')
   mkdirSync(logs)
   for (const name of ['log.1', 'log.185']) cpSync(join(EXAMPLES, name), join(logs, name))
-  const inside = await planned({ location: logs, output })
+  const inside = await plannedBuild({ location: logs, output })
   expect(inside).toMatchObject({
     refused: { code: 'refused.hole', counterexample: { after: 0x42n, before: 0x185n } },
     plan: { steps: [], loses: { txns: 0x185 - 0x43, firstZxid: 0x43n, lastZxid: 0x184n } },
   })
   rmSync(join(logs, 'log.1'))
-  expect((await planned({ location: logs, output })).refused).toMatchObject({
+  expect((await plannedBuild({ location: logs, output })).refused).toMatchObject({
     code: 'refused.hole',
     counterexample: { after: 0n, before: 0x185n },
   })
@@ -188,13 +188,13 @@ test('refuses a gap after the snapshot, between records, and just before the res
 test('without a snapshot, the logs must start with the very first transaction', async () => {
   const [folder, location] = [scratch(), scratch()]
   const output = join(folder, 'new')
-  await expect(planned({ location, output })).rejects.toMatchObject({ code: 'input.no-snapshots' })
+  await expect(plannedBuild({ location, output })).rejects.toMatchObject({ code: 'input.no-snapshots' })
   // of an old release, so no digest speaks against it
   const logs = join(FIXTURES, '3.5.10/ensemble/server.3/datalog/version-2')
   for (const name of readdirSync(logs)) if (name.startsWith('log.2')) cpSync(join(logs, name), join(location, name))
   const hole = { code: 'refused.hole', counterexample: { after: 0n, before: 0x2_0000_0001n } }
-  expect((await planned({ location, output })).refused).toMatchObject(hole)
-  expect((await planned({ location, output, at: at(0x1_0000_0005n) })).refused).toMatchObject(hole)
+  expect((await plannedBuild({ location, output })).refused).toMatchObject(hole)
+  expect((await plannedBuild({ location, output, at: at(0x1_0000_0005n) })).refused).toMatchObject(hole)
 })
 
 test('refuses a snapshot that lacks transactions, and reports the first digest mismatch', async () => {
@@ -202,7 +202,7 @@ test('refuses a snapshot that lacks transactions, and reports the first digest m
   const output = join(scratch(), 'new')
   // the tree of 0x49 under the name of a later one
   cpSync(join(location, 'version-2/snapshot.49'), join(location, 'version-2/snapshot.69'))
-  const { refused, plan } = await planned({ location, output })
+  const { refused, plan } = await plannedBuild({ location, output })
   expect(refused).toMatchObject({
     code: 'refused.digest',
     counterexample: { zxid: 0x6an, file: join(location, 'version-2/log.4a') },
@@ -216,7 +216,7 @@ test('a snapshot whose own digest is wrong is refused', async () => {
   const output = join(location, 'new')
   const digest = { zxid: 1n, version: 2, value: 5n }
   writeFileSync(join(location, 'snapshot.1'), snapshot(BASE, { blocks: { digest } }))
-  expect(await planned({ location, output })).toMatchObject({
+  expect(await plannedBuild({ location, output })).toMatchObject({
     refused: { code: 'refused.digest', counterexample: { file: join(location, 'snapshot.1'), zxid: 1n } },
     plan: {
       base: { proof: { verdict: 'differs', text: expect.stringContaining("snapshot's digest does not match") } },
@@ -231,7 +231,7 @@ test('a snapshot whose own digest is wrong is refused', async () => {
 test('uses the zxid of the digest of a fuzzy snapshot if the logs end earlier', async () => {
   const location = scratch()
   cpSync(join(EXAMPLES, 'snapshot.184'), join(location, 'snapshot.180'))
-  const { plan, refused } = await planned({ location, output: join(location, '../new-zkops-build') })
+  const { plan, refused } = await plannedBuild({ location, output: join(location, '../new-zkops-build') })
   expect(refused).toBeNull()
   expect(plan.base).toMatchObject({ zxid: 0x184n, proof: { verdict: 'proved', toZxid: 0x184n, txns: 0 } })
 })
@@ -240,15 +240,15 @@ test('takes the zxid of a renamed snapshot from its trailer blocks', async () =>
   const folder = scratch()
   const [location, output] = [join(folder, 'backup.bin'), join(folder, 'new')]
   cpSync(join(EXAMPLES, 'snapshot.184'), location)
-  const { plan } = await planned({ location, output })
+  const { plan } = await plannedBuild({ location, output })
   expect(plan.base).toMatchObject({ snapshot: location, zxid: 0x184n, proof: { verdict: 'proved' } })
-  const further = await planned({ location, logDir: join(EXAMPLES, 'log.185'), output })
+  const further = await plannedBuild({ location, logDir: join(EXAMPLES, 'log.185'), output })
   expect(further.plan.base).toMatchObject({ zxid: 0x1ban, proof: { verdict: 'proved', fromZxid: 0x185n } })
   const [old] = readdirSync(join(FIXTURES, '3.5.10/standalone/data/version-2')).filter((name) => /^snapshot/.test(name))
   cpSync(join(FIXTURES, '3.5.10/standalone/data/version-2', old!), location)
-  await expect(planned({ location, output })).rejects.toMatchObject({ code: 'input.no-zxid', file: location })
+  await expect(plannedBuild({ location, output })).rejects.toMatchObject({ code: 'input.no-zxid', file: location })
   writeFileSync(location, readFileSync(location).subarray(0, 100))
-  await expect(planned({ location, output })).rejects.toMatchObject({
+  await expect(plannedBuild({ location, output })).rejects.toMatchObject({
     code: 'input.no-snapshots',
     message: expect.stringContaining(location),
   })
@@ -261,32 +261,37 @@ test('refuses damage before the restore point and ignores damage after it', asyn
   const bytes = readFileSync(file)
   bytes[300]! ^= 1
   writeFileSync(file, bytes)
-  expect((await planned({ location, output })).refused).toMatchObject({ code: 'refused.damaged' })
-  expect((await planned({ location, output, at: at(0x60n) })).refused).toBeNull()
+  expect((await plannedBuild({ location, output })).refused).toMatchObject({ code: 'refused.damaged' })
+  expect((await plannedBuild({ location, output, at: at(0x60n) })).refused).toBeNull()
 })
 
 test('refuses a restore point beyond the logs, and an unverifiable fuzzy snapshot without logs', async () => {
   const location = dataDir()
   const output = join(scratch(), 'new')
-  expect((await planned({ location, output, at: at(0x74n) })).refused).toMatchObject({ code: 'refused.not-reached' })
+  expect((await plannedBuild({ location, output, at: at(0x74n) })).refused).toMatchObject({
+    code: 'refused.not-reached',
+  })
   for (const name of readdirSync(join(location, 'version-2'))) {
     if (name.startsWith('log.')) rmSync(join(location, 'version-2', name))
   }
   // it went on to a session, which is no znode: exactly its own digest
-  expect((await planned({ location, output })).plan.base).toMatchObject({ zxid: 0x6an, proof: { verdict: 'proved' } })
+  expect((await plannedBuild({ location, output })).plan.base).toMatchObject({
+    zxid: 0x6an,
+    proof: { verdict: 'proved' },
+  })
   const old = dataDir('3.5.10/standalone')
   const alone = scratch()
   const newest = readdirSync(join(old, 'version-2')).findLast((name) => name.startsWith('snapshot.'))!
   cpSync(join(old, 'version-2', newest), join(alone, 'snapshot.5'))
-  expect((await planned({ location: alone, output })).refused).toMatchObject({ code: 'refused.fuzzy' })
+  expect((await plannedBuild({ location: alone, output })).refused).toMatchObject({ code: 'refused.fuzzy' })
 })
 
 test('refuses an existing output path, and one that a server reads', async () => {
   const location = dataDir()
-  expect((await planned({ location, output: location })).refused).toMatchObject({ code: 'refused.target-exists' })
+  expect((await plannedBuild({ location, output: location })).refused).toMatchObject({ code: 'refused.target-exists' })
   const inside = join(location, 'version-2/new')
-  expect((await planned({ location, output: inside })).refused).toMatchObject({ code: 'refused.server-directory' })
-  await expect(planned({ location: join(location, 'nothing'), output: 'x' })).rejects.toMatchObject({
+  expect((await plannedBuild({ location, output: inside })).refused).toMatchObject({ code: 'refused.server-directory' })
+  await expect(plannedBuild({ location: join(location, 'nothing'), output: 'x' })).rejects.toMatchObject({
     code: 'input.missing',
   })
 })
@@ -294,11 +299,11 @@ test('refuses an existing output path, and one that a server reads', async () =>
 test('detects input that was truncated, and leaves no output', async () => {
   const location = dataDir()
   const folder = scratch()
-  const change = await planned({ location, output: join(folder, 'new') })
+  const change = await plannedBuild({ location, output: join(folder, 'new') })
   const file = join(location, 'version-2/snapshot.69')
   writeFileSync(file, readFileSync(file).subarray(0, 1000))
   await expect(change.apply()).rejects.toMatchObject({ code: 'stopped.input-changed' })
-  const other = await planned({ location: dataDir(), output: join(folder, 'new') })
+  const other = await plannedBuild({ location: dataDir(), output: join(folder, 'new') })
   const source = (other.plan.base.logs as string[]).at(-1)!.replace(/log\.6b$/, 'snapshot.69')
   writeFileSync(
     source,

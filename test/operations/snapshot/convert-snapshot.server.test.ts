@@ -12,10 +12,10 @@ import { dumpSnapshot } from '../../../src/operations/snapshot/dump.ts'
 import { nodeJson } from '../../../src/render/snapshot/json.ts'
 import type { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES, FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FIXTURES, FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {

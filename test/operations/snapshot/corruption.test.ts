@@ -7,9 +7,9 @@ import { SNAPSHOT_FINDINGS } from '../../../src/formats/snapshot/findings.ts'
 import { dumpSnapshot } from '../../../src/operations/snapshot/dump.ts'
 import { nodeJson } from '../../../src/render/snapshot/json.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures.ts'
-import { covering } from '../../helpers/sample.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {

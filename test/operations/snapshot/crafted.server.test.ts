@@ -10,9 +10,9 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { adler32 } from '../../../src/formats/checksum/adler32.ts'
 import { SNAPSHOT_FINDINGS } from '../../../src/formats/snapshot/findings.ts'
 import type { SnapshotNode } from '../../../src/formats/snapshot/node.ts'
-import { loadWithServer, type ServerLoading } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { BASE, node, snappy, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { loadWithServer, type ServerLoadResult } from '../../helpers/oracles/zookeeper.ts'
 
 const world = { scheme: Buffer.from('world'), id: Buffer.from('anyone') }
 const OPEN = [{ perms: 31, ...world }]
@@ -194,7 +194,7 @@ const CASES: readonly (readonly [title: string, name: string, bytes: Buffer, cod
 describe('crafted snapshots', () => {
   let folder: string
   let files: string[]
-  let loaded: readonly ServerLoading[]
+  let loaded: readonly ServerLoadResult[]
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-crafted-'))
     files = CASES.map(([, name, bytes], i) => {

@@ -19,11 +19,11 @@ import { locate } from '../../../src/sandbox/locate.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
 import type { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { run } from '../../helpers/cli.ts'
-import { FIXTURES, fixtureSnapshots, recorded, seeded } from '../../helpers/fixtures.ts'
-import { RELEASES } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { BASE, FORMS, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { run } from '../../helpers/cli/run.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FIXTURES, fixtureSnapshots, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 type Line = Record<string, unknown>
 
@@ -262,7 +262,7 @@ describe('generated snapshots', () => {
     ])
   })
 
-  test.each(FORMS)('compressed as %s, on either side', async (ending, pack) => {
+  test.each(COMPRESSIONS)('compressed as %s, on either side', async (ending, pack) => {
     const other = snapshot([...BASE, node('/a'), node('/b', { data: 'two' }), node('/d')], { acls })
     for (const [a, b] of [
       [write(pack(before), `snapshot.1${ending}`), write(other)],

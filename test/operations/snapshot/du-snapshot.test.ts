@@ -6,9 +6,9 @@ import { writeNcdu } from '../../../src/operations/snapshot/browse/ncdu.ts'
 import { type DuSnapshotOptions, duSnapshot } from '../../../src/operations/snapshot/du.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { type DiskUsage, diskUsage, type Usage } from '../../../src/znodes/disk-usage.ts'
-import { FIXTURES, fixtureSnapshots } from '../../helpers/fixtures.ts'
-import { openOfflineTree } from '../../helpers/input.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { openOfflineTree } from '../../helpers/commands/open-input.ts'
+import { FIXTURES, fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
 
 const { signal } = new AbortController()
 const common = { juteMaxbuffer: 1_048_575, signal, progress: noProgress }

@@ -16,10 +16,10 @@ import { jsonText } from '../../../src/render/common/json.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import type { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FIXTURES, fixtureSnapshots, seeded } from '../../helpers/fixtures.ts'
-import { runJava } from '../../helpers/oracle.ts'
-import { BASE, node, snapshot } from '../../helpers/snapshot-builder.ts'
+import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FIXTURES, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {

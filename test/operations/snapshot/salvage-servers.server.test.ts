@@ -8,11 +8,11 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, test } from 'vitest'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { sealsOf } from '../../helpers/damages.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures.ts'
-import { RELEASES, startOn } from '../../helpers/oracle.ts'
-import { snappy } from '../../helpers/snapshot-builder.ts'
-import { nodeRecords, plannedSalvage, salvagedRecords } from '../../helpers/snapshot-salvage.ts'
+import { snappy } from '../../helpers/builders/snapshot.ts'
+import { nodeRecords, plannedSalvage, salvagedRecords } from '../../helpers/commands/snapshot-salvage.ts'
+import { checksumOffsets } from '../../helpers/damage/damaged-directory.ts'
+import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { RELEASES, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-salvage-servers-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -31,7 +31,7 @@ function damagesOf(bytes: Buffer, name: string): readonly (readonly [string, Buf
     ({ path }) => path !== '' && path !== '/zookeeper' && records.some((one) => one.path.startsWith(`${path}/`)),
   )!
   const middle = records[records.length >> 1]!
-  const [seal] = sealsOf(bytes)
+  const [seal] = checksumOffsets(bytes)
   const packed = snappy(bytes)
   return [
     [name, edited(bytes, (one) => one.fill(0, leaf.at, leaf.at + leaf.bytes.length))],

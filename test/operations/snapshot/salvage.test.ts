@@ -7,11 +7,16 @@ import { gunzip } from '../../../src/formats/compression/gunzip.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { explain } from '../../../src/operations/meta/explain.ts'
 import type { Change } from '../../../src/support/change.ts'
-import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures.ts'
-import { log, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
-import { BASE, node, snappy, snapshot } from '../../helpers/snapshot-builder.ts'
-import { nodeRecords, plannedSalvage, salvagedRecords, unpackedBytes } from '../../helpers/snapshot-salvage.ts'
+import { log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { BASE, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
+import {
+  decompressedBytes,
+  nodeRecords,
+  plannedSalvage,
+  salvagedRecords,
+} from '../../helpers/commands/snapshot-salvage.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-salvage-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -25,7 +30,7 @@ const put = (name: string, bytes: Uint8Array): string => {
 }
 const proofOf = ({ plan }: Change) => plan.base.proof as { verdict: string; by: string | null; text: string }
 
-const fixtures = fixtureSnapshots().filter(({ file }) => nodeRecords(unpackedBytes(file)).length > 3)
+const fixtures = fixtureSnapshots().filter(({ file }) => nodeRecords(decompressedBytes(file)).length > 3)
 const ROOT_NODE = Buffer.concat([Buffer.alloc(8), Buffer.alloc(8, 0xff), Buffer.alloc(60)])
 
 const withoutAcl = (bytes: Buffer) => Buffer.concat([bytes.subarray(0, -68), bytes.subarray(-60)])
@@ -72,7 +77,7 @@ describe('random damage', () => {
       const verdicts: Record<string, number> = {}
       for (let round = 0; round < (FULL ? 2500 : 150); round++) {
         const fixture = fixtures[below(fixtures.length)]!
-        const plain = unpackedBytes(fixture.file)
+        const plain = decompressedBytes(fixture.file)
         const records = nodeRecords(plain)
         const form = (['none', 'none', 'none', 'gzip', 'snappy'] as const)[below(5)]!
         const forms = form === 'none' ? undefined : packedForms(plain)
@@ -174,7 +179,7 @@ describe('random damage', () => {
 
 describe('a single fault', () => {
   const fixture = fixtures.find(({ name }) => /3\.9\.5\/standalone\/data\/version-2\/snapshot\.69$/.test(name))!
-  const whole = unpackedBytes(fixture.file)
+  const whole = decompressedBytes(fixture.file)
   const records = nodeRecords(whole)
   const name = basename(fixture.file)
   const older = fixture.file.replace(/snapshot\.69$/, 'snapshot.49')
@@ -208,7 +213,7 @@ describe('a single fault', () => {
 
   test('a length in the ACLs that reaches the stat of the root is not mistaken for the root', async () => {
     const { file } = fixtures.find((one) => one.name === '3.5.10/standalone/data/version-2/snapshot.48')!
-    const plain = unpackedBytes(file)
+    const plain = decompressedBytes(file)
     const damaged = put('snapshot.48', Buffer.concat([plain.subarray(0, 239), plain.subarray(259)]))
     await (await plannedSalvage({ file: damaged, output, acceptLoss: true })).apply()
     const { tree } = salvagedRecords(output, 'snapshot.48', 'snapshot.48')
@@ -253,7 +258,7 @@ describe('a single fault', () => {
   })
 
   test('fills from an older snapshot alone if the stored digest matches', async () => {
-    const old = new Set(nodeRecords(unpackedBytes(older)).map(({ bytes }) => bytes.toString('latin1')))
+    const old = new Set(nodeRecords(decompressedBytes(older)).map(({ bytes }) => bytes.toString('latin1')))
     // one that did not change since, and has no children
     const same = records.find(
       ({ path, bytes }) =>

@@ -3,10 +3,10 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { create } from '../../helpers/backup.ts'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
-import { BASE, type NodeOptions, node, snapshot } from '../../helpers/snapshot-builder.ts'
-import { scratchDirectory } from '../../helpers/volumes.ts'
+import { BASE, type NodeOptions, node, snapshot } from '../../helpers/builders/snapshot.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
+import { create } from '../../helpers/commands/backup.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const TTL = { ephemeralOwner: BigInt.asIntN(64, 0xff00_0000_0000_1000n) }
 const LARGE = { data: Buffer.alloc(1_500_000) }

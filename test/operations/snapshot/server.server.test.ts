@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
-import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracle.ts'
-import { verifyOne } from '../../helpers/snapshot.ts'
+import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
+import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
-import { zkopsInProcess } from '../../helpers/in-process.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'zkops-restore-'))
 afterAll(() => rmSync(directory, { recursive: true }))

@@ -7,7 +7,7 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { connectionsText } from '../../../src/render/ensemble/clients.ts'
 import { sessionsText } from '../../../src/render/ensemble/sessions.ts'
 import { watchesText } from '../../../src/render/ensemble/watches.ts'
-import { expectValid } from '../../helpers/schema.ts'
+import { expectValid } from '../../helpers/assertions/schema.ts'
 
 /* What is printed: text within 80 columns, JSON as the schemas say. */
 

@@ -4,7 +4,7 @@ import { initialView, type TopView } from '../../../src/operations/ensemble/top/
 import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { topFrame, topText } from '../../../src/render/ensemble/top.ts'
-import { topLook, topMember } from '../../helpers/top.ts'
+import { topMember, topSample } from '../../helpers/builders/top-sample.ts'
 
 const PLAIN = createStyle({ color: false, unicode: false })
 const UNICODE = createStyle({ color: false, unicode: true })
@@ -27,7 +27,7 @@ const frame = (look: TopSample, view: Partial<TopView> = {}, size = { columns: 7
 
 describe('a frame', () => {
   test('of 80 × 24', () => {
-    const { lines, hiddenLines } = frame(topLook())
+    const { lines, hiddenLines } = frame(topSample())
     expect(`\n${lines.join('\n')}`).toMatchInlineSnapshot(`
       "
       zkops top  prod                                            12:03:44Z  every 2 s
@@ -59,7 +59,7 @@ describe('a frame', () => {
   })
 
   test('wide, without Unicode', () => {
-    const { lines } = frame(topLook(), { sort: 'requests' }, { columns: 160, rows: 16 }, PLAIN)
+    const { lines } = frame(topSample(), { sort: 'requests' }, { columns: 160, rows: 16 }, PLAIN)
     expect(`\n${lines.join('\n')}`).toMatchInlineSnapshot(`
       "
       zkops top  prod                                                                                                                             12:03:44Z  every 2 s
@@ -103,7 +103,7 @@ describe('a frame', () => {
       { code: 'health.fsync-slow', severity: 'warning', message: 'slow', member: '1' },
       { code: 'health.no-quorum', severity: 'error', message: 'quorum is lost: one of three voters serves' },
     ] as const
-    const look = topLook({
+    const look = topSample({
       members,
       findings,
       hasQuorum: false,
@@ -162,11 +162,11 @@ const HOSTILE = '\x1b]0;x\x07\x1b[2Jzk\u202e1\n\r\t\u0000\u009b31m日本語\ud80
 
 describe.each(SIZES)('%d × %d', (columns, rows) => {
   const looks: readonly (readonly [string, TopSample])[] = [
-    ['three members', topLook()],
-    ['none', topLook({ members: [], clients: null })],
+    ['three members', topSample()],
+    ['none', topSample({ members: [], clients: null })],
     [
       'two hundred members and clients',
-      topLook({
+      topSample({
         members: Array.from({ length: 200 }, (_, i) => topMember({ id: i, host: `zookeeper-${i}.example.org` })),
         clients: Array.from({ length: 200 }, (_, i) => ({
           address: `10.2.${i}.1`,
@@ -180,7 +180,7 @@ describe.each(SIZES)('%d × %d', (columns, rows) => {
     ],
     [
       'hostile names',
-      topLook({
+      topSample({
         ensemble: HOSTILE,
         members: [topMember({ host: HOSTILE, version: HOSTILE })],
         findings: [{ code: 'health.x', severity: 'error', message: HOSTILE, member: HOSTILE }],
@@ -190,7 +190,7 @@ describe.each(SIZES)('%d × %d', (columns, rows) => {
     ],
     [
       'enormous numbers',
-      topLook({
+      topSample({
         members: [
           topMember({ requestsPerS: 1e15, latencyMs: 1e12, recentLatencyMs: 1e12, znodes: 2 ** 53, lag: 2 ** 53 }),
         ],
@@ -223,7 +223,7 @@ test('scrolling reaches every row', () => {
   const seen = new Set<string>()
   let scroll = 0
   for (;;) {
-    const { lines, page, hiddenLines } = frame(topLook({ members }), { scroll })
+    const { lines, page, hiddenLines } = frame(topSample({ members }), { scroll })
     for (const line of lines) for (const [name] of line.matchAll(/zk\d+|10\.1\.0\.\d/g)) seen.add(name)
     if (scroll >= hiddenLines) break
     scroll += page
@@ -232,7 +232,7 @@ test('scrolling reaches every row', () => {
 })
 
 test('without a screen the table is as wide as it needs to be, and nothing is coloured', () => {
-  const text = topText(picture(topLook()), VIEW, 200, PLAIN)
+  const text = topText(picture(topSample()), VIEW, 200, PLAIN)
   expect(text).not.toContain('\x1b')
   expect(text).toContain('0x300000123')
   expect(text).toMatch(/10\.1\.0\.8 +16 +- +2 +3\n\n$/)

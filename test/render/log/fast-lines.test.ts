@@ -15,8 +15,8 @@ import { txnCsvForm } from '../../../src/render/log/txn-csv.ts'
 import { txnJson } from '../../../src/render/log/txn-json.ts'
 import { txnTextForm } from '../../../src/render/log/txn-text.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { create, log, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
+import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-jsonl-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -4,10 +4,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
-import { zkops } from '../../helpers/cli.ts'
-import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures.ts'
-import { create, log, OPEN_ACL, text, txn } from '../../helpers/log-builder.ts'
-import { runJava } from '../../helpers/oracle.ts'
+import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
+import { zkops } from '../../helpers/cli/run.ts'
+import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { runJava } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-toolkit-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createStyle } from '../../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../../src/render/diagnose/text.ts'
-import { bundle, configOf } from '../../../helpers/bundle.ts'
-import { diagnoseFiles, recording } from '../../../helpers/server-logs.ts'
-import { scratchDirectory } from '../../../helpers/volumes.ts'
+import { bundle, configOf } from '../../../helpers/builders/bundle.ts'
+import { diagnoseFiles, recording } from '../../../helpers/fixtures/server-logs.ts'
+import { scratchDirectory } from '../../../helpers/fixtures/volumes.ts'
 
 test('a healthy ensemble has no warning, although its host names do not resolve here', async () => {
   const { cause, findings, configs, hint } = await diagnoseFiles(bundle())

@@ -5,7 +5,7 @@ import {
   redactLog,
   redactProperties,
 } from '../../../../src/operations/diagnose/collect/redact.ts'
-import { diagnoseFiles, recording } from '../../../helpers/server-logs.ts'
+import { diagnoseFiles, recording } from '../../../helpers/fixtures/server-logs.ts'
 
 const HASH = 'D/InIHSb7yEEbrWz8b9l71RjZJU='
 

@@ -6,9 +6,9 @@ import { readBundle } from '../../../../src/operations/diagnose/collect/bundle.t
 import { ownRecords } from '../../../../src/operations/diagnose/collect/own-records.ts'
 import { commandSecrets } from '../../../../src/operations/diagnose/collect/redact.ts'
 import { bundleWriter } from '../../../../src/operations/diagnose/collect/writer.ts'
-import { bundle } from '../../../helpers/bundle.ts'
-import { LAYOUTS, record, recording, undated } from '../../../helpers/server-logs.ts'
-import { scratchDirectory } from '../../../helpers/volumes.ts'
+import { bundle } from '../../../helpers/builders/bundle.ts'
+import { LAYOUTS, record, recording, undated } from '../../../helpers/fixtures/server-logs.ts'
+import { scratchDirectory } from '../../../helpers/fixtures/volumes.ts'
 
 test.each([
   'kubectl --token=open-sesame exec -i {pod} -- sh -c',

@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Forecast } from '../../../../src/operations/health/forecast/forecast.ts'
 import { forecast } from '../../../../src/operations/health/forecast/run.ts'
 import { noProgress } from '../../../../src/support/progress.ts'
-import { ROOT } from '../../../helpers/cli.ts'
-import { create, log, writeOldFile } from '../../../helpers/log-builder.ts'
-import { expectValid } from '../../../helpers/schema.ts'
-import { BASE, node, snapshot } from '../../../helpers/snapshot-builder.ts'
+import { expectValid } from '../../../helpers/assertions/schema.ts'
+import { create, log, writeOldFile } from '../../../helpers/builders/log.ts'
+import { BASE, node, snapshot } from '../../../helpers/builders/snapshot.ts'
+import { ROOT } from '../../../helpers/cli/run.ts'
 
 const DAY = 86_400_000n
 const START = 1_790_000_000_000n

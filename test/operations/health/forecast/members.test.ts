@@ -6,7 +6,7 @@ import type { Overview } from '../../../../src/ensemble/overview.ts'
 import { type HealthState, type TrendPoint, writeHealthState } from '../../../../src/ensemble/state/state.ts'
 import { nextTrend } from '../../../../src/ensemble/state/trend.ts'
 import { fromMembers } from '../../../../src/operations/health/forecast/from-members.ts'
-import { fakeMember, fakeWords } from '../../../helpers/fake-member.ts'
+import { fakeMember, fakeResponses } from '../../../helpers/mocks/fake-member.ts'
 
 const HOUR = 3_600_000
 let stage: string
@@ -22,7 +22,7 @@ const hex = (zxid: bigint) => `0x${zxid.toString(16)}`
 
 /** A leader with a tree of this size, at this zxid. */
 async function leader(zxid: bigint, dataBytes: number, znodes: number) {
-  const words = fakeWords({ id: 1, mode: 'leader', zxid: hex(zxid), membership: LINES })
+  const words = fakeResponses({ id: 1, mode: 'leader', zxid: hex(zxid), membership: LINES })
   const numbers = { zk_server_state: 'leader', zk_znode_count: znodes, zk_approximate_data_size: dataBytes }
   const mntr = Object.entries(numbers).map(([name, value]) => `${name}\t${value}\n`)
   return fakeMember({ kind: 'words', words: { ...words, mntr: mntr.join('') } })

@@ -1,0 +1,59 @@
+/* Certificates for quorum TLS with any dates, usages and issuer, made with openssl. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+export type CertificateDefect = 'expired' | 'not yet valid' | 'no serverAuth' | 'no clientAuth' | 'foreign issuer'
+
+export interface OpensslCa extends Disposable {
+  /** The certificate of the authority, as PEM. */
+  readonly trustStore: string
+  /** Returns a key store in PEM for a host. A self-signed certificate has no issuer to be foreign. */
+  issue(
+    name: string,
+    options?: { address?: string; flaw?: CertificateDefect | undefined; selfSigned?: boolean; expires?: number },
+  ): string
+}
+
+const CONFIG = `[ca]
+default_ca=own
+[own]
+database=index
+new_certs_dir=.
+rand_serial=yes
+default_md=sha256
+unique_subject=no
+policy=policy
+[policy]
+commonName=supplied
+`
+const KEY = '-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
+const inDays = (days: number): string =>
+  new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\.\d+/g, '')
+
+export function createOpensslCa(): OpensslCa {
+  const cwd = mkdtempSync(join(tmpdir(), 'zkops-authority-'))
+  const openssl = (args: string): unknown => execFileSync('openssl', args.split(' '), { cwd, stdio: 'pipe' })
+  const read = (name: string): string => readFileSync(join(cwd, name), 'utf8')
+  writeFileSync(join(cwd, 'config'), CONFIG)
+  writeFileSync(join(cwd, 'index'), '')
+  for (const name of ['ca', 'foreign']) {
+    openssl(`req -x509 ${KEY} -days 800 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`)
+  }
+  return {
+    trustStore: read('ca.pem'),
+    issue(name, { address = '127.0.0.1', flaw, selfSigned, expires } = {}) {
+      const usages = ['serverAuth', 'clientAuth'].filter((usage) => flaw !== `no ${usage}`)
+      writeFileSync(join(cwd, 'extensions'), `subjectAltName=DNS:${name},IP:${address}\nextendedKeyUsage=${usages}\n`)
+      const [from, to] = flaw === 'expired' ? [-9, -1] : [flaw === 'not yet valid' ? 2 : -1, 400]
+      const issuer = flaw === 'foreign issuer' ? 'foreign' : 'ca'
+      const signer = selfSigned ? '-selfsign -keyfile key' : `-cert ${issuer}.pem -keyfile ${issuer}.key`
+      const dates = `-startdate ${inDays(from)} -enddate ${inDays(expires === undefined ? to : (expires - Date.now()) / 86_400_000)}`
+      openssl(`req ${KEY} -subj /CN=${name} -keyout key -out request`)
+      openssl(`ca -batch -notext -config config ${signer} ${dates} -extfile extensions -in request -out certificate`)
+      return read('key') + read('certificate')
+    },
+    [Symbol.dispose]: () => rmSync(cwd, { recursive: true, force: true }),
+  }
+}

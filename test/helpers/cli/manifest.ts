@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ValueKinds } from '../../../src/support/value-kinds.ts'
+import { ROOT } from './run.ts'
+
+/** A command as the manifest tells it, with its examples as a user would type them. */
+export interface ManifestCommand {
+  readonly id: string
+  /** The words typed: `log dump`. */
+  readonly words: readonly string[]
+  readonly summary: string
+  readonly description: string
+  readonly examples: readonly string[]
+  readonly takesJson: boolean
+  /** Has an argument that is a file or directory to read. */
+  readonly readsFiles: boolean
+  /** What must be given before the file, as arguments. */
+  readonly leadingArgs: readonly string[]
+  /** The flags that must be given, each with some value, as arguments. */
+  readonly requiredFlags: readonly string[]
+  readonly needsServers: boolean
+  readonly related: readonly string[]
+  /** The names in `completion` and `archiveInputs` that are neither an argument nor a flag of the command. */
+  readonly unknownInputs: readonly string[]
+}
+
+interface RawCommand {
+  readonly id: string
+  readonly summary?: string
+  readonly description?: string
+  readonly examples?: readonly { readonly command: string }[]
+  readonly enableJsonFlag?: boolean
+  readonly related: readonly string[]
+  readonly completion: ValueKinds
+  readonly archiveInputs: readonly string[]
+  readonly needsServer: boolean
+  readonly args: Readonly<Record<string, unknown>>
+  readonly flags: Readonly<Record<string, { readonly required?: boolean; readonly multiple?: boolean }>>
+}
+
+const PATH_KINDS: readonly (string | undefined)[] = ['log', 'snapshot', 'config', 'file', 'directory']
+
+/** Derives a command line with one path argument. An argument named `target` is created, not read. */
+function pathUsage({ id, args, completion }: RawCommand): Pick<ManifestCommand, 'readsFiles' | 'leadingArgs'> {
+  const names = Object.keys(args)
+  const paths = names.filter((name) => PATH_KINDS.includes(completion[name]) && name !== 'target')
+  const leading = names.slice(0, Math.max(0, names.indexOf(paths[0]!)))
+  return {
+    // For the linter a missing file is a finding, as it is for a server.
+    readsFiles: paths.length === 1 && id !== 'config:lint',
+    leadingArgs: leading.map((name) => (completion[name] === 'znode' ? '/app' : '0x1')),
+  }
+}
+
+/** The manifest cannot express "this flag or another", so a list flag that follows arguments in every example counts. */
+function requiredFlags({ flags, examples = [] }: RawCommand): readonly string[] {
+  return Object.entries(flags).flatMap(([name, { required, multiple }]) => {
+    if (required) return [`--${name}`, '0x1']
+    const values = examples.map(({ command }) => new RegExp(`id %> [^-].* --${name} (\\S+)`).exec(command)?.[1])
+    return multiple && values.every((value) => value !== undefined) ? [`--${name}`, values[0]!] : []
+  })
+}
+
+export function manifestCommands(): readonly ManifestCommand[] {
+  const manifest = JSON.parse(readFileSync(join(ROOT, 'oclif.manifest.json'), 'utf8')) as {
+    commands: Readonly<Record<string, RawCommand>>
+  }
+  return Object.entries(manifest.commands).map(([id, raw]) => ({
+    id,
+    words: id.split(':'),
+    summary: raw.summary ?? '',
+    description: raw.description ?? '',
+    examples: (raw.examples ?? []).map(({ command }) =>
+      command.replaceAll('<%= config.bin %>', 'zkops').replaceAll('<%= command.id %>', id.replaceAll(':', ' ')),
+    ),
+    takesJson: raw.enableJsonFlag === true,
+    ...pathUsage(raw),
+    requiredFlags: requiredFlags(raw),
+    needsServers: raw.needsServer,
+    related: raw.related,
+    unknownInputs: [...Object.keys(raw.completion), ...raw.archiveInputs].filter(
+      (name) => !(name.startsWith('--') ? name.slice(2) in raw.flags : name in raw.args),
+    ),
+  }))
+}

@@ -1,0 +1,76 @@
+import { spawn } from 'node:child_process'
+import { readdirSync } from 'node:fs'
+import { packageRoot } from '../../../src/support/package-root.ts'
+
+export const ROOT = packageRoot()
+export const BIN = `${ROOT}/bin/run.js`
+
+export interface CliResult {
+  readonly exitCode: number | null
+  readonly signal: NodeJS.Signals | null
+  readonly stdout: string
+  readonly stderr: string
+}
+
+export interface CliOptions {
+  readonly cwd?: string
+  readonly env?: Readonly<Record<string, string | undefined>>
+  readonly input?: string | Uint8Array
+  /** Arguments for node itself, before the bin. */
+  readonly nodeArgs?: readonly string[]
+}
+
+/** The commands that end by themselves and start no other program. */
+const OFFLINE_COMMAND = /^(log (?!tail)|snapshot |data |epoch |config |quorum |inspect|diagnose|explain|schema|help)/
+/** Arguments that refer to standard input, a server or an age, which counts back from the start of the process. */
+const NEEDS_PROCESS =
+  /^(-$|--(connect|ensemble|inventory|collect|follow)\b)|\/(dev|proc)\/|(^|=)-?\d+ ?[smhdw]\b|\bago\b/
+
+/**
+ * Runs the built zkops, and never throws for an exit code. An offline command that needs nothing of a process runs in
+ * the test's own, which is several times as fast.
+ */
+export async function zkops(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
+  const { cwd, ...needs } = options
+  const fitsInProcess =
+    Object.values(needs).every((value) => value === undefined) &&
+    OFFLINE_COMMAND.test(args.join(' ')) &&
+    !args.some((word) => NEEDS_PROCESS.test(word))
+  if (!fitsInProcess) return zkopsProcess(args, options)
+  const { zkopsInProcess } = await import('./in-process.ts')
+  return zkopsInProcess(args, cwd)
+}
+
+/** Runs bin/run.js in a process of its own, as a user would. */
+export function zkopsProcess(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
+  // the authorities of the machine are not those of a test, and Node parses them at every start
+  const env = { NODE_EXTRA_CA_CERTS: undefined, ...options.env }
+  return run(process.execPath, [...(options.nodeArgs ?? []), BIN, ...args], { ...options, env })
+}
+
+/** The entries of a TMPDIR that zkops has used, without the compile cache that Node 22 and later keep there. */
+export function leftovers(directory: string): string[] {
+  return readdirSync(directory).filter((name) => name !== 'node-compile-cache')
+}
+
+/** Runs any program and collects what it prints. */
+export function run(command: string, args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(command, args, {
+      cwd: options.cwd,
+      env: { ...process.env, NODE_ENV: undefined, ...options.env } as NodeJS.ProcessEnv,
+      stdio: ['pipe', 'pipe', 'pipe'],
+    })
+    const out: Buffer[] = []
+    const err: Buffer[] = []
+    child.stdout.on('data', (chunk: Buffer) => out.push(chunk))
+    child.stderr.on('data', (chunk: Buffer) => err.push(chunk))
+    child.on('error', reject)
+    child.on('close', (exitCode, signal) =>
+      resolve({ exitCode, signal, stdout: Buffer.concat(out).toString(), stderr: Buffer.concat(err).toString() }),
+    )
+    // a program that does not read its input closes the pipe
+    child.stdin.on('error', () => {})
+    child.stdin.end(options.input ?? '')
+  })
+}

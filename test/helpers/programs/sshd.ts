@@ -1,0 +1,64 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { userInfo } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isListening } from '../../../src/net/listening.ts'
+import { findProgram } from '../../../src/sandbox/programs.ts'
+import { reservePorts } from '../servers/ports.ts'
+
+export interface Sshd extends AsyncDisposable {
+  /** The words in front of a host: its own configuration, keys and known hosts. */
+  readonly ssh: string
+}
+
+/** A real sshd on a loopback port, for this user alone. `path`: the PATH of those who come in. Logins print banners. */
+export async function startSshd(folder: string, path: string): Promise<Sshd> {
+  const file = (name: string) => join(folder, name)
+  mkdirSync(folder, { recursive: true, mode: 0o700 })
+  // where it locks itself in as root; the package leaves that to the start of its service
+  if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
+  for (const key of ['host', 'user']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file(key)])
+  const [port] = (await reservePorts(1)) as [number]
+  writeFileSync(file('banner'), 'Authorized use only.\n')
+  const server = [
+    `Banner ${file('banner')}`,
+    // This prints to standard output, as a shell profile does.
+    'ForceCommand printf "Welcome\\n7"; sh -c "$SSH_ORIGINAL_COMMAND"; status=$?; echo Goodbye; exit $status',
+    ...[`ListenAddress 127.0.0.1:${port}`, `HostKey ${file('host')}`, `AuthorizedKeysFile ${file('user.pub')}`],
+    ...[
+      'PidFile none',
+      'StrictModes no',
+      'UsePAM no',
+      'PasswordAuthentication no',
+      `SetEnv PATH=${path} HOME=${folder}`,
+    ],
+  ]
+  writeFileSync(file('sshd_config'), `${server.join('\n')}\n`)
+  writeFileSync(file('known_hosts'), `[127.0.0.1]:${port} ${readFileSync(file('host.pub'), 'utf8')}`)
+  const client = [
+    'HostName 127.0.0.1',
+    // The default post-quantum key exchange is slow, and a roll opens many connections.
+    'KexAlgorithms curve25519-sha256',
+    ...['Host *', `Port ${port}`, `User ${userInfo().username}`, `IdentityFile ${file('user')}`, 'IdentitiesOnly yes'],
+    ...[`UserKnownHostsFile ${file('known_hosts')}`, 'BatchMode yes', 'StrictHostKeyChecking yes'],
+  ]
+  writeFileSync(file('ssh_config'), `${client.join('\n')}\n`)
+  // it wants to be called by its whole name
+  const child = spawn(findProgram('sshd')!, ['-D', '-e', '-f', file('sshd_config')], { stdio: 'ignore' })
+  const ended = new Promise((resolve) => child.once('exit', resolve))
+  for (let tries = 0; (await isListening('127.0.0.1', port, 1000, null)) !== true; tries++) {
+    if (child.exitCode !== null || tries > 100) throw new Error('sshd does not listen')
+    await sleep(50)
+  }
+  return {
+    ssh: `ssh -F ${file('ssh_config')}`,
+    async [Symbol.asyncDispose]() {
+      child.kill()
+      await ended
+    },
+  }
+}
+
+/** Whether sudo runs commands as this user without a password. */
+export const canSudo = (user: string): boolean => spawnSync('sudo', ['-n', '-u', user, 'true']).status === 0
