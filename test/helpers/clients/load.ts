@@ -5,18 +5,21 @@ import { ZkopsError } from '../../../src/support/errors.ts'
 import { zkops } from '../cli/run.ts'
 import { PREFERRED_CLIENT } from './native-client.ts'
 
-/** An independent client, the official one, that writes all the time, and remembers what was acknowledged. */
+/**
+ * A client that writes continuously and records the acknowledged writes. It is the native client where that is
+ * available.
+ */
 export interface Load {
   readonly acknowledged: number
   /** The longest time without an acknowledgement so far. */
   readonly longestGapMs: number
-  /** Ends it; how many acknowledged writes are not there. */
+  /** Stops the client and returns the number of acknowledged writes that are missing. */
   lost(): Promise<number>
 }
 
-const FOLDER = '/rolled'
+const PARENT = '/rolled'
 const PAUSE_MS = 25
-const MAY_BE = ['server.connection-loss', 'server.operation-timeout']
+const UNKNOWN_OUTCOME_CODES = ['server.connection-loss', 'server.operation-timeout']
 const EMPTY = Buffer.alloc(0)
 
 export async function startLoad(connect: string): Promise<Load> {
@@ -26,14 +29,14 @@ export async function startLoad(connect: string): Promise<Load> {
   let last = performance.now()
   let next = 0
   const write = async (session: Session) => {
-    await session.create(FOLDER, EMPTY).catch(() => {})
+    await session.create(PARENT, EMPTY).catch(() => {})
     while (!stopped) {
       const name = `n${next++}`
       try {
-        await session.create(`${FOLDER}/${name}`, EMPTY)
+        await session.create(`${PARENT}/${name}`, EMPTY)
       } catch (error) {
-        // it may have been carried out or not: only what is acknowledged counts
-        if (!(error instanceof ZkopsError) || !MAY_BE.includes(underlyingError(error).code)) throw error
+        // The write may or may not have been applied, and only acknowledged writes count.
+        if (!(error instanceof ZkopsError) || !UNKNOWN_OUTCOME_CODES.includes(underlyingError(error).code)) throw error
         await sleep(PAUSE_MS)
         continue
       }
@@ -62,15 +65,18 @@ export async function startLoad(connect: string): Promise<Load> {
       longestGapMs = Math.max(longestGapMs, stopped ? 0 : performance.now() - last)
       stopped = true
       await running
-      const there = new Set(await written(connect))
-      return acknowledged.filter((name) => !there.has(name)).length
+      const present = new Set(await written(connect))
+      return acknowledged.filter((name) => !present.has(name)).length
     },
   }
 }
 
-/** By a process of its own: once a session has expired, later ones of the same process end too (native client). */
+/**
+ * Lists the znodes in a separate process: after a session of the native client expires, later ones in its process end
+ * too.
+ */
 async function written(connect: string): Promise<readonly string[]> {
-  const { exitCode, stdout, stderr } = await zkops(['znode', 'ls', FOLDER, '--connect', connect])
+  const { exitCode, stdout, stderr } = await zkops(['znode', 'ls', PARENT, '--connect', connect])
   if (exitCode !== 0) throw new Error(stderr)
   return stdout.trim().split('\n')
 }

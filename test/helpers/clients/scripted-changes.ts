@@ -1,13 +1,13 @@
 import { runJava } from '../oracles/zookeeper.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 
-/** What ScriptedChanges.java did to a znode. */
+/** A change that ScriptedChanges.java made to a znode. */
 export interface ScriptedChange {
   readonly change: string
   readonly path: string
   readonly session: string
   readonly cause: string | null
-  /** The new data, or the last one of what was deleted; undefined for a changed access list. */
+  /** The new data, or the last data of a deleted znode. It is undefined for an ACL change. */
   readonly data: string | null | undefined
 }
 
@@ -24,7 +24,7 @@ export interface ScriptedHistory {
 
 /** Runs ScriptedChanges.java against a server and waits until the session of its killed client has expired. */
 export async function runScriptedChanges({ connect }: TestEnsemble, version: string): Promise<ScriptedHistory> {
-  // the client of 3.4 does not connect under Java 14 and later
+  // The client of 3.4 does not connect under Java 14 and later.
   const client = version.startsWith('3.4') ? '3.5.10' : version
   const output = await runJava(client, 'ScriptedChanges', [connect, version, 'tell'])
   await runJava(client, 'ScriptedChanges', [connect, version, 'await', '/story/killed'])
@@ -33,9 +33,9 @@ export async function runScriptedChanges({ connect }: TestEnsemble, version: str
     .split('\n')
     .map((line) => line.split('\t'))
   return {
-    changes: lines.filter(([word]) => word !== 'session').map(toChange),
+    changes: lines.filter(([kind]) => kind !== 'session').map(toChange),
     sessions: lines
-      .filter(([word]) => word === 'session')
+      .filter(([kind]) => kind === 'session')
       .map(([, session, timeout, how]) => ({ session: session!, timeoutMs: Number(timeout), how: how! })),
   }
 }

@@ -4,7 +4,7 @@ import { type Session, withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../cli/run.ts'
 import { FULL } from '../fixtures/fixtures.ts'
 
-/** A client that writes all the time, and what of it was acknowledged. */
+/** A client that writes continuously and records the acknowledged writes. */
 export interface Writer {
   readonly acknowledged: readonly string[]
   /** The longest time without an acknowledgement. */
@@ -12,7 +12,7 @@ export interface Writer {
   stop(): Promise<void>
 }
 
-const FOLDER = '/written'
+const PARENT = '/written'
 const EMPTY = Buffer.alloc(0)
 const PAUSE_MS = 25
 const RETRY_MS = 200
@@ -26,9 +26,9 @@ export async function startWriter(connect: string): Promise<Writer> {
     last = performance.now()
   }
   const write = async (session: Session, prefix: string) => {
-    await session.create(FOLDER, EMPTY).catch(() => {})
+    await session.create(PARENT, EMPTY).catch(() => {})
     for (let n = 0; !stopped; n++) {
-      await session.create(`${FOLDER}/${prefix}-${n}`, EMPTY)
+      await session.create(`${PARENT}/${prefix}-${n}`, EMPTY)
       gap()
       acknowledged.push(`${prefix}-${n}`)
       await sleep(PAUSE_MS)
@@ -58,20 +58,18 @@ export async function startWriter(connect: string): Promise<Writer> {
   }
 }
 
-/** What of it is not there. */
+/** Returns the acknowledged writes that are missing. */
 export async function lostWrites(connect: string, { acknowledged }: Writer): Promise<readonly string[]> {
   expect(acknowledged.length).toBeGreaterThan(20)
-  const { exitCode, stdout, stderr } = await zkops(['znode', 'ls', FOLDER, '--sync', '--connect', connect])
+  const { exitCode, stdout, stderr } = await zkops(['znode', 'ls', PARENT, '--sync', '--connect', connect])
   expect(exitCode, stderr).toBe(0)
-  const there = new Set(stdout.split('\n'))
-  return acknowledged.filter((name) => !there.has(name))
+  const present = new Set(stdout.split('\n'))
+  return acknowledged.filter((name) => !present.has(name))
 }
 
-/** Unavailability is measured, and told in a full run. */
+/** Checks the longest write outage, and prints it in the full tier. */
 export function reportDowntime(title: string, { acknowledged, longestGapMs }: Writer): void {
   expect(longestGapMs).toBeLessThan(45_000)
   if (!FULL) return
-  console.info(
-    `${title}: ${acknowledged.length} writes acknowledged, ${Math.round(longestGapMs)} ms without one at most`,
-  )
+  console.info(`${title}: ${acknowledged.length} writes acknowledged, longest gap ${Math.round(longestGapMs)} ms`)
 }

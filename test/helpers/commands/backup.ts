@@ -1,4 +1,4 @@
-/* Members with designed histories, and the backup commands as tests use them. */
+/* Members with synthetic histories, and wrappers of the backup commands. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -57,15 +57,15 @@ export interface MemberFiles {
 
 /** Replaces the files of a member. */
 export function writeMember(directory: string, { logs, snapshots = [[0n, []]], epoch }: MemberFiles): string {
-  const folder = join(directory, 'version-2')
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder, { recursive: true })
-  for (const txns of logs) writeFileSync(join(folder, `log.${txns[0]!.header.zxid.toString(16)}`), log(txns, 4096))
-  for (const [name, txns] of snapshots) writeFileSync(join(folder, `snapshot.${name.toString(16)}`), snapshotOf(txns))
+  const dir = join(directory, 'version-2')
+  rmSync(dir, { recursive: true, force: true })
+  mkdirSync(dir, { recursive: true })
+  for (const txns of logs) writeFileSync(join(dir, `log.${txns[0]!.header.zxid.toString(16)}`), log(txns, 4096))
+  for (const [name, txns] of snapshots) writeFileSync(join(dir, `snapshot.${name.toString(16)}`), snapshotOf(txns))
   const zxids = [...logs.flat().map(({ header }) => header.zxid), ...snapshots.map(([name]) => name)]
   const current = epoch ?? Math.max(...zxids.map((one) => Number(one >> 32n)))
   for (const name of current === 0 ? [] : ['currentEpoch', 'acceptedEpoch'])
-    writeFileSync(join(folder, name), String(current))
+    writeFileSync(join(dir, name), String(current))
   return directory
 }
 
@@ -102,8 +102,8 @@ export async function restored(
 ): Promise<readonly string[] | string> {
   const output = `${repo}-restored-${++restores}`
   const confirm = args.includes('--accept-loss') ? ['--confirm', output] : []
-  const moment = typeof at === 'bigint' ? hex(at) : at
-  const { code } = await backup('restore', repo, '--at', moment, '--output', output, '--execute', ...confirm, ...args)
+  const point = typeof at === 'bigint' ? hex(at) : at
+  const { code } = await backup('restore', repo, '--at', point, '--output', output, '--execute', ...confirm, ...args)
   if (code !== undefined) return code
   const { tree } = await openTree({ ...READ_OPTIONS, location: output })
   return tree.children('/')!.filter((name) => name !== 'zookeeper')

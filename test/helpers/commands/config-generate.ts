@@ -52,7 +52,7 @@ export function regenerator(shared: Partial<GenerateOptions> = {}) {
   }
 }
 
-/** The service template as the first release had it. */
+/** Converts the service template to that of the first release. */
 export function firstReleaseTemplate(template: string): string {
   return template
     .replace(/^ +container_name:.*\n/m, '')

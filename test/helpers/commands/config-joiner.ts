@@ -7,14 +7,14 @@ import { reservePorts } from '../servers/ports.ts'
 
 const filesOf = ({ status }: TestEnsemble) => dirname(dirname(status.servers[0]!.config))
 
-/** Makes the files of new members as a user would, and puts them where they belong. */
+/** Generates and installs the files of new members, as a user would. */
 export async function createJoiners(
   ensemble: TestEnsemble,
   version: string,
-  folder: string,
+  directory: string,
   ids: readonly number[],
   role: string,
-  like: Pick<JoinerOptions, 'from' | 'live'> = { from: filesOf(ensemble) },
+  source: Pick<JoinerOptions, 'from' | 'live'> = { from: filesOf(ensemble) },
 ) {
   const ports = await reservePorts(4 * ids.length)
   const portsOf = (i: number) => ports.slice(4 * i, 4 * i + 4) as [number, number, number, number]
@@ -24,7 +24,7 @@ export async function createJoiners(
   })
   const members = []
   for (const [i, id] of ids.entries()) {
-    const [home, data, logs] = ['conf', 'data', 'log'].map((name) => join(folder, String(id), name)) as [
+    const [home, data, logs] = ['conf', 'data', 'log'].map((name) => join(directory, String(id), name)) as [
       string,
       string,
       string,
@@ -34,7 +34,7 @@ export async function createJoiners(
       {
         ids: [id],
         servers: [servers[i]!],
-        ...like,
+        ...source,
         zookeeper: version,
         output: home,
         confDir: home,

@@ -72,10 +72,10 @@ export async function resync(ensemble: TestEnsemble, id: number): Promise<void> 
 export function underWrites<T>(connect: string, work: () => Promise<T>): Promise<T> {
   return session(connect, async (client) => {
     await client.create('/churn', null).catch(() => {})
-    let isOver = false
+    let isStopped = false
     let rounds = 0
     const write = async (name: string) => {
-      for (let i = 0; !isOver; i++, rounds++) {
+      for (let i = 0; !isStopped; i++, rounds++) {
         const path = `/churn/${name}${i % 3}`
         const acl = [{ perms: i % 2 === 0 ? 31 : 29, scheme: 'world', id: 'anyone' }]
         await Promise.allSettled([
@@ -94,7 +94,7 @@ export function underWrites<T>(connect: string, work: () => Promise<T>): Promise
       expect(rounds).toBeGreaterThan(3)
       return result
     } finally {
-      isOver = true
+      isStopped = true
       await writers
     }
   })

@@ -29,11 +29,11 @@ export function copyOf(fixture: string): DamagedDirectory {
 
 /** A directory with an empty snapshot.0 and one log for each list of transactions. */
 export function withLogs(...logs: readonly (readonly Txn[])[]): DamagedDirectory {
-  const victim = new DamagedDirectory(temporaryDirectory())
-  mkdirSync(victim.version2, { recursive: true })
-  victim.write('snapshot.0', snapshot(BASE, { blocks: { digest: null, lastZxid: null } }))
-  for (const txns of logs) victim.write(`log.${txns[0]!.header.zxid.toString(16)}`, log(txns))
-  return victim
+  const directory = new DamagedDirectory(temporaryDirectory())
+  mkdirSync(directory.version2, { recursive: true })
+  directory.write('snapshot.0', snapshot(BASE, { blocks: { digest: null, lastZxid: null } }))
+  for (const txns of logs) directory.write(`log.${txns[0]!.header.zxid.toString(16)}`, log(txns))
+  return directory
 }
 
 /** A session, opened at zxid 1, that creates these ephemeral znodes. */

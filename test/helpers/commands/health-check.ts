@@ -10,41 +10,41 @@ export interface Verdict {
   readonly result: HealthResult
 }
 
-/** What a busy machine brings with it is not looked for. */
+/** Skips the latency rules, which a busy machine would trigger. */
 export const SKIP_LOAD_RULES = [
   '--skip',
   ...['slow-answer', 'avg-latency', 'update-latency', 'read-latency', 'fsync-mean', 'fsync-slow', 'jvm-pause'],
 ]
 
-/** `health check --json` with these arguments; findings of weight info are left out of `codes`. */
+/** Runs `health check --json`. `codes` omits findings of severity `info`. */
 export async function health(args: readonly string[], options: CliOptions = {}): Promise<Verdict> {
   const { exitCode, stdout, stderr } = await zkops(['health', 'check', ...args, '--json'], options)
   expect(stdout, stderr).toMatch(/^\{/)
   const result = JSON.parse(stdout) as HealthResult
   expect(result, stdout).toHaveProperty('findings')
-  const weighty = result.findings.filter(({ severity }) => severity !== 'info')
+  const problems = result.findings.filter(({ severity }) => severity !== 'info')
   return {
     exitCode,
     status: result.status,
-    codes: weighty.map(({ code, member }) => `${code}${member ? ` ${member}` : ''}`),
+    codes: problems.map(({ code, member }) => `${code}${member ? ` ${member}` : ''}`),
     members: result.members.map(({ id, state, via }) => ({ id, state, via })),
     result,
   }
 }
 
-/** Asks again until the verdict is what is waited for: elections and timeouts take their time. */
+/** Repeats the check until the verdict matches, because elections and timeouts take time. Returns the last verdict. */
 export async function healthUntil(
   args: readonly string[],
-  fits: (verdict: Verdict) => boolean,
+  matches: (verdict: Verdict) => boolean,
   timeoutMs = 40_000,
 ): Promise<Verdict> {
-  const until = performance.now() + timeoutMs
+  const deadline = performance.now() + timeoutMs
   for (;;) {
     const verdict = await health(args)
-    if (fits(verdict) || performance.now() > until) return verdict
+    if (matches(verdict) || performance.now() > deadline) return verdict
     await new Promise((resolve) => setTimeout(resolve, 500))
   }
 }
 
-/** `leading` and the like by id, as `1:following 2:leading`. */
+/** Formats the members' states, for example as `1:following 2:leading`. */
 export const statesOf = ({ members }: Verdict): string => members.map(({ id, state }) => `${id}:${state}`).join(' ')

@@ -9,11 +9,11 @@ const COMMON = { juteMaxbuffer: 1_048_575, progress: noProgress }
 export interface DumpOutput {
   readonly records: readonly Record<string, unknown>[]
   readonly findings: readonly Finding[]
-  /** What decides between exit 0 and 3. */
+  /** False if the command would exit with 3. */
   readonly readable: boolean
 }
 
-/** `log dump --format jsonl` in this process, parsed. */
+/** Runs `log dump --format jsonl` in this process and parses the output. */
 export async function dump(logPaths: readonly string[], options: Partial<DumpLogOptions> = {}): Promise<DumpOutput> {
   const records: Record<string, unknown>[] = []
   const findings: Finding[] = []
@@ -26,14 +26,14 @@ export async function dump(logPaths: readonly string[], options: Partial<DumpLog
       continue
     }
     for (let row = 0; row < part.count; row++) {
-      // as it is read back
+      // The round trip gives the values that a reader of the output gets.
       records.push(JSON.parse(JSON.stringify(txnJson(part, row, { data: true }))) as Record<string, unknown>)
     }
   }
   return { records, findings, readable }
 }
 
-/** `log verify` in this process. */
+/** Runs `log verify` in this process. */
 export function verify(logPaths: readonly string[], juteMaxbuffer = COMMON.juteMaxbuffer): Promise<VerifyLogResult> {
   return verifyLogs({ ...COMMON, logPaths, juteMaxbuffer, signal: new AbortController().signal })
 }

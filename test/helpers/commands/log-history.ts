@@ -10,7 +10,7 @@ import { noProgress } from '../../../src/support/progress.ts'
 
 export type Json = Record<string, unknown>
 
-const logs = (logPaths: readonly string[]) => ({
+const readOptions = (logPaths: readonly string[]) => ({
   logPaths,
   juteMaxbuffer: 1_048_575,
   signal: new AbortController().signal,
@@ -20,18 +20,18 @@ const logs = (logPaths: readonly string[]) => ({
 export interface History extends Json {
   readonly events: readonly Json[]
   readonly findings: readonly Finding[]
-  /** What decides between exit 0 and 3. */
+  /** False if the command would exit with 3. */
   readonly readable: boolean
 }
 
-/** `log history --json` in this process, as it is read back. */
+/** Runs `log history --json` in this process and parses the output. */
 export async function history(
   path: string,
-  places: readonly string[],
+  logPaths: readonly string[],
   options: Partial<LogHistoryOptions> = {},
 ): Promise<History> {
   const all: LogHistoryOptions = {
-    ...logs(places),
+    ...readOptions(logPaths),
     path,
     recursive: false,
     window: {},
@@ -48,24 +48,24 @@ export async function history(
     if (part.kind === 'end') readable &&= part.readable
     if (part.kind === 'done') return { ...JSON.parse(jsonText(document.result(part))), readable }
   }
-  throw new Error('no end')
+  throw new Error('the history ended without a result')
 }
 
-/** `log session ID --json`. */
-export async function sessionLife(id: string, places: readonly string[], window: HistoryWindow = {}): Promise<Json> {
+/** Runs `log session ID --json` in this process. */
+export async function sessionLife(id: string, logPaths: readonly string[], window: HistoryWindow = {}): Promise<Json> {
   const document = sessionDocument({ data: true })
-  for await (const part of logSession({ ...logs(places), session: BigInt(id), window })) {
+  for await (const part of logSession({ ...readOptions(logPaths), session: BigInt(id), window })) {
     if (part.kind === 'records') document.records(part)
     else document.end(part)
   }
   return JSON.parse(jsonText(document.result())) as Json
 }
 
-/** `log session --list --json`. */
+/** Runs `log session --list --json` in this process. */
 export async function sessionList(
-  places: readonly string[],
+  logPaths: readonly string[],
   window: HistoryWindow = {},
 ): Promise<{ readonly sessions: readonly Json[]; readonly findings: readonly Finding[] }> {
-  const list = await listSessions(logs(places), window, Number.POSITIVE_INFINITY)
+  const list = await listSessions(readOptions(logPaths), window, Number.POSITIVE_INFINITY)
   return JSON.parse(jsonText(sessionsJson(list)))
 }

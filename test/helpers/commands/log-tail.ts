@@ -4,14 +4,14 @@ import { BIN, type CliResult } from '../cli/run.ts'
 
 /** A running `zkops log tail -f`. */
 export interface RunningTail {
-  /** What it has printed so far. */
+  /** Returns the output so far. */
   stdout(): string
   stderr(): string
-  /** The zxids of its JSON lines. */
+  /** Returns the zxids of the JSON lines printed so far. */
   zxids(): string[]
-  /** Waits until `what` holds; throws after `timeoutMs`. */
-  until(what: () => boolean, timeoutMs?: number): Promise<void>
-  /** SIGINT. */
+  /** Waits until `condition` holds. After `timeoutMs`, it kills the process and throws. */
+  until(condition: () => boolean, timeoutMs?: number): Promise<void>
+  /** Sends SIGINT and waits for the exit. */
   interrupt(): Promise<CliResult>
 }
 
@@ -33,11 +33,11 @@ export function follow(args: readonly string[]): RunningTail {
     stdout,
     stderr,
     zxids: () => zxidsOf(stdout()),
-    async until(what, timeoutMs = 20_000) {
-      for (const end = Date.now() + timeoutMs; !what(); ) {
+    async until(condition, timeoutMs = 20_000) {
+      for (const end = Date.now() + timeoutMs; !condition(); ) {
         if (Date.now() > end) {
           child.kill('SIGKILL')
-          throw new Error(`it did not come about; stdout ${stdout().slice(-2000)} stderr ${stderr()}`)
+          throw new Error(`timed out after ${timeoutMs} ms\nstdout: ${stdout().slice(-2000)}\nstderr: ${stderr()}`)
         }
         await sleep(50)
       }

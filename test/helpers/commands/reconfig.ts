@@ -32,39 +32,42 @@ export type Joiner = RealServer & {
   readonly adminPort: number
 }
 
-/** Somebody who changes the members of a real ensemble with zkops, and starts the servers that join. */
+/** Changes the membership of a real ensemble with zkops, and starts the joining servers. */
 export interface ReconfigRunner extends AsyncDisposable {
   readonly env: Readonly<Record<string, string>>
-  /** What says which ensemble, and who. */
+  /** The flags that select the ensemble and the user. */
   readonly access: readonly string[]
   reconfig(args: readonly string[], env?: Readonly<Record<string, string>>): Promise<Outcome>
-  /** Carried out, and everything that is to hold afterwards does. */
+  /** Applies a change and expects all post-checks to pass. */
   done(...args: readonly string[]): Promise<Outcome>
-  /** Refused with this code, and nothing was changed. */
+  /** Expects the change to be refused with this code. */
   refused(code: string, ...args: readonly string[]): Promise<Outcome>
-  /** `1 2 4o`, as all members have it. */
+  /** Returns the membership, for example `1 2 4o`, where `o` marks an observer. */
   members(): Promise<string>
   leader(): Promise<number>
   follower(): Promise<number>
-  /** Made by config joiner, and running. */
-  joiner(id: number, role?: 'participant' | 'observer', like?: Parameters<typeof createJoiners>[5]): Promise<Joiner>
-  /** What its inventories have for all servers: exec, stop and others. */
+  /** Generates a joiner with `config joiner` and starts it. */
+  joiner(id: number, role?: 'participant' | 'observer', source?: Parameters<typeof createJoiners>[5]): Promise<Joiner>
+  /** The inventory fields for all servers, such as `exec` and `stop`. */
   readonly commands: Record<string, string>
-  /** The flags for an inventory of the members and these, AdminServers included. */
+  /**
+   * Writes an inventory of the members and these joiners, with their AdminServers, and returns the flags that select
+   * it.
+   */
   inventory(...joiners: Joiner[]): readonly string[]
 }
 
-/** `folder`: for the files of joiners and the operator's journals. */
+/** `directory` receives the files of joiners and the journals. */
 export async function createReconfigRunner(
   ensemble: TestEnsemble,
   version: string,
-  folder: string,
+  directory: string,
 ): Promise<ReconfigRunner> {
   const password = (await ensemble.password()).trim()
-  const env = { ZKOPS_PASSWORD: password, XDG_STATE_HOME: join(folder, 'state') }
+  const env = { ZKOPS_PASSWORD: password, XDG_STATE_HOME: join(directory, 'state') }
   const access = ['--connect', ensemble.connect, '--auth-user', 'super']
   const joiners: RealServer[] = []
-  const operator: ReconfigRunner = {
+  const runner: ReconfigRunner = {
     env,
     access,
     commands: {},
@@ -78,18 +81,18 @@ export async function createReconfigRunner(
       return { exitCode, result, text: `${stderr}${stdout}` }
     },
     async done(...args) {
-      const outcome = await operator.reconfig([...args, '--execute'])
+      const outcome = await runner.reconfig([...args, '--execute'])
       expect(outcome.exitCode, outcome.text).toBe(0)
       expect(outcome.result.outcome).toBe('done')
       expect(outcome.result.verified.filter(({ ok }) => ok === false)).toEqual([])
-      const proved = outcome.result.verified.filter(({ ok }) => ok === true).map(({ check }) => check.split(' ')[0])
-      expect(proved, outcome.text).toEqual(expect.arrayContaining(['POST1', 'POST2', 'POST3']))
+      const passed = outcome.result.verified.filter(({ ok }) => ok === true).map(({ check }) => check.split(' ')[0])
+      expect(passed, outcome.text).toEqual(expect.arrayContaining(['POST1', 'POST2', 'POST3']))
       return outcome
     },
     async refused(code, ...args) {
-      const outcome = await operator.reconfig([...args, '--execute'])
-      const given = outcome.result.refused?.code ?? outcome.result.error?.code
-      expect([outcome.exitCode, given], outcome.text).toEqual([5, code])
+      const outcome = await runner.reconfig([...args, '--execute'])
+      const actual = outcome.result.refused?.code ?? outcome.result.error?.code
+      expect([outcome.exitCode, actual], outcome.text).toEqual([5, code])
       return outcome
     },
     async members() {
@@ -99,9 +102,9 @@ export async function createReconfigRunner(
     },
     leader: () => idOfState(ensemble, 'leading'),
     follower: () => idOfState(ensemble, 'following'),
-    async joiner(id, role = 'participant', like = undefined) {
-      const [made] = await createJoiners(ensemble, version, join(folder, `j${id}`), [id], role, like)
-      const { config, clientPort, adminPort, value } = made!
+    async joiner(id, role = 'participant', source = undefined) {
+      const [created] = await createJoiners(ensemble, version, join(directory, `j${id}`), [id], role, source)
+      const { config, clientPort, adminPort, value } = created!
       const server = await startServer({ version, config, clientPort })
       joiners.push(server)
       return Object.assign(server, { id, clientPort, adminPort, line: `server.${id}=${value}` })
@@ -116,8 +119,8 @@ export async function createReconfigRunner(
         const ports = `{quorum: ${quorumPort}, election: ${electionPort}, client: ${clientPort}, admin: ${adminPort}}`
         return `      - {id: ${id}, host: 127.0.0.1, role: ${role}, ports: ${ports}}`
       })
-      const commands = Object.entries(operator.commands).map(([name, command]) => `    ${name}: ${command}\n`)
-      const file = join(folder, 'zkops.yaml')
+      const commands = Object.entries(runner.commands).map(([name, command]) => `    ${name}: ${command}\n`)
+      const file = join(directory, 'zkops.yaml')
       writeFileSync(file, `ensembles:\n  prod:\n${commands.join('')}    servers:\n${servers.join('\n')}\n`)
       return ['--inventory', file]
     },
@@ -125,5 +128,5 @@ export async function createReconfigRunner(
       for (const joiner of joiners.splice(0)) await joiner[Symbol.asyncDispose]()
     },
   }
-  return operator
+  return runner
 }

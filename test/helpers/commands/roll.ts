@@ -33,11 +33,11 @@ export interface RollRun {
 export interface RollRunOptions {
   readonly env?: Readonly<Record<string, string>>
   readonly nodeArgs?: readonly string[]
-  /** How to name the ensemble; its connect string without it. */
+  /** The flags that select the ensemble (default: its connect string). */
   readonly access?: readonly string[]
 }
 
-/** `zkops roll …` on a real ensemble; every result is held against its schema. */
+/** Runs `zkops roll` on a real ensemble and validates the result against its schema. */
 export async function roll(
   ensemble: TestEnsemble,
   args: readonly string[],
@@ -51,7 +51,7 @@ export async function roll(
   return { exitCode, signal, text, result }
 }
 
-/** Pids by id; null where it does not run. */
+/** Returns the pids in the order of the server ids, with null for a stopped server. */
 export async function pids(ensemble: TestEnsemble): Promise<readonly (number | null)[]> {
   return (await ensemble.observe()).servers.map(({ pid }) => pid)
 }

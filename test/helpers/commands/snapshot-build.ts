@@ -2,10 +2,10 @@ import { type BuildOptions, planBuild } from '../../../src/operations/snapshot/b
 import type { Applied, Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 
-type Given = Pick<BuildOptions, 'location' | 'output'> & Partial<BuildOptions>
+type Options = Pick<BuildOptions, 'location' | 'output'> & Partial<BuildOptions>
 
-/** The plan of `snapshot build` in this process. */
-export function plannedBuild(given: Given): Promise<Change> {
+/** Plans `snapshot build` in this process. */
+export function plannedBuild(options: Options): Promise<Change> {
   return planBuild({
     at: {},
     sessions: 'keep',
@@ -14,13 +14,15 @@ export function plannedBuild(given: Given): Promise<Change> {
     juteMaxbuffer: 1_048_575,
     signal: new AbortController().signal,
     progress: noProgress,
-    ...given,
+    ...options,
   })
 }
 
-/** The same carried out, unless it is refused. */
-export async function build(given: Given): Promise<Change & Pick<Applied, 'verified'> & { readonly outcome: string }> {
-  const change = await plannedBuild(given)
+/** Plans `snapshot build` and applies the plan, unless it is refused. */
+export async function build(
+  options: Options,
+): Promise<Change & Pick<Applied, 'verified'> & { readonly outcome: string }> {
+  const change = await plannedBuild(options)
   if (change.refused !== null) return { ...change, outcome: change.refused.why, verified: [] }
   const { verified } = await change.apply()
   return { ...change, outcome: 'done', verified }

@@ -6,10 +6,10 @@ import { planSnapshotSalvage, type SalvageSnapshotOptions } from '../../../src/o
 import type { Change } from '../../../src/support/change.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 
-type Given = Pick<SalvageSnapshotOptions, 'file' | 'output'> & Partial<SalvageSnapshotOptions>
+type Options = Pick<SalvageSnapshotOptions, 'file' | 'output'> & Partial<SalvageSnapshotOptions>
 
-/** The plan of `snapshot salvage` in this process. */
-export function plannedSalvage(given: Given): Promise<Change> {
+/** Plans `snapshot salvage` in this process. */
+export function plannedSalvage(options: Options): Promise<Change> {
   return planSnapshotSalvage({
     from: [],
     logs: [],
@@ -17,18 +17,17 @@ export function plannedSalvage(given: Given): Promise<Change> {
     juteMaxbuffer: 1_048_575,
     signal: new AbortController().signal,
     progress: noProgress,
-    ...given,
+    ...options,
   })
 }
 
-/** A node record as it lies in a snapshot. */
 export interface NodeRecord {
   readonly at: number
   readonly path: string
   readonly bytes: Buffer
 }
 
-/** All of a whole snapshot, and where they begin; found without the code under test. */
+/** Parses the node records of an intact snapshot and their offsets, independently of the code under test. */
 export function nodeRecords(bytes: Buffer): readonly NodeRecord[] {
   let at = 20 + 12 * bytes.readInt32BE(16)
   let lists = bytes.readInt32BE(at)
@@ -50,16 +49,15 @@ export function nodeRecords(bytes: Buffer): readonly NodeRecord[] {
   }
 }
 
-/** What a snapshot unpacks to. */
 export function decompressedBytes(file: string): Buffer {
   const bytes = readFileSync(file)
   if (file.endsWith('.gz')) return gunzipSync(bytes)
   return file.endsWith('.snappy') ? Buffer.concat([...snappyDecoder().push(bytes)]) : bytes
 }
 
-/** The records of the tree that a salvage wrote, and those that it kept apart. */
+/** Returns the records of the tree that a salvage wrote, and those that it quarantined. */
 export function salvagedRecords(output: string, snapshot: string, of: string) {
   const tree = nodeRecords(readFileSync(join(output, 'version-2', snapshot)))
-  const apart = join(output, 'quarantine', `orphans.${of}`)
-  return { tree, orphans: existsSync(apart) ? nodeRecords(readFileSync(apart)) : [] }
+  const quarantined = join(output, 'quarantine', `orphans.${of}`)
+  return { tree, orphans: existsSync(quarantined) ? nodeRecords(readFileSync(quarantined)) : [] }
 }

@@ -2,7 +2,7 @@ import type { VerifySnapshotResult } from '../../../src/datadir/read/examine-sna
 import { verifySnapshot } from '../../../src/operations/snapshot/verify.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 
-/** `snapshot verify` in this process. */
+/** Runs `snapshot verify` in this process. */
 export function verifyOne(location: string, juteMaxbuffer = 1_048_575): Promise<VerifySnapshotResult> {
   return verifySnapshot({
     location,

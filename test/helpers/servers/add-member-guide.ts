@@ -1,4 +1,4 @@
-/* An operator who grows a deployment by typing the commands of docs/guides/add-a-member.md. */
+/* Adds members to a deployment by running the commands of docs/guides/add-a-member.md. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'

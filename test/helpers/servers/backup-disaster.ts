@@ -126,10 +126,10 @@ export async function withRestoredEnsemble(
     'tickTime=2000\ninitLimit=10\nsyncLimit=5\nadmin.enableServer=false\nclientPort=2181\n',
   )
   const members = [0, 1, 2].map((i) => `${i + 1}=127.0.0.1:${ports[i]}:${ports[i + 3]};127.0.0.1:${ports[i + 6]}`)
-  const places = ['--from', join(directory, 'zoo.cfg'), '--data-dir', output, '--conf-dir', output, '--output', output]
+  const paths = ['--from', join(directory, 'zoo.cfg'), '--data-dir', output, '--conf-dir', output, '--output', output]
   const point = ['--at', at === 'latest' ? at : hex(at), '--zookeeper', zookeeper]
   const restore = await zkops(
-    ['backup', 'restore', ...repository, ...point, ...places, '--execute', '--server', ...members],
+    ['backup', 'restore', ...repository, ...point, ...paths, '--execute', '--server', ...members],
     { env },
   )
   expect(restore.exitCode, restore.stdout + restore.stderr).toBe(0)

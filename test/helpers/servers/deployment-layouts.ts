@@ -21,8 +21,8 @@ export interface Addresses {
 }
 
 /** `network` is the first three bytes of a loopback address; `free` has four ports for every id. */
-export function addressesOf(layout: Layout, id: number, network: string, free: readonly number[]): Addresses {
-  const port = (index: number, distinct: boolean) => free[(distinct ? 4 * (id - 1) : 0) + index]!
+export function addressesOf(layout: Layout, id: number, network: string, reserved: readonly number[]): Addresses {
+  const port = (index: number, distinct: boolean) => reserved[(distinct ? 4 * (id - 1) : 0) + index]!
   const host = `${network}.${id}`
   const hidden = layout === 'partly-reachable' && id > 1
   return {

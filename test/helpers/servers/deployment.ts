@@ -34,7 +34,7 @@ const START_TIMEOUT_MS = 180_000
 export async function startDeployment(options: DeploymentOptions = {}) {
   const { layout = 'static', zookeeper = '3.9', members: size = 3 } = options
   const installation = await locate({ version: zookeeper, progress: noProgress })
-  const java = [findJava(), ...(await classArchiveFlags(installation))].map((word) => quoted(word))
+  const java = [findJava(), ...(await classArchiveFlags(installation))].map((arg) => quoted(arg))
   const dir = mkdtempSync(join(tmpdir(), 'zkops-deployment-'))
   const network = `127.0.${randomInt(2, 255)}`
   const free = await reservePorts(4 * ALL_IDS.length)

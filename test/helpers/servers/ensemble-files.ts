@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs'
 import type { TestEnsemble } from './ensemble.ts'
 
-/** What a server has logged so far. */
 export const serverLog = ({ status }: TestEnsemble, id: number): string =>
   readFileSync(status.servers.find((server) => server.id === id)!.logFile, 'utf8')
 
-/** A zkops.yaml for a sandbox, with an exec of each member. */
+/** Returns a zkops.yaml for a sandbox, with an `exec` command for each member. */
 export function inventoryOf({ status }: TestEnsemble, exec: (id: number) => string): string {
   const servers = status.servers.map(({ id, role, clientPort, adminPort, quorumPort, electionPort }) => {
     const observer = role === 'observer' ? ', role: observer' : ''

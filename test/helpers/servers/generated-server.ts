@@ -1,4 +1,4 @@
-/* Real servers that start from what config generate has made. */
+/* Real servers that start from the output of `config generate`. */
 import { cpSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +9,9 @@ import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { run } from '../cli/run.ts'
 
-/** Memory that eight servers at once may have; the collector and every other flag are the generated ones. */
+/**
+ * Limits the memory so that eight servers can run at once. The collector and all other flags are the generated ones.
+ */
 const OVERRIDES = ['-Xms64m', '-Xmx192m', '-XX:MaxDirectMemorySize=64m', '-XX:-AlwaysPreTouch']
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
@@ -20,35 +22,37 @@ export interface StartedServer {
   readonly logFile: string
 }
 
-/** What install.sh does, into directories of this machine instead of the system's. Returns the configuration's. */
-export function install(folder: string, id: number): string {
-  const conf = join(folder, 'etc', String(id))
-  const [data, log] = [join(folder, 'data', String(id)), join(folder, 'log', String(id))]
-  for (const directory of [data, log]) mkdirSync(join(directory, 'version-2'), { recursive: true })
-  cpSync(join(folder, 'out', String(id)), conf, { recursive: true })
+/**
+ * Does what install.sh does, but below `directory` instead of the system's paths. Returns the configuration directory.
+ */
+export function install(directory: string, id: number): string {
+  const conf = join(directory, 'etc', String(id))
+  const [data, log] = [join(directory, 'data', String(id)), join(directory, 'log', String(id))]
+  for (const path of [data, log]) mkdirSync(join(path, 'version-2'), { recursive: true })
+  cpSync(join(directory, 'out', String(id)), conf, { recursive: true })
   cpSync(join(conf, 'myid'), join(data, 'myid'))
   const text = readFileSync(join(conf, 'zoo.cfg'), 'utf8')
   const logDir = /^dataLogDir=(.*)$/m.exec(text)?.[1] ?? /^dataDir=(.*)$/m.exec(text)![1]!
   try {
     cpSync(join(conf, 'initialize'), join(logDir, 'initialize'))
   } catch (error) {
-    // releases without db.autocreate have none
+    // Releases without db.autocreate have no such file.
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
   }
   return conf
 }
 
-/** Shell text that becomes the server whose files lie in `conf`, with the flags of its java.env. */
+/** Returns a shell command that execs the server configured in `conf`, with the flags of its java.env. */
 export async function serverCommand(version: string, conf: string, more: readonly string[] = []): Promise<string> {
   const { classPath } = await locate({ version, progress: noProgress })
   const flags = [...OVERRIDES, ...more, '-cp', `'${[conf, ...classPath].join(':')}'`].join(' ')
   return `. '${conf}/java.env'; exec '${findJava()}' $SERVER_JVMFLAGS ${flags} ${MAIN} '${conf}/zoo.cfg'`
 }
 
-/** Starts a server by a command that becomes it. */
-export function start(folder: string, id: number, command: readonly string[]): StartedServer {
-  const [pidFile, logFile] = [join(folder, `${id}.pid`), join(folder, `${id}.log`)]
-  spawnServer({ cwd: folder, pidFile, logFile, command: [...command] })
+/** The command must exec the server, so that the recorded pid is the server's. */
+export function start(directory: string, id: number, command: readonly string[]): StartedServer {
+  const [pidFile, logFile] = [join(directory, `${id}.pid`), join(directory, `${id}.log`)]
+  spawnServer({ cwd: directory, pidFile, logFile, command: [...command] })
   return { id, pidFile, logFile }
 }
 
@@ -59,13 +63,15 @@ export async function stop({ pidFile }: StartedServer, signal: 'SIGTERM' | 'SIGK
   if (!(await waitForExit(identity, 15_000))) signalProcess(identity, 'SIGKILL')
 }
 
-/** What a server says it is; empty while it is nothing. */
+/** Returns the mode that `srvr` reports, or an empty string if the server does not serve. */
 export async function mode(port: number): Promise<string> {
-  const answer = await fourLetterCommand('127.0.0.1', port, 'srvr', { timeoutMs: 2000 }).catch(() => '')
-  return /^Mode: ([\w-]+)$/m.exec(answer)?.[1] ?? ''
+  const response = await fourLetterCommand('127.0.0.1', port, 'srvr', { timeoutMs: 2000 }).catch(() => '')
+  return /^Mode: ([\w-]+)$/m.exec(response)?.[1] ?? ''
 }
 
-/** Until all of them serve; throws with the ends of their logs. */
+/**
+ * Waits until all servers serve, and returns their modes. The error at the timeout includes the tails of their logs.
+ */
 export async function serving(servers: readonly StartedServer[], ports: readonly number[]): Promise<readonly string[]> {
   const deadline = performance.now() + 120_000
   for (;;) {
@@ -77,9 +83,9 @@ export async function serving(servers: readonly StartedServer[], ports: readonly
   }
 }
 
-/** A command of the stock client. */
+/** Runs a command of ZooKeeper's own command-line client. */
 export async function stockClient(port: number, ...command: readonly string[]): Promise<string> {
-  // clients of 3.4 and 3.6 do not get along with newer Java
+  // The clients of 3.4 and 3.6 do not work with newer Java releases.
   const { classPath } = await locate({ version: '3.9.7', progress: noProgress })
   const main = ['-cp', classPath.join(':'), 'org.apache.zookeeper.ZooKeeperMain']
   return (await run(findJava(), [...main, '-waitforconnection', '-server', `127.0.0.1:${port}`, ...command])).stdout

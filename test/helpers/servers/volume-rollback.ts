@@ -23,15 +23,15 @@ export function writeZnodes(connect: string, parent: string, count: number): Pro
 /** Copies the files of all servers into `directory`. The result stops the servers, puts the copies back, and starts them. */
 export function copyVolumes(ensemble: TestEnsemble, directory: string): () => Promise<void> {
   const { servers } = ensemble.status
-  const folders = [...new Set(servers.flatMap(({ dataDir, logDir }) => [dataDir, logDir]))].map((one) =>
+  const directories = [...new Set(servers.flatMap(({ dataDir, logDir }) => [dataDir, logDir]))].map((one) =>
     join(one, 'version-2'),
   )
-  for (const [i, folder] of folders.entries()) cpSync(folder, join(directory, String(i)), { recursive: true })
+  for (const [i, dir] of directories.entries()) cpSync(dir, join(directory, String(i)), { recursive: true })
   return async () => {
     await ensemble.kill()
-    for (const [i, folder] of folders.entries()) {
-      rmSync(folder, { recursive: true })
-      cpSync(join(directory, String(i)), folder, { recursive: true })
+    for (const [i, dir] of directories.entries()) {
+      rmSync(dir, { recursive: true })
+      cpSync(join(directory, String(i)), dir, { recursive: true })
     }
     await ensemble.start()
   }
