@@ -1,4 +1,4 @@
-/** RFC 4180: the rows with the header's first. */
+/** Parses RFC 4180 text into rows, including the header. */
 export function parseCsv(text: string): string[][] {
   const rows: string[][] = [[]]
   const pattern = /("(?:[^"]|"")*"|[^",\r\n]*)(,|\r\n)/gy

@@ -3,13 +3,13 @@ import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 
-/** A file: its name, kind, mode, owner and content as a line, and its time. */
+/** `line` has the name, kind, mode, owner and content of a file. */
 export interface FileState {
   readonly line: string
   readonly mtimeMs: number
 }
 
-/** Everything below a directory but what undoes changes. */
+/** Describes everything below a directory, except for undo bundles. */
 export function fileStates(directory: string): readonly FileState[] {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .filter((name) => !name.split('/').includes('zkops-undo'))
@@ -24,20 +24,20 @@ export function fileStates(directory: string): readonly FileState[] {
     })
 }
 
-/** The same in everything; times that had to be set again may be off by what a double does not hold. */
-export function expectSame(now: readonly FileState[], then: readonly FileState[], title = ''): void {
+/** Expects equal states. A restored modification time may differ by the rounding error of a double. */
+export function expectSame(actual: readonly FileState[], expected: readonly FileState[], title = ''): void {
   expect(
-    now.map(({ line }) => line),
+    actual.map(({ line }) => line),
     title,
-  ).toEqual(then.map(({ line }) => line))
-  const off = now.filter(({ mtimeMs }, i) => Math.abs(mtimeMs - then[i]!.mtimeMs) > 0.002)
-  expect(off, title).toEqual([])
+  ).toEqual(expected.map(({ line }) => line))
+  const changed = actual.filter(({ mtimeMs }, i) => Math.abs(mtimeMs - expected[i]!.mtimeMs) > 0.002)
+  expect(changed, title).toEqual([])
 }
 
-/** Contents by name, below one folder. */
-export function contents(folder: string): Readonly<Record<string, string>> {
-  const names = readdirSync(folder).filter((name) => lstatSync(join(folder, name)).isFile())
-  return Object.fromEntries(names.sort().map((name) => [name, sha256(join(folder, name))]))
+/** Returns the SHA-256 of each file in a directory, by name. */
+export function contents(directory: string): Readonly<Record<string, string>> {
+  const names = readdirSync(directory).filter((name) => lstatSync(join(directory, name)).isFile())
+  return Object.fromEntries(names.sort().map((name) => [name, sha256(join(directory, name))]))
 }
 
 function sha256(file: string): string {

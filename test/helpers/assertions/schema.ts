@@ -3,7 +3,7 @@ import { expect } from 'vitest'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 
-/** Holds a result, as `--json` prints it, against its published schema. */
+/** Validates a result, as `--json` prints it, against its published schema. */
 export async function expectValid(name: string, result: unknown): Promise<void> {
   const validate = new Ajv2020({ allowUnionTypes: true }).compile(await SCHEMAS[name]!())
   validate(JSON.parse(jsonText(result)))

@@ -1,4 +1,4 @@
-/** The rows of a terminal that an answer has to fit into. */
+/** The height of the terminal that a command's output must fit. */
 export const SCREEN_ROWS = 24
 const SCREEN_COLUMNS = 80
 

@@ -106,7 +106,7 @@ export function newerRequestsSuite(client: ClientName, minor: number, open: Open
     await expect(session.countDescendants(`${root}/none`)).rejects.toMatchObject({ code: 'server.no-node' })
   })
 
-  check('tells who it is from 3.7 on', async (_, root) => {
+  check('reports the identities of the session from 3.7 on', async (_, root) => {
     const auth = { scheme: 'digest', credentials: 'app:password' }
     await open(
       async (session) => {
@@ -145,7 +145,7 @@ export function newerRequestsSuite(client: ClientName, minor: number, open: Open
     }),
   )
 
-  check('works behind a chroot', async (outer, root) => {
+  check('works with a chroot', async (outer, root) => {
     await open(
       async (session) => {
         const seen: string[] = []

@@ -55,7 +55,7 @@ export interface MockMember {
   readonly isClientPortClosed?: boolean
 }
 
-/** A bundle with only logs, and a mock of the health check that these states give. */
+/** A bundle with only logs, and a mock of the health check's result for these states. */
 export function checked(members: readonly MockMember[], collectedAt: string): Files {
   const isServing = ({ state }: MockMember): boolean => !/down|looking|unknown/.test(state)
   const serving = members.filter(isServing).length
@@ -91,7 +91,7 @@ export function checked(members: readonly MockMember[], collectedAt: string): Fi
   return { 'zkops-bundle.json': JSON.stringify(manifest), ...Object.fromEntries(logs) }
 }
 
-/** The logs with the state in which they end. Only a collection sees the processes. */
+/** A bundle with the logs and the member states in which they end. Only `collect` includes the process states. */
 export function observed(logs: Logs, { cause, servers, findings }: DiagnoseResult, how: 'connect' | 'collect'): Files {
   const end = servers
     .map(({ lastTime }) => lastTime ?? '')

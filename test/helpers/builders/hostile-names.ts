@@ -1,4 +1,4 @@
-/** What a client may write into a path: each would do something where it is not escaped. */
+/** A znode name whose parts take effect in HTML or on a terminal unless they are escaped. */
 export const HOSTILE = [
   `<script>document.title='taken'</script>`,
   `"><img src="http://example.org/x" onerror="document.title='taken'">`,

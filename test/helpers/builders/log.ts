@@ -16,7 +16,7 @@ export interface TxnOptions {
   readonly trailing?: Uint8Array
 }
 
-/** A transaction as values, with ordinary header fields. */
+/** A transaction with default header fields. */
 export function txn(zxid: bigint, type: number, body: TxnBody, options: TxnOptions = {}): Txn {
   return {
     header: {
@@ -47,7 +47,7 @@ export function create(
   )
 }
 
-/** Without `paths` in the form of 3.5. */
+/** Without `paths`, the transaction has the format of 3.5. */
 export function closeSession(zxid: bigint, paths?: readonly string[]): Txn {
   return txn(zxid, OP.closeSession, {
     kind: 'closeSession',
@@ -67,36 +67,36 @@ export function deletions(zxid: bigint, types: Readonly<Record<string, number>>)
 
 export const record = (one: Txn): Uint8Array => encodeRecord(encodeTxn(one))
 
-/** A whole log: header, records, `padding` zero bytes. */
+/** An intact log with a header, the records and `padding` zero bytes. */
 export function log(txns: readonly Txn[], padding = 0): Buffer {
   return Buffer.concat([writeLogHeader(), ...txns.map(record), new Uint8Array(padding)])
 }
 
-/** `count` creates from `first` on, /n/1 and so on. */
+/** Returns `count` creates from zxid `first` on. Each creates /n/ZXID. */
 export function creates(count: number, first = 1n, dataBytes = 20): Txn[] {
   return Array.from({ length: count }, (_, i) =>
     create(first + BigInt(i), `/n/${first + BigInt(i)}`, 'd'.repeat(dataBytes)),
   )
 }
 
-/** Writes a file that nobody has written for long, as far as its time tells: its end is taken for what it is at once. */
+/** Writes a file with an old modification time, so that readers do not wait for it to grow. */
 export function writeOldFile(file: string, bytes: Uint8Array): void {
   writeFileSync(file, bytes)
   utimesSync(file, 0, 0)
 }
 
-/** Hands out these bytes, as a file would. */
+/** Returns a reader that yields these bytes as a file would. */
 export function readBytes(bytes: Uint8Array): ReadBytes {
   let at = 0
   return (into) => {
-    const piece = bytes.subarray(at, at + into.length)
-    into.set(piece)
-    at += piece.length
-    return piece.length
+    const chunk = bytes.subarray(at, at + into.length)
+    into.set(chunk)
+    at += chunk.length
+    return chunk.length
   }
 }
 
-/** The bytes of a log up to a little behind its last record. */
+/** Returns the length of a log up to 40 bytes after its last record. */
 export function usedBytes(bytes: Buffer): number {
   let at = 16
   while (at + 12 < bytes.length && bytes.readInt32BE(at + 8) > 0) at += bytes.readInt32BE(at + 8) + 13

@@ -1,4 +1,4 @@
-/* The evidence on a healthy member as the preflight gets it, to be modified by a test. It is made up: no server runs. */
+/* Synthetic preflight evidence for a healthy member, which a test can modify. No server runs. */
 import { releaseOf } from '../../../src/config/release.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 

@@ -4,17 +4,20 @@ import type { MemberResponse, MemberState, ObservedMember } from '../../../src/n
 import { type RollView, viewOf } from '../../../src/operations/roll/view.ts'
 
 export interface Spec {
-  /** `L` leads, `F` follows, `O` observes, `S` is in synchronization, `?` looks, `-` is down, `J` waits to join; by id from 1. */
+  /**
+   * One letter per member, from id 1: `L` leading, `F` following, `O` observing, `S` synchronizing, `?` looking, `-`
+   * down, `J` waiting to join, `A` standalone.
+   */
   readonly states: string
   readonly observers?: readonly number[]
-  /** Lines of groups and weights. */
+  /** Additional `group` and `weight` lines. */
   readonly more?: readonly string[]
-  /** 3.4: no member tells who they are. */
+  /** No member reports the membership, as on 3.4. */
   readonly silent?: boolean
   readonly metrics?: Readonly<Record<number, Readonly<Record<string, number>>>>
-  /** Versions of the configuration that differ. */
+  /** The configuration version of each member that differs from the others. */
   readonly versions?: Readonly<Record<number, string>>
-  /** What the leader counts; by default what it has. */
+  /** The number of synced followers that the leader reports (default: the actual number). */
   readonly synced?: number
 }
 
@@ -29,7 +32,7 @@ const STATES: Readonly<Record<string, MemberState>> = {
   A: 'standalone',
 }
 
-/** What a roll would see of such members. */
+/** Builds the view that a rolling restart has of these members. */
 export function rollView(spec: Spec): RollView {
   const { states, observers = [], more = [], silent = false, metrics = {}, versions = {} } = spec
   const ids = [...states].map((_, i) => i + 1)

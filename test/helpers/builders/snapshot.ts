@@ -36,7 +36,7 @@ export function node(path: string | Uint8Array, options: NodeOptions = {}): Snap
   }
 }
 
-/** Root and what every server makes. */
+/** The root and the znodes that every server creates. */
 export const BASE: readonly SnapshotNode[] = [
   node('', { data: '', aclRef: -1n, czxid: 0n, mzxid: 0n, pzxid: 1n, ctimeMs: 0n, mtimeMs: 0n }),
   node('/zookeeper', { data: '', aclRef: -1n, czxid: 0n, mzxid: 0n, pzxid: 0n, ctimeMs: 0n, mtimeMs: 0n }),
@@ -46,31 +46,31 @@ export const BASE: readonly SnapshotNode[] = [
 export interface SnapshotOptions {
   readonly sessions?: readonly Session[]
   readonly acls?: readonly (readonly [bigint, AclList])[]
-  /** Default: a digest that fits, of zxid 1. */
+  /** Default: a correct digest at zxid 1. */
   readonly blocks?: Partial<SnapshotBlocks>
   readonly kernel?: SnapshotKernel
 }
 
-/** A whole snapshot with seals that fit. */
+/** An intact snapshot with correct checksums. */
 export function snapshot(nodes: readonly SnapshotNode[], options: SnapshotOptions = {}): Buffer {
   const { sessions = [], acls = [[1n, OPEN_ACL]], blocks = {}, kernel = createSnapshotKernel() } = options
-  const pieces: Uint8Array[] = []
-  const writer = snapshotWriter(kernel, (piece) => pieces.push(piece.slice()))
+  const chunks: Uint8Array[] = []
+  const writer = snapshotWriter(kernel, (chunk) => chunks.push(chunk.slice()))
   writer.begin({ sessions, sessionCount: sessions.length, acls, aclCount: acls.length })
   for (const one of nodes) writer.node(one)
   const digest = { zxid: 1n, version: 2, value: writer.digest() }
   writer.end({ digest, lastZxid: 1n, ...blocks })
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }
 
 export function snappy(bytes: Uint8Array): Buffer {
   const encoder = snappyEncoder()
-  const pieces: Uint8Array[] = []
-  for (const part of [encoder.push(bytes), encoder.end()]) for (const piece of part) pieces.push(piece.slice())
-  return Buffer.concat(pieces)
+  const chunks: Uint8Array[] = []
+  for (const part of [encoder.push(bytes), encoder.end()]) for (const chunk of part) chunks.push(chunk.slice())
+  return Buffer.concat(chunks)
 }
 
-/** Ends of names, and what they stand for. */
+/** The file name suffixes, each with its compression function. */
 export const COMPRESSIONS = [
   ['', (bytes: Buffer) => bytes],
   ['.gz', (bytes: Buffer) => gzipSync(bytes)],

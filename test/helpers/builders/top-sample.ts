@@ -30,8 +30,8 @@ export function topMember(member: Partial<TopMember> = {}): TopMember {
   }
 }
 
-/** Three members that are well, unless said otherwise. */
-export function topSample(look: Partial<TopSample> = {}): TopSample {
+/** A sample of three healthy members. */
+export function topSample(overrides: Partial<TopSample> = {}): TopSample {
   return {
     ensemble: 'prod',
     at: '2026-11-26T12:03:44.000Z',
@@ -60,6 +60,6 @@ export function topSample(look: Partial<TopSample> = {}): TopSample {
     ],
     clientsLeftOut: 0,
     clientsMissing: [],
-    ...look,
+    ...overrides,
   }
 }

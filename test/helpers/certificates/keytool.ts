@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** A certificate as keytool signs it: `-startdate` and days of validity. */
+/** The subject alternative names, `-startdate` and days of validity, in keytool's syntax. */
 export interface CertificateSpec {
   readonly names?: string
   readonly start?: string
@@ -11,20 +11,20 @@ export interface CertificateSpec {
 
 export interface KeytoolCa {
   readonly pem: string
-  /** Trust stores with the authority in them. */
+  /** Trust stores that contain the CA certificate. */
   readonly trust: Readonly<Record<'jks' | 'p12' | 'pem', string>>
-  /** Key and chain as a store of each kind. */
-  issue(name: string, how?: CertificateSpec): Readonly<Record<'jks' | 'p12' | 'pem', string>>
+  /** Returns the key and its certificate chain as a key store of each type. */
+  issue(name: string, spec?: CertificateSpec): Readonly<Record<'jks' | 'p12' | 'pem', string>>
 }
 
 export const STORE_PASSWORD = 'changeit-zk'
 const LOCAL_NAMES = 'dns:localhost,ip:127.0.0.1'
 
-/** An authority of Java's keytool, whose certificates may have begun and ended at any time. */
-export function createKeytoolCa(folder: string): KeytoolCa {
-  const file = (name: string) => join(folder, name)
+/** Creates a CA with Java's keytool, which can sign certificates for any validity period. */
+export function createKeytoolCa(directory: string): KeytoolCa {
+  const file = (name: string) => join(directory, name)
   const run = (program: string, ...args: readonly string[]) =>
-    execFileSync(program, args, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
+    execFileSync(program, args, { cwd: directory, stdio: ['ignore', 'ignore', 'pipe'] })
   const keytool = (...args: readonly string[]) =>
     run('keytool', '-J-XX:TieredStopAtLevel=1', ...args, '-storepass', STORE_PASSWORD)
   const store = (name: string) => ['-keystore', file(name), '-storetype', name.endsWith('jks') ? 'JKS' : 'PKCS12']
@@ -38,21 +38,19 @@ export function createKeytoolCa(folder: string): KeytoolCa {
     pem: file('ca.pem'),
     trust: { jks: file('trust.jks'), p12: file('trust.p12'), pem: file('ca.pem') },
     issue(name, { names = LOCAL_NAMES, start = '-1d', days = 365 } = {}) {
-      const [own, request, certificate] = ['key', 'csr', 'crt'].map((end) => file(`${name}.${end}`)) as [
-        string,
-        string,
-        string,
-      ]
+      const [privateKey, request, certificate] = ['key', 'csr', 'crt'].map((extension) =>
+        file(`${name}.${extension}`),
+      ) as [string, string, string]
       const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
-      run('openssl', 'req', ...curve, '-subj', `/CN=${name}`, '-keyout', own, '-out', request)
+      run('openssl', 'req', ...curve, '-subj', `/CN=${name}`, '-keyout', privateKey, '-out', request)
       const dates = ['-startdate', start, '-validity', String(days)]
       const files = ['-infile', request, '-outfile', certificate]
       const uses = ['-ext', 'eku=serverAuth,clientAuth', '-ext', `san=${names}`]
       keytool('-gencert', '-rfc', '-alias', 'ca', ...dates, ...uses, ...files, ...store('ca.p12'))
       const chain = [certificate, file('ca.pem')].map((one) => readFileSync(one, 'utf8')).join('')
-      writeFileSync(file(`${name}.pem`), readFileSync(own, 'utf8') + chain)
+      writeFileSync(file(`${name}.pem`), readFileSync(privateKey, 'utf8') + chain)
       const [p12, jks] = [file(`${name}.p12`), file(`${name}.jks`)]
-      const pack = [
+      const exportArgs = [
         'pkcs12',
         '-export',
         '-in',
@@ -62,7 +60,7 @@ export function createKeytoolCa(folder: string): KeytoolCa {
         '-passout',
         `pass:${STORE_PASSWORD}`,
       ]
-      run('openssl', ...pack, '-out', p12)
+      run('openssl', ...exportArgs, '-out', p12)
       run(
         'keytool',
         '-importkeystore',

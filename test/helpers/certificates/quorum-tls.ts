@@ -1,4 +1,4 @@
-/* Certificates for quorum TLS with any dates, usages and issuer, made with openssl. */
+/* Certificates for quorum TLS with any dates, usages and issuer, created with openssl. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,9 +7,9 @@ import { join } from 'node:path'
 export type CertificateDefect = 'expired' | 'not yet valid' | 'no serverAuth' | 'no clientAuth' | 'foreign issuer'
 
 export interface OpensslCa extends Disposable {
-  /** The certificate of the authority, as PEM. */
+  /** The CA certificate in PEM format. */
   readonly trustStore: string
-  /** Returns a key store in PEM for a host. A self-signed certificate has no issuer to be foreign. */
+  /** Returns a host's key store in PEM format. `foreign issuer` has no effect on a self-signed certificate. */
   issue(
     name: string,
     options?: { address?: string; flaw?: CertificateDefect | undefined; selfSigned?: boolean; expires?: number },

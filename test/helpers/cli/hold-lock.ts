@@ -1,4 +1,4 @@
-// Takes the lock of an ensemble, says so, and keeps it until it is killed.
+// Takes the lock of an ensemble, prints "locked", and holds the lock until the process is killed.
 import { withEnsembleLock } from '../../../src/change/ensemble/ensemble-lock.ts'
 
 await withEnsembleLock(process.argv[2]!, () => {

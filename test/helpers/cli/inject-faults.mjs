@@ -1,8 +1,9 @@
-// Loaded with --import: counts the changes that a program makes to the file system (and the reads of what it reads in
-// pieces), and at the one whose number is ZKOPS_FAULT_AT does what ZKOPS_FAULT says: KILL, SIGINT, or fails with that
-// system error. Without a number the count goes to the file ZKOPS_FAULT_COUNT. With ZKOPS_FAULT_CLIENT what sessions ask of
-// servers counts as well: once before it is sent, and once when it is answered. A session counts from its first write on,
-// because a kill during the thousands of reads of a tree comparison always leaves the same state.
+// Load this file with --import. It counts each change to the file system as a step, and injects ZKOPS_FAULT at step
+// ZKOPS_FAULT_AT: KILL, SIGINT or the code of a system error. At the exit, it writes the number of steps to the file
+// ZKOPS_FAULT_COUNT.
+// With ZKOPS_FAULT_CLIENT, each request of a session counts as well: once before it is sent, and once when it is
+// answered. A session counts from its first write on, because a kill during the thousands of reads of a tree comparison
+// always leaves the same state.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import net from 'node:net'
@@ -25,7 +26,7 @@ for (const name of ['mkdir', 'mkdtemp', 'chmod', 'rename', 'link', 'symlink', 'u
     return real(...args)
   }
 }
-/** Descriptors of files that are written; output to a terminal or pipe is no step. */
+/** The descriptors of files opened for writing. Output to a terminal or pipe is not a step. */
 const written = new Set()
 const writeSync = fs.writeSync
 fs.writeSync = (fd, ...rest) => {

@@ -3,20 +3,20 @@ import { join } from 'node:path'
 import type { ValueKinds } from '../../../src/support/value-kinds.ts'
 import { ROOT } from './run.ts'
 
-/** A command as the manifest tells it, with its examples as a user would type them. */
+/** A command of the manifest, with its examples as a user would type them. */
 export interface ManifestCommand {
   readonly id: string
-  /** The words typed: `log dump`. */
+  /** The command's name as arguments, such as `['log', 'dump']`. */
   readonly words: readonly string[]
   readonly summary: string
   readonly description: string
   readonly examples: readonly string[]
   readonly takesJson: boolean
-  /** Has an argument that is a file or directory to read. */
+  /** Whether an argument is a file or directory that the command reads. */
   readonly readsFiles: boolean
-  /** What must be given before the file, as arguments. */
+  /** The arguments that must precede the file. */
   readonly leadingArgs: readonly string[]
-  /** The flags that must be given, each with some value, as arguments. */
+  /** The required flags as arguments, each with a sample value. */
   readonly requiredFlags: readonly string[]
   readonly needsServers: boolean
   readonly related: readonly string[]

@@ -4,25 +4,25 @@ import { createInterface } from 'node:readline'
 import { BIN, ROOT } from './run.ts'
 
 export interface PtyEnd {
-  /** Negative: the signal that ended it. */
+  /** The exit code, or the negated number of the signal that ended the program. */
   readonly code: number
   readonly before: string
-  /** Null: the terminal was hung up. */
+  /** Null if the terminal was hung up. */
   readonly after: string | null
 }
 
 export interface Pty {
   readonly end: Promise<PtyEnd>
-  /** Everything that it has printed. */
+  /** Returns all output so far. */
   output(): string
-  /** What a terminal shows now: lines without blanks behind them. */
+  /** Returns the lines on the screen, without trailing spaces. */
   screen(): readonly string[]
   send(keys: string): void
   resize(rows: number, columns: number): void
   signal(name: NodeJS.Signals): void
   hangup(): void
-  /** Waits until the screen is as wanted; throws with the screen when it does not come to that. */
-  until(fits: (screen: string) => boolean, timeoutMs?: number): Promise<string>
+  /** Waits until the screen matches. The error at the timeout includes the screen. */
+  until(matches: (screen: string) => boolean, timeoutMs?: number): Promise<string>
 }
 
 export interface PtyOptions {
@@ -30,16 +30,16 @@ export interface PtyOptions {
   readonly columns?: number
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly cwd?: string
-  /** For zkops. */
+  /** The arguments for Node, used by `zkopsInPty`. */
   readonly nodeArgs?: readonly string[]
 }
 
-/** zkops in a real pseudo-terminal, 80 × 24 unless said otherwise. */
+/** Runs zkops in a real pseudo-terminal (default: 80 columns and 24 rows). */
 export function zkopsInPty(args: readonly string[], options: PtyOptions = {}): Pty {
   return inPty([process.execPath, ...(options.nodeArgs ?? []), BIN, ...args], options)
 }
 
-/** Any program there. */
+/** Runs any program in a real pseudo-terminal. */
 export function inPty(command: readonly string[], options: PtyOptions = {}): Pty {
   let size = { rows: options.rows ?? 24, columns: options.columns ?? 80 }
   const helper = join(ROOT, 'test/helpers/cli/pty.py')
@@ -54,42 +54,43 @@ export function inPty(command: readonly string[], options: PtyOptions = {}): Pty
     child.on('error', reject)
     child.on('close', () => reject(new Error(`the terminal ended: ${output}`)))
     createInterface(child.stdout).on('line', (line) => {
-      const told = JSON.parse(line) as { out?: string } & Partial<PtyEnd>
-      if (told.out !== undefined) output += Buffer.from(told.out, 'base64').toString('latin1')
-      if (told.code !== undefined) resolve(told as PtyEnd)
+      const event = JSON.parse(line) as { out?: string } & Partial<PtyEnd>
+      if (event.out !== undefined) output += Buffer.from(event.out, 'base64').toString('latin1')
+      if (event.code !== undefined) resolve(event as PtyEnd)
     })
   })
   end.catch(() => {})
   child.stdin.on('error', () => {})
-  const tell = (what: object) => child.stdin.write(`${JSON.stringify(what)}\n`)
+  const sendCommand = (message: object) => child.stdin.write(`${JSON.stringify(message)}\n`)
   const text = () => Buffer.from(output, 'latin1').toString('utf8')
-  const screen = () => shownBy(Buffer.from(output.slice(resizedAt), 'latin1').toString('utf8'), size.rows, size.columns)
+  const screen = () =>
+    renderScreen(Buffer.from(output.slice(resizedAt), 'latin1').toString('utf8'), size.rows, size.columns)
   return {
     end,
     output: text,
     screen,
-    send: (keys) => tell({ send: keys }),
+    send: (keys) => sendCommand({ send: keys }),
     resize(rows, columns) {
       size = { rows, columns }
       resizedAt = output.length
-      tell({ resize: [rows, columns] })
+      sendCommand({ resize: [rows, columns] })
     },
-    signal: (name) => tell({ signal: name }),
-    hangup: () => tell({ hangup: true }),
-    async until(fits, timeoutMs = 15_000) {
-      const late = performance.now() + timeoutMs
+    signal: (name) => sendCommand({ signal: name }),
+    hangup: () => sendCommand({ hangup: true }),
+    async until(matches, timeoutMs = 15_000) {
+      const deadline = performance.now() + timeoutMs
       for (;;) {
         const shown = screen().join('\n')
-        if (fits(shown)) return shown
-        if (performance.now() > late) throw new Error(`the screen stays at\n${shown}`)
+        if (matches(shown)) return shown
+        if (performance.now() > deadline) throw new Error(`the screen did not match in time:\n${shown}`)
         await new Promise((resolve) => setTimeout(resolve, 50))
       }
     },
   }
 }
 
-/** A terminal as far as zkops uses it: places, clearing, the alternate screen; anything else it obeys is an error. */
-function shownBy(text: string, rows: number, columns: number): readonly string[] {
+/** Emulates the escape sequences that zkops uses: cursor positions, clearing and the alternate screen. Others throw. */
+function renderScreen(text: string, rows: number, columns: number): readonly string[] {
   const blank = () => Array.from({ length: rows }, () => new Array<string>(columns).fill(' '))
   let main = blank()
   let cells = main
@@ -118,7 +119,7 @@ function shownBy(text: string, rows: number, columns: number): readonly string[]
       const [r = 1, c = 1] = part.slice(2, -1).split(';').filter(Boolean).map(Number)
       row = Math.min(r, rows) - 1
       column = Math.min(c, columns) - 1
-    } else throw new Error(`a terminal is told ${JSON.stringify(part)}`)
+    } else throw new Error(`unsupported escape sequence ${JSON.stringify(part)}`)
   }
   main = cells
   return main.map((line) => line.join('').trimEnd())

@@ -16,7 +16,7 @@ export interface CliOptions {
   readonly cwd?: string
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly input?: string | Uint8Array
-  /** Arguments for node itself, before the bin. */
+  /** The arguments for Node itself. */
   readonly nodeArgs?: readonly string[]
 }
 
@@ -27,15 +27,15 @@ const NEEDS_PROCESS =
   /^(-$|--(connect|ensemble|inventory|collect|follow)\b)|\/(dev|proc)\/|(^|=)-?\d+ ?[smhdw]\b|\bago\b/
 
 /**
- * Runs the built zkops, and never throws for an exit code. An offline command that needs nothing of a process runs in
- * the test's own, which is several times as fast.
+ * Runs the built zkops, and never throws for an exit code. An offline command that does not need its own process runs
+ * in the test's process, which is several times as fast.
  */
 export async function zkops(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
   const { cwd, ...needs } = options
   const fitsInProcess =
     Object.values(needs).every((value) => value === undefined) &&
     OFFLINE_COMMAND.test(args.join(' ')) &&
-    !args.some((word) => NEEDS_PROCESS.test(word))
+    !args.some((arg) => NEEDS_PROCESS.test(arg))
   if (!fitsInProcess) return zkopsProcess(args, options)
   const { zkopsInProcess } = await import('./in-process.ts')
   return zkopsInProcess(args, cwd)
@@ -43,7 +43,7 @@ export async function zkops(args: readonly string[], options: CliOptions = {}): 
 
 /** Runs bin/run.js in a process of its own, as a user would. */
 export function zkopsProcess(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
-  // the authorities of the machine are not those of a test, and Node parses them at every start
+  // Tests do not use the machine's extra CA certificates, which Node would parse at every start.
   const env = { NODE_EXTRA_CA_CERTS: undefined, ...options.env }
   return run(process.execPath, [...(options.nodeArgs ?? []), BIN, ...args], { ...options, env })
 }
@@ -53,7 +53,7 @@ export function leftovers(directory: string): string[] {
   return readdirSync(directory).filter((name) => name !== 'node-compile-cache')
 }
 
-/** Runs any program and collects what it prints. */
+/** Runs any program and collects its output. */
 export function run(command: string, args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -69,7 +69,7 @@ export function run(command: string, args: readonly string[], options: CliOption
     child.on('close', (exitCode, signal) =>
       resolve({ exitCode, signal, stdout: Buffer.concat(out).toString(), stderr: Buffer.concat(err).toString() }),
     )
-    // a program that does not read its input closes the pipe
+    // A program that does not read its input closes the pipe.
     child.stdin.on('error', () => {})
     child.stdin.end(options.input ?? '')
   })

@@ -26,7 +26,7 @@ export interface ScriptedHistory {
 export async function runScriptedChanges({ connect }: TestEnsemble, version: string): Promise<ScriptedHistory> {
   // The client of 3.4 does not connect under Java 14 and later.
   const client = version.startsWith('3.4') ? '3.5.10' : version
-  const output = await runJava(client, 'ScriptedChanges', [connect, version, 'tell'])
+  const output = await runJava(client, 'ScriptedChanges', [connect, version, 'run'])
   await runJava(client, 'ScriptedChanges', [connect, version, 'await', '/story/killed'])
   const lines = output
     .trim()

@@ -1,4 +1,4 @@
-/* What an entry of the catalogue is, and damage that several of its chapters do. */
+/* The entry type of the failure catalogue, and the damage that several of its parts use. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DamagedDirectory } from './damaged-directory.ts'
@@ -6,11 +6,11 @@ import type { DamagedDirectory } from './damaged-directory.ts'
 export interface CatalogueEntry {
   readonly id: string
   readonly what: string
-  readonly damage: (victim: DamagedDirectory) => void
+  readonly damage: (directory: DamagedDirectory) => void
   readonly role?: 'quorum'
   /** System properties. */
   readonly flags?: readonly string[]
-  /** Logs in a directory of their own. */
+  /** Whether the logs are in a separate directory. */
   readonly apart?: true
 }
 
@@ -21,9 +21,9 @@ export const entry = (
   more: Omit<CatalogueEntry, 'id' | 'what' | 'damage'> = {},
 ): CatalogueEntry => ({ id, what, damage, ...more })
 
-/** Bytes that mean nothing. */
+/** Deterministic garbage bytes. */
 export const noise = (count: number) => Buffer.from(Array.from({ length: count }, (_, i) => (i * 73 + 41) % 251))
 
-export function empty(v: DamagedDirectory): void {
-  for (const name of readdirSync(v.version2)) rmSync(join(v.version2, name), { recursive: true })
+export function empty(d: DamagedDirectory): void {
+  for (const name of readdirSync(d.version2)) rmSync(join(d.version2, name), { recursive: true })
 }

@@ -1,10 +1,10 @@
-/* Failures of a member: epoch files (E), and what else a quorum needs. */
+/* Failures of a quorum member: its epoch files (E), and damage that affects a member differently. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type CatalogueEntry, empty, entry } from './catalogue-entry.ts'
 import { corruptSnapshotChecksums, removeSnapshots } from './catalogue-snapshots.ts'
 
-/** Epoch files of a member. `undefined`: none. */
+/** An entry that sets a member's epoch files. `undefined` removes a file. */
 const epochs = (
   id: string,
   what: string,
@@ -15,15 +15,15 @@ const epochs = (
   entry(
     id,
     what,
-    (v) => {
+    (d) => {
       for (const [name, text] of [
         ['currentEpoch', current],
         ['acceptedEpoch', accepted],
       ] as const) {
-        if (text === undefined) rmSync(join(v.version2, name), { force: true })
-        else v.write(name, text)
+        if (text === undefined) rmSync(join(d.version2, name), { force: true })
+        else d.write(name, text)
       }
-      for (const [name, text] of Object.entries(tmp)) v.write(name, text)
+      for (const [name, text] of Object.entries(tmp)) d.write(name, text)
     },
     { role: 'quorum' },
   )
@@ -59,15 +59,15 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
   epochs('E10', 'stray tmp files', '2', '2', { 'currentEpoch.tmp': '7', 'acceptedEpoch.tmp': '7' }),
   epochs('E11', 'accepted too low, tmp has it', '5', '2', { 'acceptedEpoch.tmp': '5' }),
   epochs('E12', 'acceptedEpoch far ahead', '2', '99'),
-  entry('E6', 'currentEpoch ahead of lost data', (v) => v.log().remove(), { role: 'quorum' }),
-  entry('T15', 'hole in the newest log of a member', (v) => void v.log().drop(2, 4), { role: 'quorum' }),
-  entry('T4', 'flipped bit in a member', (v) => void v.log().flip(v.log().record(2).at + 40), { role: 'quorum' }),
+  entry('E6', 'currentEpoch ahead of lost data', (d) => d.log().remove(), { role: 'quorum' }),
+  entry('T15', 'hole in the newest log of a member', (d) => void d.log().drop(2, 4), { role: 'quorum' }),
+  entry('T4', 'flipped bit in a member', (d) => void d.log().flip(d.log().record(2).at + 40), { role: 'quorum' }),
   entry(
     'E1',
     'currentEpoch is a directory',
-    (v) => {
-      rmSync(join(v.version2, 'currentEpoch'))
-      mkdirSync(join(v.version2, 'currentEpoch'))
+    (d) => {
+      rmSync(join(d.version2, 'currentEpoch'))
+      mkdirSync(join(d.version2, 'currentEpoch'))
     },
     { role: 'quorum' },
   ),
@@ -77,13 +77,13 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
     flags: ['zookeeper.snapshot.trust.empty=true'],
   }),
   entry('S7', 'all snapshots of a member fail their seal', corruptSnapshotChecksums, { role: 'quorum' }),
-  entry('S8', 'a member without version-2', (v) => rmSync(v.version2, { recursive: true }), { role: 'quorum' }),
+  entry('S8', 'a member without version-2', (d) => rmSync(d.version2, { recursive: true }), { role: 'quorum' }),
   entry(
     'S8',
     'an empty member, db.autocreate off, initialize',
-    (v) => {
-      empty(v)
-      writeFileSync(join(v.dir, 'initialize'), '')
+    (d) => {
+      empty(d)
+      writeFileSync(join(d.dir, 'initialize'), '')
     },
     { role: 'quorum', flags: ['zookeeper.db.autocreate=false'] },
   ),
@@ -92,5 +92,5 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
     role: 'quorum',
     flags: ['zookeeper.db.autocreate=false'],
   }),
-  entry('S1', 'newest snapshot of a member cut', (v) => void v.snapshot().cut(200), { role: 'quorum' }),
+  entry('S1', 'newest snapshot of a member cut', (d) => void d.snapshot().cut(200), { role: 'quorum' }),
 ]

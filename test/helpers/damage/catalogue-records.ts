@@ -1,4 +1,4 @@
-/* More of the catalogue: transactions that are whole and yet wrong, behind the last one of a log. */
+/* Transactions that are intact but invalid, appended to the newest log. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeBody, encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
@@ -15,12 +15,12 @@ const creation = (path: string): TxnBody => {
 
 /** Appends transactions with the next zxids. */
 function append(
-  v: DamagedDirectory,
+  d: DamagedDirectory,
   ...txns: readonly (readonly [type: number, body: TxnBody, trailing?: Uint8Array])[]
 ): void {
   for (const [type, body, trailing] of txns) {
-    const zxid = v.log().zxidOf(-1) + 1n
-    v.log().append(encodeRecord(encodeTxn(txn(zxid, type, body, trailing === undefined ? {} : { trailing }))))
+    const zxid = d.log().zxidOf(-1) + 1n
+    d.log().append(encodeRecord(encodeTxn(txn(zxid, type, body, trailing === undefined ? {} : { trailing }))))
   }
 }
 
@@ -40,61 +40,61 @@ const closing = (...paths: readonly string[]): readonly [number, TxnBody] => {
   return [OP.closeSession, { kind: 'closeSession', paths: paths.map(text), hasBody: true }]
 }
 
-/** Version 2 and a value, as behind a body. */
+/** A digest of version 2, as it follows a transaction's body. */
 const digest = Buffer.from('000000020000001122334455', 'hex')
-const absurd = Buffer.from('000000017fffffff00000000', 'hex')
+const oversizedList = Buffer.from('000000017fffffff00000000', 'hex')
 
 export const RECORD_ENTRIES: readonly CatalogueEntry[] = [
-  entry('T17', 'the newest log of another server under the same name', (v) => {
-    const folder = join(FIXTURES, '3.5.10/standalone/datalog/version-2')
-    v.log().edit(() => readFileSync(join(folder, 'log.49')))
+  entry('T17', 'the newest log of another server under the same name', (d) => {
+    const directory = join(FIXTURES, '3.5.10/standalone/datalog/version-2')
+    d.log().edit(() => readFileSync(join(directory, 'log.49')))
   }),
-  entry('T17', 'creations without digests', (v) =>
-    append(v, [OP.create, creation('/foreign')], [OP.create, creation('/foreign/a')]),
+  entry('T17', 'creations without digests', (d) =>
+    append(d, [OP.create, creation('/foreign')], [OP.create, creation('/foreign/a')]),
   ),
-  entry('T18', 'a creation below nothing', (v) => append(v, [OP.create, creation('/no/such/parent')])),
-  entry('T18', 'a creation without a path', (v) => append(v, [OP.create, creation('')])),
-  entry('T18', 'a creation whose path has no slash', (v) => append(v, [OP.create, creation('name')])),
-  entry('T18', 'a deletion without a path', (v) => append(v, deletion(OP.delete, ''))),
-  entry('T18', 'a creation without a path in a multi', (v) =>
-    append(v, [OP.multi, { kind: 'multi', ops: [sub(OP.create, '/m1'), sub(OP.create, ''), sub(OP.create, '/m3')] }]),
+  entry('T18', 'a creation below nothing', (d) => append(d, [OP.create, creation('/no/such/parent')])),
+  entry('T18', 'a creation without a path', (d) => append(d, [OP.create, creation('')])),
+  entry('T18', 'a creation whose path has no slash', (d) => append(d, [OP.create, creation('name')])),
+  entry('T18', 'a deletion without a path', (d) => append(d, deletion(OP.delete, ''))),
+  entry('T18', 'a creation without a path in a multi', (d) =>
+    append(d, [OP.multi, { kind: 'multi', ops: [sub(OP.create, '/m1'), sub(OP.create, ''), sub(OP.create, '/m3')] }]),
   ),
-  entry('V1', 'create2 in a multi', (v) =>
-    append(v, [
+  entry('V1', 'create2 in a multi', (d) =>
+    append(d, [
       OP.multi,
       { kind: 'multi', ops: [sub(OP.create, '/m1'), sub(OP.create2, '/m2'), sub(OP.create, '/m3')] },
     ]),
   ),
-  entry('V7', 'a creation of what is there', (v) =>
-    append(v, [OP.create, creation('/twice')], [OP.create, creation('/twice')]),
+  entry('V7', 'a creation of what is there', (d) =>
+    append(d, [OP.create, creation('/twice')], [OP.create, creation('/twice')]),
   ),
-  entry('V7', 'a deletion of what is not there', (v) => append(v, deletion(OP.delete, '/never'))),
-  entry('V7', 'values and lists of what is not there', (v) =>
+  entry('V7', 'a deletion of what is not there', (d) => append(d, deletion(OP.delete, '/never'))),
+  entry('V7', 'values and lists of what is not there', (d) =>
     append(
-      v,
+      d,
       [OP.setData, { kind: 'setData', path: text('/never'), data: text('x'), version: 1 }],
       [OP.setACL, { kind: 'setACL', path: text('/never'), acl: OPEN_ACL, version: 1 }],
     ),
   ),
-  entry('V7', 'a value for the root', (v) =>
-    append(v, [OP.setData, { kind: 'setData', path: text('/'), data: text('x'), version: 1 }]),
+  entry('V7', 'a value for the root', (d) =>
+    append(d, [OP.setData, { kind: 'setData', path: text('/'), data: text('x'), version: 1 }]),
   ),
-  entry('V7', 'an error', (v) => append(v, [OP.error, { kind: 'error', code: -101 }])),
-  entry('V5', 'a closeSession with a digest alone', (v) => append(v, [OP.closeSession, bare, digest])),
-  entry('V5', 'a closeSession whose list cannot be', (v) => append(v, [OP.closeSession, bare, absurd])),
+  entry('V7', 'an error', (d) => append(d, [OP.error, { kind: 'error', code: -101 }])),
+  entry('V5', 'a closeSession with a digest alone', (d) => append(d, [OP.closeSession, bare, digest])),
+  entry('V5', 'a closeSession whose list cannot be', (d) => append(d, [OP.closeSession, bare, oversizedList])),
   entry(
     'V5',
     'a closeSession whose list cannot be, closeSessionTxn off',
-    (v) => append(v, [OP.closeSession, bare, absurd]),
+    (d) => append(d, [OP.closeSession, bare, oversizedList]),
     CLOSE_OFF,
   ),
-  entry('V5', 'a closeSession with two paths', (v) =>
-    append(v, [OP.create, creation('/c1')], [OP.create, creation('/c2')], closing('/c1', '/c2')),
+  entry('V5', 'a closeSession with two paths', (d) =>
+    append(d, [OP.create, creation('/c1')], [OP.create, creation('/c2')], closing('/c1', '/c2')),
   ),
   entry(
     'V5',
     'a closeSession with two paths, closeSessionTxn off',
-    (v) => append(v, [OP.create, creation('/c1')], [OP.create, creation('/c2')], closing('/c1', '/c2')),
+    (d) => append(d, [OP.create, creation('/c1')], [OP.create, creation('/c2')], closing('/c1', '/c2')),
     CLOSE_OFF,
   ),
   entry('V5', 'closeSessionTxn off', () => {}, CLOSE_OFF),

@@ -1,6 +1,6 @@
 /*
- * The failures that one directory shows: logs (T), snapshots (S), epoch files of members (E), content and limits (V),
- * directories (C, D). Each is a way to damage a copy of a real directory.
+ * The catalogue of failures that show in one directory: logs (T), snapshots (S), epoch files of members (E), content
+ * and limits (V), and directories (C, D). Each entry damages a copy of a real directory.
  */
 
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,67 +14,67 @@ import { DamagedDirectory, nodeOffsets, pathsIn } from './damaged-directory.ts'
 
 const OTHERS: readonly CatalogueEntry[] = [
   entry('V4', 'extended types on', () => {}, { flags: ['zookeeper.extendedTypesEnabled=true'] }),
-  entry('V6', 'an ephemeral of no session', (v) => {
-    const bytes = v.snapshot().bytes
+  entry('V6', 'an ephemeral of no session', (d) => {
+    const bytes = d.snapshot().bytes
     const path = pathsIn(bytes).find((one) => bytes.readBigInt64BE(nodeOffsets(bytes, one).aclAt + 52) === 0n)!
-    v.snapshot().reseal((all) => void all.writeBigInt64BE(0x77n, nodeOffsets(all, path).aclAt + 52))
+    d.snapshot().reseal((all) => void all.writeBigInt64BE(0x77n, nodeOffsets(all, path).aclAt + 52))
   }),
-  entry('V8', 'an access list that is not there', (v) => {
-    const path = pathsIn(v.snapshot().bytes).at(-1)!
-    v.snapshot().reseal((bytes) => void bytes.writeBigInt64BE(42n, nodeOffsets(bytes, path).aclAt))
+  entry('V8', 'an access list that is not there', (d) => {
+    const path = pathsIn(d.snapshot().bytes).at(-1)!
+    d.snapshot().reseal((bytes) => void bytes.writeBigInt64BE(42n, nodeOffsets(bytes, path).aclAt))
   }),
-  entry('V8', 'access lists of all znodes not there', (v) => {
-    const paths = pathsIn(v.snapshot().bytes)
-    v.snapshot().reseal((bytes) => {
+  entry('V8', 'access lists of all znodes not there', (d) => {
+    const paths = pathsIn(d.snapshot().bytes)
+    d.snapshot().reseal((bytes) => {
       for (const path of paths) bytes.writeBigInt64BE(42n, nodeOffsets(bytes, path).aclAt)
     })
   }),
-  entry('C2', 'a version-2 inside version-2', (v) => {
-    renameSync(v.version2, join(v.dir, 'restored'))
-    mkdirSync(v.version2)
-    renameSync(join(v.dir, 'restored'), join(v.version2, 'version-2'))
+  entry('C2', 'a version-2 inside version-2', (d) => {
+    renameSync(d.version2, join(d.dir, 'restored'))
+    mkdirSync(d.version2)
+    renameSync(join(d.dir, 'restored'), join(d.version2, 'version-2'))
   }),
-  entry('C2', 'files beside version-2', (v) => {
-    for (const name of readdirSync(v.version2)) renameSync(join(v.version2, name), join(v.dir, name))
+  entry('C2', 'files beside version-2', (d) => {
+    for (const name of readdirSync(d.version2)) renameSync(join(d.version2, name), join(d.dir, name))
   }),
   entry('C2', 'logs apart', () => {}, { apart: true }),
-  entry('C2', 'logs in the directory of snapshots', (v) => writeFileSync(join(v.version2, 'log.1'), ''), {
+  entry('C2', 'logs in the directory of snapshots', (d) => writeFileSync(join(d.version2, 'log.1'), ''), {
     apart: true,
   }),
   entry(
     'C2',
     'snapshots in the directory of logs',
-    (v) => {
-      writeFileSync(join(v.dir, 'logs/version-2/snapshot.0'), '')
+    (d) => {
+      writeFileSync(join(d.dir, 'logs/version-2/snapshot.0'), '')
     },
     { apart: true },
   ),
   entry(
     'C2',
     'directory of logs empty',
-    (v) => {
-      for (const name of readdirSync(join(v.dir, 'logs/version-2'))) rmSync(join(v.dir, 'logs/version-2', name))
+    (d) => {
+      for (const name of readdirSync(join(d.dir, 'logs/version-2'))) rmSync(join(d.dir, 'logs/version-2', name))
     },
     { apart: true },
   ),
-  entry('C2', 'directory of logs gone', (v) => rmSync(join(v.dir, 'logs/version-2'), { recursive: true }), {
+  entry('C2', 'directory of logs gone', (d) => rmSync(join(d.dir, 'logs/version-2'), { recursive: true }), {
     apart: true,
   }),
 ]
 
 export const ENTRIES: readonly CatalogueEntry[] = [...LOGS, ...RECORD_ENTRIES, ...SNAPSHOTS, ...OTHERS]
 
-/** Parts a directory: snapshots stay, logs go to `logs/version-2`. */
-export function separateLogDir(victim: DamagedDirectory): string {
-  const logs = join(victim.dir, 'logs')
+/** Moves the logs to `logs/version-2`, and returns the new dataLogDir. */
+export function separateLogDir(directory: DamagedDirectory): string {
+  const logs = join(directory.dir, 'logs')
   mkdirSync(join(logs, 'version-2'), { recursive: true })
-  for (const name of victim.logs) renameSync(join(victim.version2, name), join(logs, 'version-2', name))
+  for (const name of directory.logs) renameSync(join(directory.version2, name), join(logs, 'version-2', name))
   return logs
 }
 
-/** Makes the newest log one with enough in it to be damaged in every way. */
-export function trimNewest(victim: DamagedDirectory, least: number): void {
-  while (victim.logs.length > 2 && victim.log().records().length < least) victim.log().remove()
+/** Removes the newest logs until the last one has enough records for every kind of damage. */
+export function trimNewest(directory: DamagedDirectory, minRecords: number): void {
+  while (directory.logs.length > 2 && directory.log().records().length < minRecords) directory.log().remove()
 }
 
 /** Copies a fixture to `dir` and applies the damage of a catalogue entry. */
@@ -83,10 +83,10 @@ export function damagedCopy(
   { id, what, damage, role, flags = [], apart }: CatalogueEntry,
   dir: string,
 ): DoctorCase {
-  const victim = new DamagedDirectory(copyMerged(fixture, dir))
-  trimNewest(victim, role === undefined ? 9 : 1)
+  const directory = new DamagedDirectory(copyMerged(fixture, dir))
+  trimNewest(directory, role === undefined ? 9 : 1)
   const history = historyOf(dir)
-  const logDir = apart ? separateLogDir(victim) : dir
-  damage(victim)
+  const logDir = apart ? separateLogDir(directory) : dir
+  damage(directory)
   return { name: `${id} ${what}`, role: role ?? 'standalone', dataDir: dir, logDir, flags, history }
 }

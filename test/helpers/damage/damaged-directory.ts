@@ -1,4 +1,4 @@
-/* Ways to damage a copy of a server's directory: those of the failure catalogue, and random ones. */
+/* Operations that damage a copy of a server's directory, for the failure catalogue and at random. */
 import { copyFileSync, readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -7,13 +7,13 @@ import { snappy } from '../builders/snapshot.ts'
 
 const HEADER = 16
 
-/** Names of files, without directories and links. */
-export function filesIn(folder: string): readonly string[] {
-  const entries = readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())
+/** Returns the names of the regular files. */
+export function filesIn(directory: string): readonly string[] {
+  const entries = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isFile())
   return entries.map(({ name }) => name).sort()
 }
 
-/** A directory under damage: names in zxid order. */
+/** A data directory to be damaged. Its lists of names are in zxid order. */
 export class DamagedDirectory {
   readonly version2: string
   readonly dir: string
@@ -36,7 +36,7 @@ export class DamagedDirectory {
     return this.named('snapshot')
   }
 
-  /** Counted from the newest: 0, 1… */
+  /** `back` counts from the newest file, which is 0. */
   log(back = 0): DamagedFile {
     return new DamagedFile(join(this.version2, this.logs.at(-1 - back)!))
   }
@@ -45,7 +45,7 @@ export class DamagedDirectory {
     return new DamagedFile(join(this.version2, this.snapshots.at(-1 - back)!))
   }
 
-  /** Removes all snapshots but the oldest, so that all logs count. */
+  /** Removes all snapshots but the oldest, so that all logs are replayed. */
   keepOldestSnapshot(): this {
     for (const name of this.snapshots.slice(1)) rmSync(join(this.version2, name))
     return this
@@ -60,13 +60,13 @@ export class DamagedDirectory {
   }
 }
 
-/** Where a record lies: its checksum, and behind its end mark. */
+/** The offsets of a record's checksum and of the byte after its end mark. */
 export interface RecordRange {
   readonly at: number
   readonly end: number
 }
 
-/** One file under damage. */
+/** A log or snapshot to be damaged. */
 export class DamagedFile {
   readonly file: string
   constructor(file: string) {
@@ -114,8 +114,8 @@ export class DamagedFile {
   }
 
   gzip(name?: string): DamagedFile {
-    const packed = name ?? `${this.file.split('/').at(-1)}.gz`
-    const file = join(dirname(this.file), packed)
+    const compressed = name ?? `${this.file.split('/').at(-1)}.gz`
+    const file = join(dirname(this.file), compressed)
     writeFileSync(file, gzipSync(this.bytes))
     this.remove()
     return new DamagedFile(file)
@@ -128,26 +128,26 @@ export class DamagedFile {
     return new DamagedFile(file)
   }
 
-  /** Records of a log. */
+  /** Locates the records of a log. */
   records(): readonly RecordRange[] {
     const bytes = this.bytes
-    const places: RecordRange[] = []
+    const ranges: RecordRange[] = []
     for (let at = HEADER; at + 12 <= bytes.length; ) {
       const length = bytes.readInt32BE(at + 8)
       if (length <= 0 || at + 13 + length > bytes.length) break
-      places.push({ at, end: at + 13 + length })
+      ranges.push({ at, end: at + 13 + length })
       at += 13 + length
     }
-    return places
+    return ranges
   }
 
-  /** Counted from the front, or with a negative number from the end; the nearest there is. */
+  /** A negative `n` counts from the end. An index out of range selects the nearest record. */
   record(n: number): RecordRange {
-    const places = this.records()
-    return n < 0 ? places[Math.max(0, places.length + n)]! : places[Math.min(n, places.length - 1)]!
+    const ranges = this.records()
+    return n < 0 ? ranges[Math.max(0, ranges.length + n)]! : ranges[Math.min(n, ranges.length - 1)]!
   }
 
-  /** Changes a record's payload and gives it a fresh checksum. */
+  /** Changes a record's payload and recomputes its checksum. */
   restamp(n: number, change: (payload: Buffer) => Buffer | undefined): this {
     const { at, end } = this.record(n)
     return this.edit((bytes) => {
@@ -160,48 +160,47 @@ export class DamagedFile {
     })
   }
 
-  /** The zxid of the n-th record. */
   zxidOf(n: number): bigint {
     return this.bytes.readBigInt64BE(this.record(n).at + 24)
   }
 
-  /** Writes a record behind the last one. */
+  /** Inserts a record after the last one. */
   append(record: Uint8Array): this {
     const { end } = this.record(-1)
     return this.edit((bytes) => Buffer.concat([bytes.subarray(0, end), record, bytes.subarray(end)]))
   }
 
-  /** Takes records [from, to) out. */
+  /** Removes the records in the range [from, to). */
   drop(from: number, to: number): this {
     const [first, last] = [this.record(from), this.record(to - 1)]
     return this.edit((bytes) => Buffer.concat([bytes.subarray(0, first.at), bytes.subarray(last.end)]))
   }
 
-  /** Seals a snapshot's tree again: the first seal and everything behind it. */
+  /** Changes a snapshot and recomputes all its checksums. */
   reseal(change: (bytes: Buffer) => void): this {
     return this.edit((bytes) => {
       change(bytes)
-      const seals = checksumOffsets(bytes)
-      for (const at of seals) bytes.writeUInt32BE(adler32(bytes.subarray(0, at), 1), at + 4)
+      const offsets = checksumOffsets(bytes)
+      for (const at of offsets) bytes.writeUInt32BE(adler32(bytes.subarray(0, at), 1), at + 4)
       return bytes
     })
   }
 }
 
-const SEAL_END = Buffer.from([0, 0, 0, 1, 0x2f])
+const END_MARKER = Buffer.from([0, 0, 0, 1, 0x2f])
 
-/** Where the seals' checksums lie: behind the end of the nodes, then behind each block. */
+/** Returns the offsets of a snapshot's checksums: one after the nodes, and one after each later block. */
 export function checksumOffsets(bytes: Buffer): readonly number[] {
-  const first = [13, 46, 67].map((left) => bytes.length - left).find((at) => isSealed(bytes, at))
+  const first = [13, 46, 67].map((left) => bytes.length - left).find((at) => hasChecksumAt(bytes, at))
   if (first === undefined) return []
   return [first, first + 33, first + 54].filter((at) => at + 13 <= bytes.length && at <= bytes.length - 13)
 }
 
-function isSealed(bytes: Buffer, at: number): boolean {
-  return at > 5 && bytes.subarray(at - 5, at).equals(SEAL_END) && bytes.subarray(at + 8, at + 13).equals(SEAL_END)
+function hasChecksumAt(bytes: Buffer, at: number): boolean {
+  return at > 5 && bytes.subarray(at - 5, at).equals(END_MARKER) && bytes.subarray(at + 8, at + 13).equals(END_MARKER)
 }
 
-/** Where the node of a path lies in a snapshot: its data's length field. */
+/** Returns the offsets of a node record in a snapshot, and of its ACL id. */
 export function nodeOffsets(bytes: Buffer, path: string): { readonly at: number; readonly aclAt: number } {
   const name = Buffer.alloc(4 + path.length)
   name.writeInt32BE(path.length)
@@ -211,10 +210,10 @@ export function nodeOffsets(bytes: Buffer, path: string): { readonly at: number;
   return { at, aclAt: dataAt + 4 + Math.max(0, bytes.readInt32BE(dataAt)) }
 }
 
-/** Paths of a snapshot of a real server, in file order. */
+/** Returns the paths in a real server's snapshot, in file order. */
 export function pathsIn(bytes: Buffer): readonly string[] {
   const paths: string[] = []
-  // the root: an empty path, no data
+  // The scan starts at /zookeeper, which follows the root.
   let at = bytes.indexOf(Buffer.from('0000000a2f7a6f6f6b6565706572', 'hex'))
   while (at >= 0 && at + 4 <= bytes.length) {
     const length = bytes.readInt32BE(at)
@@ -227,25 +226,27 @@ export function pathsIn(bytes: Buffer): readonly string[] {
   return paths
 }
 
-/** One to `most` random damages. */
-export function randomDamage(victim: DamagedDirectory, random: () => number, most = 3): string {
+/** Applies between one and `most` random damages, and describes them. */
+export function randomDamage(directory: DamagedDirectory, random: () => number, most = 3): string {
   const at = (most: number) => Math.floor(random() * most)
-  const told: string[] = []
+  const descriptions: string[] = []
   for (let n = 1 + at(most); n > 0; n--) {
-    const names = filesIn(victim.version2)
+    const names = filesIn(directory.version2)
     if (names.length === 0) break
     const name = names[at(names.length)]!
-    const one = new DamagedFile(join(victim.version2, name))
+    const one = new DamagedFile(join(directory.version2, name))
     const size = one.bytes.length
-    const place = at(size)
+    const offset = at(size)
     const kind = at(11)
-    told.push(`${name} kind ${kind} at ${place}`)
+    descriptions.push(`${name} kind ${kind} at ${offset}`)
     if (size === 0 && kind < 7) continue
-    if (kind <= 2) one.flip(place, at(8))
-    else if (kind === 3) one.zero(place, Math.min(size, place + 1 + at(400)))
-    else if (kind === 4) one.cut(place)
+    if (kind <= 2) one.flip(offset, at(8))
+    else if (kind === 3) one.zero(offset, Math.min(size, offset + 1 + at(400)))
+    else if (kind === 4) one.cut(offset)
     else if (kind === 5)
-      one.edit((bytes) => Buffer.concat([bytes.subarray(0, place), bytes.subarray(Math.min(size, place + 1 + at(60)))]))
+      one.edit((bytes) =>
+        Buffer.concat([bytes.subarray(0, offset), bytes.subarray(Math.min(size, offset + 1 + at(60)))]),
+      )
     else if (kind === 6) one.edit((bytes) => Buffer.concat([bytes, bytes.subarray(size - at(Math.min(size, 60)))]))
     else if (kind === 7) one.remove()
     else if (kind === 8) one.rename(`${name.split('.')[0]}.${(1 + at(0x90)).toString(16)}`)
@@ -253,10 +254,10 @@ export function randomDamage(victim: DamagedDirectory, random: () => number, mos
       const records = one.records().length
       if (records > 3) one.drop(at(records - 2), records - 1)
     } else {
-      // in records rather than in padding
+      // Damages a record rather than the padding.
       const used = name.startsWith('log') ? (one.records().at(-1)?.end ?? size) : size
       if (used > 0) one.flip(at(used), at(8))
     }
   }
-  return told.join(', ')
+  return descriptions.join(', ')
 }

@@ -24,11 +24,9 @@ export function quorumSasl(cluster: Cluster, id: number, password: string): Laun
 
 /** A self-signed certificate with its key, and the same certificate as the only trusted one. */
 export function stores(cluster: Cluster, name: string, prefix: string): Record<string, string> {
-  const [key, certificate, both] = ['key', 'crt', 'pem'].map((end) => join(cluster.root, `${name}.${end}`)) as [
-    string,
-    string,
-    string,
-  ]
+  const [key, certificate, both] = ['key', 'crt', 'pem'].map((extension) =>
+    join(cluster.root, `${name}.${extension}`),
+  ) as [string, string, string]
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
   const subject = ['-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1']
   execFileSync('openssl', ['req', '-x509', ...curve, ...subject, '-keyout', key, '-out', certificate], {

@@ -50,7 +50,7 @@ export interface Launch {
 export class Cluster implements AsyncDisposable {
   readonly root = mkdtempSync(join(tmpdir(), 'zkops-incident-'))
   readonly ids: readonly number[]
-  /** Applies to every start, below the options of that start. */
+  /** Applies to every start. The options of a start override it. */
   defaults: Launch = {}
   private readonly processes = new Map<number, ChildProcess>()
   private readonly version: string
@@ -211,12 +211,14 @@ export class Cluster implements AsyncDisposable {
     await this.until(`${pattern} is logged`, () => [ids].flat().some(has))
   }
 
-  private async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + Number(process.env.ZKOPS_TEST_PATIENCE_MS ?? WAIT_TIMEOUT_MS)
-    while (!(await holds())) {
+  private async until(description: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+    const deadline = performance.now() + Number(process.env.ZKOPS_TEST_WAIT_MS ?? WAIT_TIMEOUT_MS)
+    while (!(await condition())) {
       if (performance.now() > deadline) {
         const logs = [...this.ids.map((id) => this.log(id)), this.clientLog()]
-        throw new Error(`timed out until ${what}:\n${logs.map((log) => log.slice(-1500)).join('\n---\n')}`)
+        throw new Error(
+          `timed out waiting until ${description}:\n${logs.map((log) => log.slice(-1500)).join('\n---\n')}`,
+        )
       }
       await sleep(200)
     }

@@ -13,7 +13,7 @@ const STALLING_DISK = `#define _GNU_SOURCE
 #include <unistd.h>
 int fdatasync(int fd) { if (unlink(getenv("STALL_FILE")) == 0) sleep(4); return syscall(SYS_fdatasync, fd); }
 `
-const IMPATIENT: Launch = { settings: { syncLimit: 4 } }
+const SHORT_SYNC_LIMIT: Launch = { settings: { syncLimit: 4 } }
 
 /** Connects and disconnects as load balancers and liveness probes do. */
 async function probe(cluster: Cluster, id: number): Promise<void> {
@@ -63,7 +63,7 @@ export const RUNTIME_FAULTS: readonly Incident[] = [
     async provoke(cluster) {
       const library = join(cluster.root, 'stall.so')
       execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', library, '-'], { input: STALLING_DISK })
-      cluster.defaults = IMPATIENT
+      cluster.defaults = SHORT_SYNC_LIMIT
       for (const id of cluster.ids)
         cluster.launch(id, { env: { LD_PRELOAD: library, STALL_FILE: cluster.path(id, 'stall') } })
       await cluster.serving()
@@ -81,7 +81,7 @@ export const RUNTIME_FAULTS: readonly Incident[] = [
     members: 3,
     since: 6,
     async provoke(cluster) {
-      cluster.defaults = { settings: { ...IMPATIENT.settings, 'jvm.pause.monitor': 'true' } }
+      cluster.defaults = { settings: { ...SHORT_SYNC_LIMIT.settings, 'jvm.pause.monitor': 'true' } }
       await cluster.start()
       await freeze(cluster, (await cluster.byRole())[0])
     },
@@ -92,7 +92,7 @@ export const RUNTIME_FAULTS: readonly Incident[] = [
       code: 'diagnose.sync-timeout',
       members: 3,
       async provoke(cluster) {
-        cluster.defaults = IMPATIENT
+        cluster.defaults = SHORT_SYNC_LIMIT
         await cluster.start()
         await freeze(cluster, (await cluster.byRole())[index]!)
       },

@@ -48,9 +48,9 @@ function member(name: string, code: string, file: string, content: string | unde
 }
 
 async function occupied(port: number, action: () => Promise<void>): Promise<void> {
-  const squatter = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1')
-  await once(squatter, 'listening')
-  await action().finally(() => squatter.close())
+  const listener = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1')
+  await once(listener, 'listening')
+  await action().finally(() => listener.close())
 }
 
 export const START_FAILURES: readonly Incident[] = [

@@ -4,7 +4,7 @@ import java.util.*;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 
 /**
- * What a ZooKeeper release's own parser says to configuration files. Runs against every line from 3.4 to 3.9:
+ * Parses configuration files with a ZooKeeper release's own parser. It runs on every line from 3.4 to 3.9:
  *
  *   java -cp JARS ConfigOracle.java             file names on stdin, a JSON line each: accepted or not, and the message
  *   java -cp JARS ConfigOracle.java properties  file names on stdin, a JSON line each: what java.util.Properties reads,

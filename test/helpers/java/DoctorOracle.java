@@ -15,17 +15,17 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 
 /**
- * What servers of a release make of data directories at their start, in one JVM and without the network. Reads lines from
- * stdin, prints a JSON line for each:
+ * Loads data directories as a release's server does at its start, in one JVM and without the network. It reads lines from
+ * stdin, and prints a JSON line for each:
  *
  *   standalone<tab>DATADIR<tab>LOGDIR<tab>k=v,k=v   ZooKeeperServer.startdata, which changes the directories
  *   quorum<tab>DATADIR<tab>LOGDIR<tab>k=v,k=v       QuorumPeer.loadDataBase: the data, then the epoch files
  *
- * What the servers log, when logging is on, comes in front of the line. `applied`: the zxids that were replayed, in order,
- * as far as servers remember them.
+ * If logging is enabled, the server's log precedes that line. `applied` has the replayed zxids in order, as far as the
+ * server remembers them.
  */
 public class DoctorOracle {
-    /** A server that ends its process; printed as what it logs then. */
+    /** Replaces the exit of the process. Its text is what the server logs before it exits. */
     private static class Exit extends RuntimeException {
         @Override
         public String toString() {
@@ -33,7 +33,7 @@ public class DoctorOracle {
         }
     }
 
-    /** From 3.6 on. */
+    /** Makes the server throw instead of exiting, which is possible from 3.6 on. */
     private static void catchExit() throws Exception {
         Consumer<Integer> procedure = code -> {
             throw new Exit();
@@ -43,7 +43,7 @@ public class DoctorOracle {
                 .getMethod("setSystemExitProcedure", Consumer.class)
                 .invoke(null, procedure);
         } catch (ClassNotFoundException e) {
-            // a release without it
+            // This release has no ServiceUtils.
         }
     }
 
@@ -51,9 +51,9 @@ public class DoctorOracle {
         catchExit();
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
-            String[] words = line.split("\t", -1);
+            String[] fields = line.split("\t", -1);
             List<String> set = new ArrayList<String>();
-            for (String property : words[3].isEmpty() ? new String[0] : words[3].split(",")) {
+            for (String property : fields[3].isEmpty() ? new String[0] : fields[3].split(",")) {
                 int at = property.indexOf('=');
                 System.setProperty(property.substring(0, at), property.substring(at + 1));
                 set.add(property.substring(0, at));
@@ -64,8 +64,8 @@ public class DoctorOracle {
             ZKDatabase database = null;
             Throwable problem = null;
             try {
-                FileTxnSnapLog files = new FileTxnSnapLog(new File(words[2]), new File(words[1]));
-                database = words[0].equals("quorum") ? member(files) : standalone(files);
+                FileTxnSnapLog files = new FileTxnSnapLog(new File(fields[2]), new File(fields[1]));
+                database = fields[0].equals("quorum") ? member(files) : standalone(files);
             } catch (Throwable t) {
                 problem = t;
             }
@@ -107,7 +107,7 @@ public class DoctorOracle {
         return database;
     }
 
-    /** As ZKDatabase keeps them for learners: a Proposal has its zxid in its packet. */
+    /** Lists the zxids of the proposals that ZKDatabase keeps for learners. */
     static String applied(ZKDatabase database) throws Exception {
         StringBuilder zxids = new StringBuilder();
         for (Object proposal : (Collection<?>) database.getCommittedLog()) {
@@ -123,13 +123,13 @@ public class DoctorOracle {
         return zxids.toString();
     }
 
-    /** Read once from the property by the server, so set here for each line. */
+    /** The server reads the property only once, so its setter is called for each line. */
     static void set(String method, String property) {
         try {
             boolean on = !"false".equals(System.getProperty(property));
             ZooKeeperServer.class.getMethod(method, boolean.class).invoke(null, on);
         } catch (ReflectiveOperationException e) {
-            // a release without it
+            // This release has no such setting.
         }
     }
 

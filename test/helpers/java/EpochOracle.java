@@ -8,8 +8,8 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 
 /**
- * What members of a release make of their data and epoch files at a start: QuorumPeer's own loadDataBase, which changes
- * the files. Reads lines DATADIR<tab>LOGDIR from stdin, prints a JSON line for each.
+ * Loads the data and epoch files of members with a release's QuorumPeer.loadDataBase, which changes the files.
+ * It reads lines DATADIR<tab>LOGDIR from stdin, and prints a JSON line for each.
  */
 public class EpochOracle {
     public static void main(String[] args) throws Exception {
@@ -17,9 +17,9 @@ public class EpochOracle {
         load.setAccessible(true);
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
-            String[] words = line.split("\t");
+            String[] fields = line.split("\t");
             QuorumPeer peer = new QuorumPeer() { };
-            FileTxnSnapLog files = new FileTxnSnapLog(new File(words[1]), new File(words[0]));
+            FileTxnSnapLog files = new FileTxnSnapLog(new File(fields[1]), new File(fields[0]));
             ZKDatabase database = new ZKDatabase(files);
             peer.setTxnFactory(files);
             peer.setZKDatabase(database);

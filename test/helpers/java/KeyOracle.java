@@ -3,7 +3,7 @@ import java.util.*;
 import java.util.jar.*;
 
 /**
- * Every text constant of ZooKeeper's own classes on the class path, or in the given jars, one a line:
+ * Prints every string constant of ZooKeeper's classes on the class path, or in the given jars, one per line:
  *
  *   java -cp JARS KeyOracle.java [JAR...]
  */
@@ -22,7 +22,7 @@ public class KeyOracle {
         System.exit(0);
     }
 
-    /** The constant pool, JVM specification 4.4. */
+    /** Reads the constant pool; see section 4.4 of the JVM specification. */
     static void read(DataInputStream in, Set<String> texts) throws IOException {
         in.readInt();
         in.readInt();

@@ -10,7 +10,7 @@ import org.apache.zookeeper.server.persistence.FileTxnLog;
 import org.apache.zookeeper.server.persistence.TxnLog.TxnIterator;
 
 /**
- * What servers of a release make of data directories, in one JVM and without the network. Reads lines from stdin, prints
+ * Loads data directories with a release's classes, in one JVM and without the network. It reads lines from stdin, and prints
  * a JSON line for each:
  *
  *   start<tab>DIR         a standalone server's own start-up (ZooKeeperServer.startdata), which changes the directory
@@ -21,16 +21,16 @@ public class LoadOracle {
         System.setProperty("zookeeper.extendedTypesEnabled", "true");
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
-            String[] words = line.split("\t");
-            File directory = new File(words[1]);
+            String[] fields = line.split("\t");
+            File directory = new File(fields[1]);
             DataTree tree = null;
             Throwable problem = null;
             try {
-                tree = words[0].equals("start") ? start(directory) : replay(directory, Long.parseLong(words[2]));
+                tree = fields[0].equals("start") ? start(directory) : replay(directory, Long.parseLong(fields[2]));
             } catch (Throwable t) {
                 problem = t;
             }
-            // what is not wrapped in quotes here cannot break a line
+            // Quotes, backslashes and control characters would break the JSON line.
             String message = problem == null ? "" : String.valueOf(problem).replaceAll("[\\\\\"\\p{Cntrl}]", " ");
             String zxid = tree == null ? "null" : "\"0x" + Long.toHexString(tree.lastProcessedZxid) + "\"";
             StringBuilder nodes = new StringBuilder();
@@ -61,7 +61,7 @@ public class LoadOracle {
         return tree;
     }
 
-    /** Paths, hashes of data, and the zxids and versions of everything but /zookeeper. */
+    /** Appends the path, data hash, zxids and version of every znode outside /zookeeper. */
     static void dump(DataTree tree, String path, StringBuilder nodes) throws Exception {
         if (path.equals("/zookeeper")) return;
         Stat stat = new Stat();

@@ -13,14 +13,14 @@ import org.apache.zookeeper.server.persistence.FileTxnLog;
 import org.apache.zookeeper.txn.TxnHeader;
 
 /**
- * What a ZooKeeper release's own classes read in transaction logs. Compiles and runs against every line from 3.4 to 3.9
- * (what differs between them is reached by reflection):
+ * Reads transaction logs with a ZooKeeper release's own classes. It compiles and runs on every line from 3.4 to 3.9,
+ * and uses reflection where they differ:
  *
  *   java -cp JARS LogOracle.java dump FILE      a JSON line per record, in the form of "log dump --format jsonl"
  *   java -cp JARS LogOracle.java golden         on stdin lines LOG<tab>TARGET: the same into files
  *   java -cp JARS LogOracle.java summary        file names on stdin, a JSON line per file: how far it reads and how it ends
  *
- * The file is read alone, from a copy in a directory of its own, because the reader goes on with the next log and
+ * The file is read alone, from a copy in a directory of its own, because the reader continues with the next log and
  * because releases from 3.9.3 on delete an empty last log.
  */
 public class LogOracle {
@@ -47,10 +47,10 @@ public class LogOracle {
         System.exit(0);
     }
 
-    /** Prints records to out unless it is null; returns the summary. */
+    /** Prints the records unless out is null, and returns the summary. */
     static String read(File original, PrintStream out) throws Exception {
-        Path folder = Files.createTempDirectory("oracle");
-        Path copy = folder.resolve("log.1");
+        Path directory = Files.createTempDirectory("oracle");
+        Path copy = directory.resolve("log.1");
         Files.copy(original.toPath(), copy);
         long records = 0;
         String last = "null";
@@ -59,7 +59,7 @@ public class LogOracle {
         long offset = 16;
         try {
             RandomAccessFile raw = new RandomAccessFile(original, "r");
-            FileTxnLog.FileTxnIterator iterator = new FileTxnLog.FileTxnIterator(folder.toFile(), Long.MIN_VALUE + 1);
+            FileTxnLog.FileTxnIterator iterator = new FileTxnLog.FileTxnIterator(directory.toFile(), Long.MIN_VALUE + 1);
             try {
                 while (iterator.getHeader() != null) {
                     TxnHeader header = iterator.getHeader();
@@ -80,7 +80,7 @@ public class LogOracle {
             end = "exception";
         }
         Files.deleteIfExists(copy);
-        Files.delete(folder);
+        Files.delete(directory);
         if (problem != null && problem instanceof InvocationTargetException) problem = problem.getCause();
         return "{\"records\":" + records + ",\"lastZxid\":" + last + ",\"end\":\"" + end + "\",\"class\":"
             + (problem == null ? "null" : string(problem.getClass().getSimpleName())) + ",\"message\":"

@@ -8,8 +8,8 @@ public class PurgeOracle {
     public static void main(String[] args) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, "UTF-8"));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
-            String[] words = line.split("\t");
-            PurgeTxnLog.purge(new File(words[0]), new File(words[1]), Integer.parseInt(words[2]));
+            String[] fields = line.split("\t");
+            PurgeTxnLog.purge(new File(fields[0]), new File(fields[1]), Integer.parseInt(fields[2]));
         }
         System.exit(0);
     }

@@ -8,7 +8,10 @@ import org.apache.zookeeper.server.quorum.flexible.QuorumHierarchical;
 import org.apache.zookeeper.server.quorum.flexible.QuorumMaj;
 import org.apache.zookeeper.server.quorum.flexible.QuorumVerifier;
 
-/** One line a case: entries of a dynamic file joined by blanks; one line back: for each set of voters 1 or 0. */
+/**
+ * Each input line has the entries of a dynamic configuration file, separated by spaces. Each output line has one digit
+ * per subset of the voters, which is 1 for a quorum.
+ */
 public class QuorumOracle {
     public static void main(String[] args) throws Exception {
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in));

@@ -8,10 +8,10 @@ import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Random requests, many at a time, over few paths: RandomWorkload CONNECT SERVER_VERSION SEED FIRST_NODES REQUESTS [LOOKS].
- * Half of them fail, as requests of clients that race do. One session with ephemerals stays open when the program ends.
- * LOOKS: how often, at random points, all requests are waited for and the tree is printed as it is read then, each line
- * with the zxid. RandomWorkload CONNECT read prints it once.
+ * Sends concurrent random requests on a few paths: RandomWorkload CONNECT SERVER_VERSION SEED FIRST_NODES REQUESTS [DUMPS].
+ * Half of them fail, as those of racing clients do. One session with ephemerals stays open when the program ends.
+ * At DUMPS random points, it waits for all requests and prints the tree, with the current zxid on each line.
+ * "RandomWorkload CONNECT read" prints the tree once.
  */
 public class RandomWorkload {
     static final List<List<ACL>> LISTS = new ArrayList<>();
@@ -41,13 +41,13 @@ public class RandomWorkload {
         Semaphore open = new Semaphore(200);
         ZooKeeper other = open(args[0]);
         Thread closing = new Thread(() -> {});
-        Set<Integer> looks = new HashSet<>();
+        Set<Integer> dumps = new HashSet<>();
         if (args.length > 5) {
             zk.create("/mark", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-            while (looks.size() < Integer.parseInt(args[5])) looks.add(random.nextInt(Integer.parseInt(args[4])));
+            while (dumps.size() < Integer.parseInt(args[5])) dumps.add(random.nextInt(Integer.parseInt(args[4])));
         }
         for (int i = 0; i < Integer.parseInt(args[4]); i++) {
-            if (looks.contains(i)) {
+            if (dumps.contains(i)) {
                 open.acquire(200);
                 closing.join();
                 print(zk, "/", zk.setData("/mark", null, -1).getMzxid());
@@ -55,7 +55,7 @@ public class RandomWorkload {
             }
             open.acquire();
             if (i % 400 == 399) {
-                // the session goes while its requests are under way
+                // The session is closed while its requests are in flight.
                 ZooKeeper old = other;
                 other = open(args[0]);
                 closing = new Thread(() -> {
@@ -75,7 +75,7 @@ public class RandomWorkload {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Everything that a client sees; only the first children of /filling, and nothing that each server keeps for itself. */
+    /** Prints the tree as a client sees it, without /zookeeper and with only the first children of /filling. */
     static void print(ZooKeeper zk, String path, long zxid) throws Exception {
         if (path.equals("/zookeeper")) return;
         Stat stat = new Stat();

@@ -11,8 +11,8 @@ import org.apache.zookeeper.server.DataTree;
 import org.apache.zookeeper.server.persistence.FileSnap;
 
 /**
- * What a ZooKeeper release's own classes make of snapshots. Compiles and runs against every line from 3.4 to 3.9 (what
- * differs between them is reached by reflection):
+ * Loads snapshots with a ZooKeeper release's own classes. It compiles and runs on every line from 3.4 to 3.9, and uses
+ * reflection where they differ:
  *
  *   java -cp JARS SnapshotOracle.java load         file names on stdin, a JSON line per file: whether it loads, and what
  *   java -cp JARS SnapshotOracle.java nodes FILE   a JSON line per node, sorted by path, in the form of "snapshot dump"
@@ -38,14 +38,14 @@ public class SnapshotOracle {
     }
 
     static long deserialize(File original, DataTree tree, Map<Long, Integer> sessions) throws IOException {
-        Path folder = Files.createTempDirectory("oracle");
-        Path copy = folder.resolve(original.getName());
+        Path directory = Files.createTempDirectory("oracle");
+        Path copy = directory.resolve(original.getName());
         Files.copy(original.toPath(), copy);
         try {
-            return new FileSnap(folder.toFile()).deserialize(tree, sessions);
+            return new FileSnap(directory.toFile()).deserialize(tree, sessions);
         } finally {
             Files.deleteIfExists(copy);
-            Files.delete(folder);
+            Files.delete(directory);
         }
     }
 

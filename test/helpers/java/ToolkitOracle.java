@@ -4,10 +4,12 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import org.apache.zookeeper.server.persistence.TxnLogToolkit;
 
-/** TxnLogToolkit on many logs in one JVM: reads "log<TAB>output" lines, writes what the tool prints of each log. */
+/**
+ * Runs TxnLogToolkit on many logs in one JVM. It reads lines LOG<tab>OUTPUT, and writes the dump of each log to OUTPUT.
+ */
 public class ToolkitOracle {
     public static void main(String[] args) throws Exception {
-        // what the classes log when they are loaded comes on the output as well
+        // Loading the class logs to stdout, so it must happen before stdout is redirected.
         Class.forName("org.apache.zookeeper.server.ZooKeeperServer");
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
@@ -18,7 +20,7 @@ public class ToolkitOracle {
                 try (TxnLogToolkit tool = new TxnLogToolkit(false, false, files[0], true)) {
                     tool.dump(null);
                 } catch (Exception e) {
-                    // it dies of what it does not understand, with what it has printed so far
+                    // The tool fails on records that it does not understand. Its output up to there is the result.
                 }
             } finally {
                 System.setOut(before);

@@ -10,17 +10,17 @@ import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.txn.TxnHeader;
 
 /**
- * What a ZooKeeper release's own classes restore from a directory (FileTxnSnapLog.restore). On stdin lines
- * LOGDIR<tab>SNAPDIR<tab>TARGET<tab>LAST: the directories above version-2 (they are changed: give copies), where to write, and the
- * last zxid to replay in hexadecimal (or -). Target, a line each, tab-separated:
+ * Restores directories with a ZooKeeper release's own FileTxnSnapLog.restore. Each line on stdin is
+ * LOGDIR<tab>SNAPDIR<tab>TARGET<tab>LAST: the parents of version-2 (pass copies, because they are changed), the output file, and
+ * the last zxid to replay in hexadecimal, or "-". The output has these tab-separated lines:
  *
  *   node PATH czxid mzxid ctime mtime version cversion aversion owner pzxid ACLID DATALENGTH DATACRC LISTED
  *   child PATH NAME, acl ID LIST, session ID TIMEOUT, dead ID, digest VALUE, size BYTES, zxid LAST, mismatch ZXID, failed MESSAGE REACHED
  *
- * Paths and names in hexadecimal of their UTF-8 bytes.
+ * Paths and names are UTF-8 bytes in hexadecimal.
  */
 public class TreeOracle {
-    static class Enough extends RuntimeException {
+    static class LastZxidReached extends RuntimeException {
     }
 
     public static void main(String[] args) throws Exception {
@@ -56,7 +56,7 @@ public class TreeOracle {
             public Object invoke(Object proxy, Method method, Object[] values) {
                 if (method.getName().equals("onTxnLoaded")) {
                     reached = Math.max(reached, ((TxnHeader) values[0]).getZxid());
-                    if (reached >= last) throw new Enough();
+                    if (reached >= last) throw new LastZxidReached();
                 }
                 return null;
             }
@@ -64,8 +64,8 @@ public class TreeOracle {
         Class<?> listener = FileTxnSnapLog.PlayBackListener.class;
         try {
             files.restore(tree, sessions, (FileTxnSnapLog.PlayBackListener) Proxy.newProxyInstance(listener.getClassLoader(), new Class<?>[] {listener}, handler));
-        } catch (Enough e) {
-            // as far as wanted
+        } catch (LastZxidReached e) {
+            // The replay has reached the last zxid.
         }
         for (Map.Entry<String, Object> entry : nodes(tree)) {
             String path = entry.getKey();
@@ -100,14 +100,14 @@ public class TreeOracle {
         try {
             out.println("digest\t" + tree.getClass().getMethod("getTreeDigest").invoke(tree));
         } catch (NoSuchMethodException e) {
-            // before 3.6
+            // Releases before 3.6 have no digest.
         }
         out.println("size\t" + tree.approximateDataSize());
         out.println("zxid\t" + tree.lastProcessedZxid);
         for (Long one : mismatches) out.println("mismatch\t" + one);
     }
 
-    /** 3.6 on: every mismatch is told to a DigestWatcher. */
+    /** From 3.6 on, every digest mismatch is reported to a DigestWatcher. */
     static void watch(DataTree tree, final List<Long> mismatches) throws Exception {
         for (Method method : tree.getClass().getMethods()) {
             if (!method.getName().equals("addDigestWatcher")) continue;
@@ -143,7 +143,7 @@ public class TreeOracle {
                 field.setAccessible(true);
                 return field.get(target);
             } catch (NoSuchFieldException e) {
-                // further up
+                // A superclass declares the field.
             }
         }
         throw new NoSuchFieldException(name);

@@ -9,14 +9,14 @@ import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Writes something of every kind that a release knows, with its own client:
+ * Writes every kind of transaction that a release supports, with its own client:
  *
  *   java -cp JARS Workload.java CONNECT VERSION all      everything, once; sessions left open are killed with the JVM
  *   java -cp JARS Workload.java CONNECT VERSION some N   N ordinary writes below /more
  *   java -cp JARS Workload.java CONNECT VERSION tree     reads: a line for each znode, path and data
  *   java -cp JARS Workload.java CONNECT VERSION reconfig PASSWORD JOINING LEAVING   as super ("-" for none)
  *
- * Compiles against every line from 3.4 to 3.9; what differs is reached by reflection.
+ * It compiles on every line from 3.4 to 3.9, and uses reflection where they differ.
  */
 public class Workload {
     static int minor;
@@ -32,7 +32,7 @@ public class Workload {
         if (!args[2].equals("all")) zk.close();
         System.out.println("done");
         System.out.flush();
-        // no close: what is open now stays open on the server
+        // Halting leaves the open sessions on the server.
         Runtime.getRuntime().halt(0);
     }
 
@@ -51,7 +51,7 @@ public class Workload {
         plain("/app", utf8("root of the application"));
         for (String name : new String[] {"config", "queue", "locks", "members", "acl", "data", "multi"}) plain("/app/" + name, null);
 
-        // data: null, empty, text, not ASCII, binary, larger
+        // Values that are null, empty, text, non-ASCII, binary and large.
         plain("/app/data/null", null);
         plain("/app/data/empty", new byte[0]);
         plain("/app/data/json", utf8("{\"replicas\":3,\"name\":\"\u00fcber \u65e5\u672c\u8a9e \ud83d\ude80\"}"));
@@ -72,7 +72,7 @@ public class Workload {
         zk.create("/app/locks/lock-", utf8("holder"), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL_SEQUENTIAL);
         zk.create("/app/members/me", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
 
-        // access lists: digest, ip, one permission only, several entries
+        // ACLs with the digest and ip schemes, with one permission, and with several entries.
         zk.addAuthInfo("digest", utf8("alice:secret"));
         zk.create("/app/acl/mine", utf8("x"), ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
         zk.create("/app/acl/read", null, ZooDefs.Ids.READ_ACL_UNSAFE, CreateMode.PERSISTENT);
@@ -84,14 +84,14 @@ public class Workload {
         plain("/app/acl/changed", null);
         zk.setACL("/app/acl/changed", Arrays.asList(new ACL(ZooDefs.Perms.CREATE | ZooDefs.Perms.DELETE, ZooDefs.Ids.ANYONE_ID_UNSAFE)), 0);
 
-        // multi: done, with a check, failing first, in the middle and by its check
+        // Multis that succeed, with and without a check, and that fail in the middle, at the start and in a check.
         multi(create("/app/multi/a", "1"), create("/app/multi/b", null), Op.setData("/app/multi/a", utf8("2"), 0));
         multi(Op.check("/app/multi/a", 1), Op.setData("/app/multi/b", null, -1), Op.delete("/app/multi/a", -1));
         multi(create("/app/multi/c", "1"), Op.delete("/app/nothing", -1), create("/app/multi/d", "1"));
         multi(create("/app/multi/b", "1"), create("/app/multi/e", "1"));
         multi(Op.check("/app/multi/b", 77), create("/app/multi/f", "1"));
 
-        // requests that fail
+        // These requests fail.
         attempt(() -> plain("/app", null));
         attempt(() -> plain("/nowhere/below", null));
         attempt(() -> zk.setData("/app", null, 99));
@@ -121,7 +121,7 @@ public class Workload {
             if (minor >= 7) {
                 Method create2 = Op.class.getMethod("create", String.class, byte[].class, List.class, CreateMode.class);
                 Op op = (Op) create2.invoke(null, "/app/multi/g", utf8("g"), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
-                // the client has no way to ask for create2 inside a multi, other clients do
+                // The Java client cannot send create2 inside a multi, but other clients can.
                 java.lang.reflect.Field type = Op.class.getDeclaredField("type");
                 type.setAccessible(true);
                 type.set(op, 15);
@@ -129,7 +129,7 @@ public class Workload {
             }
         }
 
-        // a session that closes with ephemerals, one that expires with some, one without any
+        // One session closes with ephemerals, one closes without any, and one expires with an ephemeral.
         ZooKeeper closing = open(connect, 20000);
         for (int i = 0; i < 3; i++) closing.create("/app/members/closing-" + i, utf8("e"), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
         closing.close();
@@ -143,7 +143,7 @@ public class Workload {
         zk.delete("/app/queue/item-0000000001", -1);
     }
 
-    /** Cuts the connection for good without closing the session: the client's threads are told to stop. */
+    /** Stops the client's threads, which closes the connection permanently without closing the session. */
     static void silence(ZooKeeper client) throws Exception {
         java.lang.reflect.Field field = ZooKeeper.class.getDeclaredField("cnxn");
         field.setAccessible(true);
@@ -214,7 +214,7 @@ public class Workload {
         try {
             zk.multi(Arrays.asList(ops));
         } catch (KeeperException expected) {
-            // some are meant to fail; the log holds them all the same
+            // Some multis are meant to fail, and the log records them too.
         }
     }
 

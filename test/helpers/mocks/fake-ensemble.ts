@@ -7,7 +7,10 @@ import { type FakeMember, fakeMember, fakeResponses, LOOKING_RESPONSES } from '.
 
 type Mode = 'leader' | 'follower' | 'observer'
 
-/** Members that answer as servers do, can be restarted and change who leads; for what no real ensemble does at will. */
+/**
+ * Scripted members that can be restarted and can change their leader, for states that a real ensemble does not reach on
+ * demand.
+ */
 export class FakeEnsemble implements AsyncDisposable {
   readonly inventory: string
   private readonly running = new Map<number, FakeMember>()
@@ -65,7 +68,7 @@ export class FakeEnsemble implements AsyncDisposable {
     this.running.set(id, await fakeMember({ kind: 'words', words: LOOKING_RESPONSES }, this.ports[id - 1]))
   }
 
-  /** Away for a moment. */
+  /** Keeps the member down for 250 ms. */
   async restart(id: number, version?: string): Promise<void> {
     await this.end(id)
     await clock.sleep(250)
@@ -73,7 +76,7 @@ export class FakeEnsemble implements AsyncDisposable {
     await this.begin(id)
   }
 
-  /** Whoever led follows, without a restart. */
+  /** Makes the member the leader, and the old leader a follower, without a pause. */
   async lead(id: number): Promise<void> {
     const old = this.leader
     this.leader = id

@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from 'node:net'
 
-/** What a port does with whoever connects: answers by word, or misbehaves. */
+/** How a fake member handles a connection: it answers four-letter commands, or misbehaves. */
 export type FakeBehaviour =
   | {
       readonly kind: 'words'
@@ -8,17 +8,17 @@ export type FakeBehaviour =
       /** Called for each request. The response waits for the result. */
       readonly hold?: () => Promise<void>
     }
-  /** An HTTP server: answers by the first line of the request. */
+  /** An HTTP server that selects its response by the request line. */
   | { readonly kind: 'pages'; readonly pages: Readonly<Record<string, string>> }
-  /** Takes connections and ends them at once, as a server does that has too many. */
+  /** Resets every connection at once, as a server does at its connection limit. */
   | { readonly kind: 'full' }
-  /** Takes connections and never says a word. */
+  /** Accepts connections and never responds. */
   | { readonly kind: 'silent' }
-  /** Random bytes, then the end. */
+  /** Sends these bytes and closes the connection. */
   | { readonly kind: 'garbage'; readonly bytes: Buffer }
-  /** Sends without end. */
+  /** Sends an endless response. */
   | { readonly kind: 'endless' }
-  /** The beginning of a true answer, and no end. */
+  /** Sends the start of a valid response and keeps the connection open. */
   | { readonly kind: 'half'; readonly text: string }
 
 export interface FakeMember extends AsyncDisposable {
@@ -57,9 +57,9 @@ function answer(socket: Socket, behaviour: FakeBehaviour): void {
     return more()
   }
   socket.once('data', async (data) => {
-    const word = data.toString()
-    if (behaviour.kind === 'pages') return void socket.end(behaviour.pages[word.split('\r\n', 1)[0]!] ?? '')
-    const reply = behaviour.words[word] ?? `${word} is not executed because it is not in the whitelist.\n`
+    const request = data.toString()
+    if (behaviour.kind === 'pages') return void socket.end(behaviour.pages[request.split('\r\n', 1)[0]!] ?? '')
+    const reply = behaviour.words[request] ?? `${request} is not executed because it is not in the whitelist.\n`
     await behaviour.hold?.()
     socket.end(reply)
   })
@@ -92,11 +92,11 @@ export interface FakeServer {
   readonly mode: 'leader' | 'follower' | 'observer' | 'standalone'
   readonly zxid: string
   readonly version?: string
-  /** Lines behind `membership:`. */
+  /** The lines after `membership:` in the response to `conf`. */
   readonly membership?: readonly string[]
 }
 
-/** The answers of a real server in its own form. */
+/** Returns the responses to `srvr` and `conf` in the format of a real server. */
 export function fakeResponses({
   id,
   mode,

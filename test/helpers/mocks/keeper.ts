@@ -28,13 +28,13 @@ export interface KeeperMock extends AsyncDisposable {
 
 const VERSION = 'v25.8.4.13-lts-0123456789abcdef0123456789abcdef01234567'
 /** Containers, TTLs, SASL, getEphemerals, getAllChildrenNumber and whoAmI. */
-const LACKING = [19, 21, 102, 103, 104, 107]
+const UNSUPPORTED = [19, 21, 102, 103, 104, 107]
 
-function replyTo(word: string, { id, mode, zxid, old, allowed, synced = 2 }: KeeperState, port: number): string {
-  if (!(allowed ?? ['srvr', 'stat', 'mntr', 'conf']).includes(word)) return ''
+function replyTo(command: string, { id, mode, zxid, old, allowed, synced = 2 }: KeeperState, port: number): string {
+  if (!(allowed ?? ['srvr', 'stat', 'mntr', 'conf']).includes(command)) return ''
   if (mode === null) return 'This instance is not currently serving requests'
-  if (word === 'conf') return `server_id=${id}\nenable_ipv6=true\ntcp_port=${port}\nsession_timeout_ms=100000\n`
-  if (word === 'mntr') {
+  if (command === 'conf') return `server_id=${id}\nenable_ipv6=true\ntcp_port=${port}\nsession_timeout_ms=100000\n`
+  if (command === 'mntr') {
     // A leader counts a dead follower too.
     const followers = mode === 'leader' ? { followers: 2, synced_followers: synced } : {}
     const metrics = {
@@ -51,7 +51,7 @@ function replyTo(word: string, { id, mode, zxid, old, allowed, synced = 2 }: Kee
   }
   return [
     `ClickHouse Keeper version: ${VERSION}`,
-    ...(word === 'stat' ? ['Clients:', ' 127.0.0.1:52163(recved=0,sent=0)', ''] : []),
+    ...(command === 'stat' ? ['Clients:', ' 127.0.0.1:52163(recved=0,sent=0)', ''] : []),
     ...['Latency min/avg/max: 0/1/9', 'Received: 70', `Sent${old ? ' ' : ''}: 71`, 'Connections: 1', 'Outstanding: 0'],
     ...[`Zxid: ${old ? zxid : `0x${zxid.toString(16)}`}`, `Mode: ${mode}`, 'Node count: 40', ''],
   ].join('\n')
@@ -67,37 +67,37 @@ function withKeeperFailures(reply: Buffer): Buffer {
 export async function keeperMock(zookeeper: string, state: KeeperState): Promise<KeeperMock> {
   const sockets: Socket[] = []
   const rejected: number[] = []
-  const relay = (near: Socket, first: Buffer): void => {
-    const far = connect({ host: '127.0.0.1', port: Number(zookeeper.split(':')[1]), noDelay: true })
-    sockets.push(far.on('error', () => {}).on('close', () => near.destroySoon()))
-    near.on('close', () => far.destroySoon())
+  const relay = (downstream: Socket, first: Buffer): void => {
+    const upstream = connect({ host: '127.0.0.1', port: Number(zookeeper.split(':')[1]), noDelay: true })
+    sockets.push(upstream.on('error', () => {}).on('close', () => downstream.destroySoon()))
+    downstream.on('close', () => upstream.destroySoon())
     const [requests, replies] = [new FrameSplitter(1 << 30), new FrameSplitter(1 << 30)]
     const multiReads = new Set<number>()
     let frames = 0
     const forward = (chunk: Buffer): void => {
       for (const frame of requests.push(chunk)) {
         const type = frames++ === 0 ? 0 : frame.readInt32BE(4)
-        if (LACKING.includes(type)) {
+        if (UNSUPPORTED.includes(type)) {
           rejected.push(type)
-          return void near.destroy()
+          return void downstream.destroy()
         }
         if (type === 22) multiReads.add(frame.readInt32BE(0))
-        far.write(framed(frame))
+        upstream.write(framed(frame))
       }
     }
-    far.on('data', (chunk: Buffer) => {
+    upstream.on('data', (chunk: Buffer) => {
       for (const frame of replies.push(chunk))
-        near.write(framed(multiReads.has(frame.readInt32BE(0)) ? withKeeperFailures(frame) : frame))
+        downstream.write(framed(multiReads.has(frame.readInt32BE(0)) ? withKeeperFailures(frame) : frame))
     })
     forward(first)
-    near.on('data', forward)
+    downstream.on('data', forward)
   }
-  const server = createServer({ noDelay: true }, (near) => {
-    sockets.push(near.on('error', () => {}))
-    near.once('data', (chunk: Buffer) => {
-      if (chunk[0] !== 0) near.end(replyTo(chunk.toString('latin1', 0, 4), state, port))
-      else if (state.mode === null) near.destroy()
-      else relay(near, chunk)
+  const server = createServer({ noDelay: true }, (downstream) => {
+    sockets.push(downstream.on('error', () => {}))
+    downstream.once('data', (chunk: Buffer) => {
+      if (chunk[0] !== 0) downstream.end(replyTo(chunk.toString('latin1', 0, 4), state, port))
+      else if (state.mode === null) downstream.destroy()
+      else relay(downstream, chunk)
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -1,6 +1,7 @@
 /*
- * An ensemble that is not real, for what cannot be made to happen on a real one at will: servers that answer four-letter
- * words over TCP, sessions in this process, and a leader that checks requests in the order of PrepRequestProcessor.
+ * A simulated ensemble, for faults that cannot be caused on a real one on demand. Its servers answer four-letter
+ * commands over TCP, its sessions run in this process, and its leader checks requests in the order of
+ * PrepRequestProcessor.
  */
 import type { SessionOptions } from '../../../src/net/client/session.ts'
 import { entriesOf, linesOf, withEntries } from '../../../src/operations/reconfig/current-state.ts'
@@ -34,13 +35,13 @@ export interface ModelEnsemble extends AsyncDisposable {
   leader: number
   version: bigint
   lines: readonly string[]
-  /** Requests that were carried out. */
+  /** The number of applied reconfig requests. */
   changes: number
-  /** Operations of sessions so far. */
+  /** The number of session operations so far. */
   operations: number
-  /** The operation at which the process is killed, and whether the servers get it. */
+  /** The operation at which the process is killed, and whether the servers receive it first. */
   crash: { readonly at: number; readonly after: boolean } | null
-  /** What becomes of the answers to the next requests. */
+  /** The connection losses of the next reconfig requests, before or after they are applied. */
   answers: ('lost-before' | 'lost-after')[]
   begin(ids: readonly number[], observers?: readonly number[]): void
   withSession<T>(options: SessionOptions, work: (session: never) => Promise<T>): Promise<T>
@@ -61,7 +62,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
   const config = () => [...model.lines, `version=${model.version.toString(16)}`].join('\n')
   const modeOf = (id: number) =>
     id === model.leader ? 'leader' : membership().servers.get(id) === 'observer' ? 'observer' : 'follower'
-  const wordsOf = (id: number): Readonly<Record<string, string>> => {
+  const responsesOf = (id: number): Readonly<Record<string, string>> => {
     if (!servers.get(id)!.up) return { srvr: '', mntr: '', conf: '' }
     if (servers.get(id)!.looking) return LOOKING_RESPONSES
     const srvr = ['Zookeeper version: 3.9.5-x, built on y', `Zxid: 0x${zxid.toString(16)}`, `Mode: ${modeOf(id)}`]
@@ -71,15 +72,19 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
   }
 
   for (const id of ids) {
-    const words = new Proxy({} as Record<string, string>, { get: (_, word) => wordsOf(id)[String(word)] })
+    const words = new Proxy({} as Record<string, string>, { get: (_, command) => responsesOf(id)[String(command)] })
     const tcp = await fakeMember({ kind: 'words', words })
     const line = (role = 'participant') =>
       `server.${id}=127.0.0.1:${20_000 + id}:${tcp.port}:${role};127.0.0.1:${tcp.port}`
     servers.set(id, { id, tcp, line, up: true })
   }
 
-  /** As the leader decides. */
-  const reconfig = (sent: Record<'joining' | 'leaving' | 'members', string | null>, version: bigint, may: boolean) => {
+  /** Applies a reconfig request with the leader's checks. */
+  const reconfig = (
+    sent: Record<'joining' | 'leaving' | 'members', string | null>,
+    version: bigint,
+    isAuthorized: boolean,
+  ) => {
     if (version !== model.version) fail('server.bad-version')
     const before = membership()
     const lines = new Map(before.lines)
@@ -89,7 +94,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
     const voters = votersOf(to)
     const acking = voters.filter((id) => servers.get(id)!.up && before.servers.get(id) !== 'observer')
     if (acking.length * 2 <= voters.length) fail('server.new-config-no-quorum')
-    if (!may) fail('server.no-auth')
+    if (!isAuthorized) fail('server.no-auth')
     Object.assign(model, { lines: entriesOf(to), version: ++zxid, changes: model.changes + 1 })
     if (to.servers.get(model.leader) === 'participant') return
     model.leader = acking.at(-1)!
@@ -103,12 +108,12 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
     try {
       return work()
     } finally {
-      // biome-ignore lint/correctness/noUnsafeFinally: whatever the answer was, nobody is there to see it
+      // biome-ignore lint/correctness/noUnsafeFinally: a killed process sees neither the result nor the error
       if (killed) throw new Crash()
     }
   }
 
-  const sessionOf = (id: bigint, may: boolean) => {
+  const sessionOf = (id: bigint, isAuthorized: boolean) => {
     const op =
       <A extends unknown[], T>(work: (...args: A) => T) =>
       async (...args: A): Promise<T> =>
@@ -121,7 +126,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
       sync: op(() => {}),
       config: op(() => ({ text: config(), version: model.version })),
       acl: op(() => ({ acl: [{ perms: 1, scheme: 'world', id: 'anyone' }] })),
-      whoAmI: op(() => [{ scheme: may ? 'super' : 'ip', user: '' }]),
+      whoAmI: op(() => [{ scheme: isAuthorized ? 'super' : 'ip', user: '' }]),
       get: op((path: string) => (nodes.get(path) ?? fail('server.no-node')).data),
       exists: op((path: string) => (nodes.has(path) ? stat(nodes.get(path)!) : null)),
       create: op((path: string, data: Buffer | null, mode = 'persistent') => {
@@ -130,13 +135,13 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
         nodes.set(path, { data, owner: mode === 'ephemeral' ? id : 0n })
         return path
       }),
-      set: op(() => fail(may ? 'server.bad-version' : 'server.no-auth')),
+      set: op(() => fail(isAuthorized ? 'server.bad-version' : 'server.no-auth')),
       delete: op((path: string) => void nodes.delete(path)),
       reconfig: op(({ version, ...sent }: { version: bigint; joining: string; leaving: string; members: string }) => {
-        const answer = model.answers.shift()
-        if (answer === 'lost-before') fail('server.connection-loss')
-        reconfig(sent, version, may)
-        if (answer === 'lost-after') fail('server.connection-loss')
+        const fault = model.answers.shift()
+        if (fault === 'lost-before') fail('server.connection-loss')
+        reconfig(sent, version, isAuthorized)
+        if (fault === 'lost-after') fail('server.connection-loss')
         return { text: config(), version: model.version }
       }),
     }
@@ -161,7 +166,7 @@ export async function modelEnsemble(ids: readonly number[]): Promise<ModelEnsemb
     try {
       return await work(sessionOf(id, auth?.credentials === `super:${PASSWORD}`) as never)
     } finally {
-      // after a crash the servers wait for the session, and end it then
+      // After a crash, the servers eventually expire the session.
       for (const [path, { owner }] of nodes) if (owner === id) nodes.delete(path)
     }
   }

@@ -5,9 +5,9 @@ import type { ReachOutcome } from '../../../src/net/reach.ts'
 
 export interface MockNetwork {
   readonly leader: number
-  /** By `1>2:3888`, or by `2:3888` for every source. */
+  /** The keys are `1>2:3888`, or `2:3888` for every source. */
   readonly outcomes?: Readonly<Record<string, ReachOutcome>>
-  /** By `1>zk2`. Null does not resolve. */
+  /** The keys have the form `1>zk2`. Null means that the name does not resolve. */
   readonly names?: Readonly<Record<string, string | null>>
   readonly listeners?: Readonly<Record<number, readonly string[] | null>>
   /** The members whose exec fails. */

@@ -29,16 +29,16 @@ const READS = [3, 4, 6, 8, 9, 12, MULTI_READ, 104, 107]
 export async function overloadProxy(target: string, judge: (exchange: Exchange) => Verdict): Promise<OverloadProxy> {
   const [host, port] = target.split(':') as [string, string]
   const sockets = new Set<Socket>()
-  const server = createServer({ noDelay: true }, (near) => {
-    const far = connect({ host, port: Number(port), noDelay: true })
-    for (const socket of [near, far]) sockets.add(socket.on('error', () => {}))
-    near.on('close', () => far.destroySoon())
-    far.on('close', () => near.destroySoon())
+  const server = createServer({ noDelay: true }, (downstream) => {
+    const upstream = connect({ host, port: Number(port), noDelay: true })
+    for (const socket of [downstream, upstream]) sockets.add(socket.on('error', () => {}))
+    downstream.on('close', () => upstream.destroySoon())
+    upstream.on('close', () => downstream.destroySoon())
     const [requests, replies] = [new FrameSplitter(1 << 30), new FrameSplitter(1 << 30)]
     const pending = new Map<number, Omit<Exchange, 'replyBytes'>>()
     let [sent, received] = [0, 0]
-    near.on('data', (chunk: Buffer) => {
-      far.write(chunk)
+    downstream.on('data', (chunk: Buffer) => {
+      upstream.write(chunk)
       // A four-letter command is not a frame.
       if (sent === 0 && chunk[0] !== 0) return
       for (const frame of requests.push(chunk)) {
@@ -48,8 +48,8 @@ export async function overloadProxy(target: string, judge: (exchange: Exchange) 
         proxy.mostInFlight = Math.max(proxy.mostInFlight, pending.size)
       }
     })
-    far.on('data', (chunk: Buffer) => {
-      if (sent === 0) return void near.write(chunk)
+    upstream.on('data', (chunk: Buffer) => {
+      if (sent === 0) return void downstream.write(chunk)
       for (const frame of replies.push(chunk)) {
         const xid = frame.readInt32BE(0)
         const request = received++ === 0 ? undefined : pending.get(xid)
@@ -58,8 +58,8 @@ export async function overloadProxy(target: string, judge: (exchange: Exchange) 
           ? judge({ ...request!, replyBytes: frame.length })
           : undefined
         if (verdict !== undefined) proxy.faults++
-        if (verdict === 'drop') return void far.destroy()
-        near.write(framed(verdict === undefined ? frame : jute(xid, frame.readBigInt64BE(4), verdict)))
+        if (verdict === 'drop') return void upstream.destroy()
+        downstream.write(framed(verdict === undefined ? frame : jute(xid, frame.readBigInt64BE(4), verdict)))
       }
     })
   })

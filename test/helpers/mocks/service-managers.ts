@@ -11,14 +11,14 @@ zkops() { '${process.execPath}' '${BIN}' sandbox "$@"; }
 known() { [ -d "${dir}/server.$1" ]; }
 runs() { kill -0 "$(head -n1 "${dir}/server.$1/pid" | cut -d" " -f1)"; }
 stop() { zkops stop ${name} "$1" >/dev/null; }
-# they do not wait until it serves
+# As with the real programs, a start does not wait until the server serves.
 start() { zkops start ${name} "$1" </dev/null >/dev/null 2>&1 & }
 input=
 inside() { if [ -n "$input" ]; then "$@"; else "$@" </dev/null; fi; }
 fail() { echo "$2" >&2; exit "$1"; }
 `
 
-/** Nothing is seen of standard input without -i, and a terminal is wanted with -t only where there is one. */
+/** Standard input is passed on only with -i, and -t fails without a terminal. */
 const EXEC = `while [[ $1 == -* && $1 != -- ]]; do
   case $1 in
     -i|--interactive|--stdin|--stdin=true) input=yes ;;
@@ -78,13 +78,15 @@ case $verb in
 esac
 `
 
-/** A folder of systemctl, docker and kubectl that take words as the real ones do, and whose servers are a sandbox's. */
-export function serviceManagers(folder: string, sandbox: Sandbox): string {
-  mkdirSync(folder, { recursive: true })
+/**
+ * Writes stand-ins for systemctl, docker and kubectl that parse arguments as the real ones do, and control a sandbox.
+ */
+export function serviceManagers(directory: string, sandbox: Sandbox): string {
+  mkdirSync(directory, { recursive: true })
   for (const [name, text] of Object.entries({ systemctl: SYSTEMCTL, docker: DOCKER, kubectl: KUBECTL })) {
-    const file = join(folder, name)
+    const file = join(directory, name)
     writeFileSync(file, HEAD(sandbox) + text)
     chmodSync(file, 0o755)
   }
-  return folder
+  return directory
 }

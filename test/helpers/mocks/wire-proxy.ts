@@ -38,27 +38,27 @@ export async function wireProxy(target: string, faults: ProxyFaults = {}): Promi
   const cut = (): void => {
     for (const socket of sockets) socket.destroy()
   }
-  const server = createServer({ noDelay: true }, (near) => {
-    if (faults.closed) return void near.destroy()
-    const far = connect({ host, port: Number(port), noDelay: true })
-    for (const socket of [near, far]) {
+  const server = createServer({ noDelay: true }, (downstream) => {
+    if (faults.closed) return void downstream.destroy()
+    const upstream = connect({ host, port: Number(port), noDelay: true })
+    for (const socket of [downstream, upstream]) {
       sockets.add(socket)
       socket.on('error', () => {}).on('close', () => sockets.delete(socket))
     }
-    near.on('close', () => far.destroySoon())
-    const doomed = { xid: 0 }
-    forwardRequests(near, far, doomed)
-    forwardReplies(far, near, doomed)
+    downstream.on('close', () => upstream.destroySoon())
+    const lostReply = { xid: 0 }
+    forwardRequests(downstream, upstream, lostReply)
+    forwardReplies(upstream, downstream, lostReply)
       .catch(() => {})
-      .finally(() => near.destroySoon())
+      .finally(() => downstream.destroySoon())
   })
 
-  function forwardRequests(near: Socket, far: Socket, doomed: { xid: number }): void {
+  function forwardRequests(downstream: Socket, upstream: Socket, lostReply: { xid: number }): void {
     const splitter = new FrameSplitter(Number.POSITIVE_INFINITY)
     let frames = 0
-    near.on('data', (chunk: Buffer) => {
+    downstream.on('data', (chunk: Buffer) => {
       if (faults.silent) return
-      far.write(chunk)
+      upstream.write(chunk)
       // A four-letter command is not a frame.
       if (frames === 0 && chunk[0] !== 0) return
       for (const frame of splitter.push(chunk)) {
@@ -68,23 +68,23 @@ export async function wireProxy(target: string, faults: ProxyFaults = {}): Promi
         }
         proxy.requests.push(frame.readInt32BE(4))
         if (frame.readInt32BE(4) !== faults.loseReplyTo) continue
-        doomed.xid = frame.readInt32BE(0)
+        lostReply.xid = frame.readInt32BE(0)
         faults.loseReplyTo = undefined
       }
     })
   }
 
-  async function forwardReplies(far: Socket, near: Socket, doomed: { xid: number }): Promise<void> {
+  async function forwardReplies(upstream: Socket, downstream: Socket, lostReply: { xid: number }): Promise<void> {
     const splitter = new FrameSplitter(Number.POSITIVE_INFINITY)
     let left = faults.cutAfter?.() ?? Number.POSITIVE_INFINITY
-    for await (const chunk of far as AsyncIterable<Buffer>) {
+    for await (const chunk of upstream as AsyncIterable<Buffer>) {
       for (const frame of splitter.push(chunk)) {
         proxy.largestReply = Math.max(proxy.largestReply, frame.length)
-        if (doomed.xid !== 0 && frame.readInt32BE(0) === doomed.xid) return
+        if (lostReply.xid !== 0 && frame.readInt32BE(0) === lostReply.xid) return
       }
       for (let at = 0; at < chunk.length && !faults.silent; ) {
         const piece = chunk.subarray(at, at + Math.min(left, faults.piece?.() ?? chunk.length))
-        near.write(piece)
+        downstream.write(piece)
         at += piece.length
         left -= piece.length
         if (left === 0) return

@@ -1,4 +1,4 @@
-/** RFC 1950, as it is written. */
+/** A literal implementation of Adler-32 from RFC 1950. */
 export function slowAdler32(bytes: Uint8Array, start = 1): number {
   let a = start & 0xffff
   let b = start >>> 16

@@ -1,6 +1,6 @@
 /*
- * Random changes of members, sent to a real ensemble as they are, beside what the checker says of them: whether the leader
- * can decide, and whose loss then stops the ensemble.
+ * Sends random membership changes to a real ensemble without any check, and compares the outcome with the quorum
+ * checker's prediction: whether the leader can commit the change, and which failures then stop the ensemble.
  */
 import { expect } from 'vitest'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
@@ -11,7 +11,7 @@ import { votersOf } from '../../../src/quorum/quorum.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 
 const WAIT = { timeout: 120_000, interval: 200 }
-const SERVES = ['leading', 'following', 'observing']
+const SERVING_STATES = ['leading', 'following', 'observing']
 
 type Open = <T>(work: (session: Session) => Promise<T>) => Promise<T>
 
@@ -21,7 +21,7 @@ export interface RandomChange {
   readonly down: readonly number[]
 }
 
-/** A role for each server, one of them down in half of the cases; now and then by groups and weights. */
+/** Picks a role for each server. Half of the changes have one server down, and a quarter use groups and weights. */
 export function randomChange(from: ParsedMembership, random: () => number): RandomChange {
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
   const ids = [...from.servers.keys()].sort((a, b) => a - b)
@@ -36,7 +36,7 @@ export function randomChange(from: ParsedMembership, random: () => number): Rand
   return { from, to: parseMembership([...servers, ...(grouped ? groups : [])]), down }
 }
 
-const given = ({ from, to, down }: RandomChange): QuorumPlan => ({
+const planOf = ({ from, to, down }: RandomChange): QuorumPlan => ({
   from,
   steps: [{ kind: 'reconfig', to }],
   down,
@@ -45,7 +45,7 @@ const given = ({ from, to, down }: RandomChange): QuorumPlan => ({
   emptyReturns: false,
 })
 
-/** Returns what came of it: `refused`, or the loss that stopped the ensemble. */
+/** Returns the outcome: `refused`, `stopped before`, or `stopped by N` for the number of failures that it took. */
 export async function tryChange(
   ensemble: TestEnsemble,
   change: RandomChange,
@@ -56,13 +56,13 @@ export async function tryChange(
   const alive = async (lost: readonly number[]) =>
     [...(await states())].filter(([id]) => !lost.includes(id)).map(([, state]) => state)
   const allServe = (list: readonly string[]) =>
-    list.includes('leading') && list.every((state) => SERVES.includes(state))
+    list.includes('leading') && list.every((state) => SERVING_STATES.includes(state))
   const open: Open = (work) => withSession({ connect: ensemble.connect, timeoutMs: 20_000, auth }, work)
 
   await expect.poll(() => alive([]), WAIT).toSatisfy(allServe)
   if (down.length > 0) await ensemble.kill(...down)
   const title = `${entriesOf(from)} to ${entriesOf(to)} without ${down}`
-  const before = checkPlan({ ...given(change), failures: 0 }).counterexample
+  const before = checkPlan({ ...planOf(change), failures: 0 }).counterexample
   if (before?.step === 0) {
     await expect
       .poll(() => alive(down), { ...WAIT, message: title })
@@ -73,23 +73,24 @@ export async function tryChange(
   await expect.poll(() => alive(down), WAIT).toSatisfy(allServe)
   const { version } = await open((session) => session.config())
   const members = entriesOf(to).join(',')
-  const answer = await open((session) => session.reconfig({ joining: null, leaving: null, members, version })).then(
+  const outcome = await open((session) => session.reconfig({ joining: null, leaving: null, members, version })).then(
     () => 'done',
     ({ code }) => code as string,
   )
   if (before !== null) {
-    expect(answer, title).toBe('server.new-config-no-quorum')
+    expect(outcome, title).toBe('server.new-config-no-quorum')
     if (down.length > 0) await ensemble.start(...down)
     return 'refused'
   }
-  expect(['done', 'server.outcome-unknown'], title).toContain(answer)
+  expect(['done', 'server.outcome-unknown'], title).toContain(outcome)
   const versionNow = () => open((session) => session.config().then((read) => read.version)).catch(() => 0n)
   await expect.poll(versionNow, WAIT).toBeGreaterThan(version)
   await expect.poll(() => alive(down), WAIT).toSatisfy(allServe)
 
-  // the smallest loss that stops it, and first the same but for one; what is printed about the plan is no other
-  const lost = checkPlan({ ...given(change), from: to, steps: [], failures: votersOf(to).length }).counterexample!.lost
-  const printed = checkPlan(given(change)).counterexample
+  // Kills all but one server of the smallest set that stops the ensemble, and then the last. The plan must print that
+  // set.
+  const lost = checkPlan({ ...planOf(change), from: to, steps: [], failures: votersOf(to).length }).counterexample!.lost
+  const printed = checkPlan(planOf(change)).counterexample
   if (printed?.phase === 'after') expect(printed.lost, title).toEqual(lost)
   const [first, ...others] = lost
   if (others.length > 0) await ensemble.kill(...others)

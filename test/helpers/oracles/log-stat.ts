@@ -9,7 +9,7 @@ interface Line extends Json {
   readonly ops?: readonly Json[] | null
 }
 
-/** What `log stat --exact` must say, counted from the lines of `log dump --format jsonl`. */
+/** Computes the expected result of `log stat --exact` from the lines of `log dump --format jsonl`. */
 export function recount(lines: readonly Json[], depth = 2) {
   const types = counter()
   const ops = counter()

@@ -1,6 +1,6 @@
 /*
- * The model of docs/quorum.md tried out naively, with sets: every subset of members that have the new files or have
- * acknowledged, every member that restarts, every loss.
+ * A naive, set-based implementation of the model in docs/quorum.md. It enumerates every subset of members that have the
+ * new files or have acknowledged, every member that restarts, and every set of failures.
  */
 import type { QuorumPlan, Step } from '../../../src/quorum/check-plan.ts'
 import type { Membership } from '../../../src/quorum/quorum.ts'
@@ -10,7 +10,7 @@ type Ids = ReadonlySet<number>
 const votersOf = ({ servers }: Membership): number[] =>
   [...servers].filter(([, role]) => role === 'participant').map(([id]) => id)
 
-/** QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum. */
+/** Mirrors QuorumMaj.containsQuorum and QuorumHierarchical.containsQuorum. */
 function isQuorum(membership: Membership, ids: Ids): boolean {
   const voters = votersOf(membership).filter((id) => ids.has(id))
   if (membership.groups.size === 0) return voters.length > Math.floor(votersOf(membership).length / 2)
@@ -41,7 +41,7 @@ interface State {
   forgetful: Set<number>
 }
 
-/** How many of those who act can be lost whoever it is; -1 for none to begin with. */
+/** Returns how many arbitrary acting members may fail, or -1 if they are not a quorum. */
 function survives(memberships: readonly Membership[], acting: Ids): number {
   let most = acting.size
   for (const lost of subsets([...acting])) {
@@ -58,7 +58,7 @@ function stops(memberships: readonly Membership[], acting: Ids, budget: number):
   return false
 }
 
-/** A quorum that knows a write, and one that elects without it. */
+/** Whether one quorum can acknowledge a write and another elect a leader without it. */
 function forgets(electing: readonly Membership[], state: State, acting: Ids, budget: number): boolean {
   for (const lost of subsets([...acting])) {
     if (lost.size > budget) continue
@@ -150,7 +150,7 @@ function during(step: Step, state: State, f: number, emptyReturns: boolean): { k
   }
 }
 
-/** Whether a member can be missed when all run. */
+/** Whether the membership tolerates a failure when all members run. */
 const spares = (one: Membership) => survives([one], new Set(votersOf(one))) >= 1
 
 function away(
@@ -176,10 +176,10 @@ function byReconfig(to: Membership, state: State, f: number, emptyReturns: boole
   const acting = minus(current, observers)
   const kinds: string[] = []
   const next = { ...state, membership: to }
-  // acknowledgements come in one by one: any subset is a moment
+  // Acknowledgements arrive one by one, so every subset is a possible state.
   for (const acked of subsets([...acting])) {
     const decided = isQuorum(old, acked) && isQuorum(to, acked)
-    // whoever has not acknowledged goes by the old membership
+    // A member that has not acknowledged uses the old membership.
     if (decided && isQuorum(old, minus(votersOf(old), acked))) kinds.push('two-leaders')
   }
   if (isQuorum(old, acting) && !isQuorum(to, acting)) kinds.push('undecided')
@@ -198,7 +198,7 @@ function byFiles(to: Membership, state: State, f: number, emptyReturns: boolean)
     const withNew = plus(edited, joining)
     if (isQuorum(old, minus(votersOf(old), withNew)) && isQuorum(to, withNew)) kinds.push('two-leaders')
   }
-  // a write of one time, an election of another: any quorum of each
+  // A write and an election can happen at different times, so any old quorum must intersect any new one.
   for (const first of subsets(votersOf(old))) {
     if (isQuorum(old, first) && isQuorum(to, minus(votersOf(to), first))) kinds.push('two-leaders')
   }

@@ -1,4 +1,4 @@
-/* Predictions held against the loaders of real servers: many directories, one JVM a release. */
+/* Compares predicted starts with the loaders of real servers. One JVM per release loads all directories. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { releaseOf } from '../../../src/config/release.ts'
@@ -15,26 +15,26 @@ import { DamagedFile } from '../damage/damaged-directory.ts'
 import { FIXTURES } from '../fixtures/fixtures.ts'
 import { runJava } from './zookeeper.ts'
 
-/** A directory to start on. */
+/** A data directory on which a server is started. */
 export interface StartCase {
   readonly name: string
   readonly role: 'standalone' | 'quorum'
   readonly dataDir: string
   readonly logDir: string
-  /** `-D` flags without `-D`. */
+  /** System properties, without `-D`. */
   readonly flags: readonly string[]
 }
 
-/** One whose loss is known. */
+/** A case whose data loss is known. */
 export interface DoctorCase extends StartCase {
-  /** What was there before it was damaged. */
+  /** The records before the damage. */
   readonly history: History
 }
 
-/** The records of whole logs, by zxid. */
+/** The records of intact logs, by zxid. */
 export type History = ReadonlyMap<bigint, Buffer>
 
-/** How a start ends. */
+/** The outcome of a start. */
 export interface Outcome {
   readonly serves: boolean
   readonly lastZxid: string | null
@@ -46,14 +46,14 @@ export interface Predicted extends Outcome {
   readonly message: string
   readonly digestsFit: boolean
   readonly loss: readonly Loss[]
-  /** Records that are still in some file, byte for byte. */
+  /** The zxids of the records that are still in some file, byte for byte. */
   readonly present: ReadonlySet<bigint>
 }
 
 export interface Started extends Outcome {
-  /** The exception. */
+  /** The message of the exception. */
   readonly message: string
-  /** Everything that was replayed, in order. */
+  /** The replayed zxids, in order. */
   readonly applied: readonly string[]
   readonly log: readonly string[]
 }
@@ -61,12 +61,12 @@ export interface Started extends Outcome {
 export async function predict(version: string, one: StartCase & Partial<DoctorCase>): Promise<Predicted> {
   const release = releaseOf(version)!
   const options: ServerPathOptions = { dir: one.dataDir, logDir: one.logDir, role: one.role, jvmFlags: one.flags }
-  const places = findServerPaths(withLogDir(options), release)
-  const settings = loaderSettings(release, one.role, places.properties)
-  const judging = { settings, signal: new AbortController().signal, progress: noProgress }
-  const start = await predictStart(places, judging)
+  const paths = findServerPaths(withLogDir(options), release)
+  const settings = loaderSettings(release, one.role, paths.properties)
+  const context = { settings, signal: new AbortController().signal, progress: noProgress }
+  const start = await predictStart(paths, context)
   const digestsFit = (start.replayed?.digests.mismatches ?? 0) === 0 && start.replayed?.snapshotDigest !== 'wrong'
-  const loss = await lossesOf(start, judging)
+  const loss = await lossesOf(start, context)
   return {
     ...outcomeOf(start),
     message: messageOf(start, settings),
@@ -95,10 +95,10 @@ export function historyOf(dir: string): History {
 function presentIn({ dataDir, logDir, history }: DoctorCase): ReadonlySet<bigint> {
   const present = new Set<bigint>()
   const byChecksum = new Map([...history].map((one) => [one[1].readUInt32BE(4), one] as const))
-  for (const folder of new Set([dataDir, logDir].map((dir) => join(dir, 'version-2')))) {
-    for (const name of existsSync(folder) ? readdirSync(folder) : []) {
-      if (!statSync(join(folder, name), { throwIfNoEntry: false })?.isFile()) continue
-      const bytes = readFileSync(join(folder, name))
+  for (const directory of new Set([dataDir, logDir].map((dir) => join(dir, 'version-2')))) {
+    for (const name of existsSync(directory) ? readdirSync(directory) : []) {
+      if (!statSync(join(directory, name), { throwIfNoEntry: false })?.isFile()) continue
+      const bytes = readFileSync(join(directory, name))
       for (let at = 0; at + 8 <= bytes.length; at++) {
         const [zxid, record] = byChecksum.get(bytes.readUInt32BE(at + 4)) ?? []
         if (record !== undefined && bytes.subarray(at, at + record.length).equals(record)) present.add(zxid!)
@@ -114,24 +114,24 @@ const LOGGING = [
   `-Dlogback.configurationFile=${JAVA}/doctor-logback.xml`,
 ]
 
-/** Runs a program as a user that permissions hold for, root too. */
+/** A command prefix under which file permissions also apply to root. */
 export const UNPRIVILEGED: readonly string[] =
   process.getuid?.() === 0
     ? ['setpriv', '--bounding-set', '-dac_override,-dac_read_search', '--inh-caps', '-dac_override,-dac_read_search']
     : []
 
-/** What `data doctor` says in a process of its own, for that user. */
+/** Runs `data doctor` in a separate process, to which file permissions apply. */
 export async function runDoctor(version: string, { dataDir, logDir, role, flags }: StartCase): Promise<DoctorResult> {
-  const apart = dataDir === logDir ? [] : ['--log-dir', logDir]
-  const set = flags.flatMap((flag) => ['--jvm-flag', `-D${flag}`])
-  const args = ['data', 'doctor', dataDir, '--json', '--server', version, '--role', role, ...apart, ...set]
+  const logDirFlags = dataDir === logDir ? [] : ['--log-dir', logDir]
+  const jvmFlags = flags.flatMap((flag) => ['--jvm-flag', `-D${flag}`])
+  const args = ['data', 'doctor', dataDir, '--json', '--server', version, '--role', role, ...logDirFlags, ...jvmFlags]
   const command = [...UNPRIVILEGED, process.execPath, BIN, ...args]
   const { stdout, stderr } = await run(command[0]!, command.slice(1))
   if (stdout === '') throw new Error(stderr)
   return JSON.parse(stdout) as DoctorResult
 }
 
-/** Starts the data of a server of `version` on each; the directories are changed. */
+/** Loads each case as a server of `version` does. This changes the directories. */
 export async function startAll(
   version: string,
   cases: readonly StartCase[],
@@ -156,7 +156,7 @@ export async function startAll(
   return started
 }
 
-/** A copy of a fixture's snapshots and logs in one version-2, as an undivided dataDir has them. */
+/** Copies a fixture's snapshots and logs into one version-2, as in a dataDir without dataLogDir. */
 export function copyMerged(fixture: string, to: string): string {
   const version2 = join(to, 'version-2')
   mkdirSync(version2, { recursive: true })
@@ -165,30 +165,30 @@ export function copyMerged(fixture: string, to: string): string {
   return to
 }
 
-/** What the prediction has otherwise than the server; empty when it is right. */
-export function mismatches(our: Predicted, their: Started, { history }: DoctorCase): readonly string[] {
-  const wrong: string[] = []
-  const differs = (what: string, mine: unknown, real: unknown) => {
-    if (mine !== real) wrong.push(`${what}: ${String(mine)}, server: ${String(real)}`)
+/** Lists the differences between the prediction and the real start. */
+export function mismatches(predicted: Predicted, started: Started, { history }: DoctorCase): readonly string[] {
+  const problems: string[] = []
+  const differs = (field: string, expected: unknown, actual: unknown) => {
+    if (expected !== actual) problems.push(`${field}: ${String(expected)}, server: ${String(actual)}`)
   }
-  differs('serves', our.serves, their.serves)
-  if (our.serves !== their.serves) return [...wrong, our.message, their.message]
-  if (!our.serves) {
-    // as the oracle prints it
-    const message = our.message.replace(/[\\"\p{Cc}]/gu, ' ')
-    if (!their.message.startsWith(message)) differs('message', message, their.message)
-    return wrong
+  differs('serves', predicted.serves, started.serves)
+  if (predicted.serves !== started.serves) return [...problems, predicted.message, started.message]
+  if (!predicted.serves) {
+    // The oracle replaces these characters too.
+    const message = predicted.message.replace(/[\\"\p{Cc}]/gu, ' ')
+    if (!started.message.startsWith(message)) differs('message', message, started.message)
+    return problems
   }
-  differs('lastZxid', our.lastZxid, their.lastZxid)
-  differs('nodes', our.nodes, their.nodes)
-  if (our.digest !== null) differs('digest', our.digest, their.digest)
-  const isLogged = our.message === '' || their.log.some((line) => line.includes(our.message))
-  if (!isLogged) wrong.push(`never logged: ${our.message}`)
-  differs('digests fit', our.digestsFit, !their.log.some((line) => line.includes('Digests are not matching')))
-  return [...wrong, ...wrongLoss(our, their, history)]
+  differs('lastZxid', predicted.lastZxid, started.lastZxid)
+  differs('nodes', predicted.nodes, started.nodes)
+  if (predicted.digest !== null) differs('digest', predicted.digest, started.digest)
+  const isLogged = predicted.message === '' || started.log.some((line) => line.includes(predicted.message))
+  if (!isLogged) problems.push(`never logged: ${predicted.message}`)
+  differs('digests fit', predicted.digestsFit, !started.log.some((line) => line.includes('Digests are not matching')))
+  return [...problems, ...lossMismatches(predicted, started, history)]
 }
 
-/** The real snapshot's zxid is the last one that was read. */
+/** Returns the zxid of the last snapshot that the server read. */
 function snapshotOf({ log }: Started): bigint {
   const line = log.filter((one) => one.startsWith('Reading snapshot ')).at(-1)
   const zxid = line === undefined ? undefined : /snapshot\.([0-9a-f]+)/i.exec(line.split('/').at(-1)!)?.[1]
@@ -196,34 +196,35 @@ function snapshotOf({ log }: Started): bigint {
 }
 
 /**
- * Lost is what the server did not replay behind its snapshot although later transactions were, or the record is still
- * there; nothing that was replayed is lost. The end of an epoch that another one follows can be gone without a trace.
+ * A transaction after the snapshot is lost if the server did not replay it, although it replayed later ones or the
+ * record is still in a file. No replayed transaction is lost. The end of an epoch that another one follows can be gone
+ * without a trace.
  */
-function wrongLoss({ loss, present }: Predicted, their: Started, history: History): readonly string[] {
-  // from 3.9.4 on a server remembers only those in order; it logs the others
-  const late = their.log.flatMap((line) => /\(highestZxid\) > (-?\d+)\(next log\)/.exec(line)?.[1] ?? [])
-  const applied = new Set([...their.applied, ...late].map((zxid) => BigInt(zxid)))
-  // a server remembers the last 500
-  const oldest = their.applied.length < 500 ? 0n : BigInt(their.applied[0]!)
-  const from = maxOf(snapshotOf(their), oldest)
-  const reached = BigInt.asIntN(64, BigInt(their.lastZxid!))
-  const isTold = (zxid: bigint) =>
+function lossMismatches({ loss, present }: Predicted, started: Started, history: History): readonly string[] {
+  // From 3.9.4 on, a server remembers only the transactions that are in order, and logs the others.
+  const outOfOrder = started.log.flatMap((line) => /\(highestZxid\) > (-?\d+)\(next log\)/.exec(line)?.[1] ?? [])
+  const applied = new Set([...started.applied, ...outOfOrder].map((zxid) => BigInt(zxid)))
+  // A server remembers the last 500 transactions.
+  const oldest = started.applied.length < 500 ? 0n : BigInt(started.applied[0]!)
+  const from = maxOf(snapshotOf(started), oldest)
+  const reached = BigInt.asIntN(64, BigInt(started.lastZxid!))
+  const isReported = (zxid: bigint) =>
     loss.some(
       ({ firstZxid, lastZxid, path }) =>
         path === undefined && firstZxid !== null && firstZxid <= zxid && zxid <= lastZxid!,
     )
-  const wrong: string[] = []
+  const problems: string[] = []
   // A loss with a path is a transaction that the server replays without effect.
   for (const { firstZxid, path } of loss) {
     if (path !== undefined && firstZxid! > from && !applied.has(firstZxid!))
-      wrong.push(`${hex64(firstZxid!)} is not replayed`)
+      problems.push(`${hex64(firstZxid!)} is not replayed`)
   }
   const isFollowed = (zxid: bigint) =>
     [reached, ...applied, ...present].some((later) => later > zxid && later >> 32n === zxid >> 32n)
   for (const zxid of [...history.keys()].sort((a, b) => (a < b ? -1 : 1))) {
     const isLost = zxid > from && !applied.has(zxid) && (present.has(zxid) || (zxid <= reached && isFollowed(zxid)))
-    if (isLost && !isTold(zxid)) wrong.push(`${hex64(zxid)} is lost`)
-    if (zxid > from && applied.has(zxid) && isTold(zxid)) wrong.push(`${hex64(zxid)} is not lost`)
+    if (isLost && !isReported(zxid)) problems.push(`${hex64(zxid)} is lost`)
+    if (zxid > from && applied.has(zxid) && isReported(zxid)) problems.push(`${hex64(zxid)} is not lost`)
   }
-  return wrong.length > 6 ? [...wrong.slice(0, 3), '…', ...wrong.slice(-3)] : wrong
+  return problems.length > 6 ? [...problems.slice(0, 3), '…', ...problems.slice(-3)] : problems
 }

@@ -13,47 +13,52 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { RULE } from '../../../src/tree/rules.ts'
 import { runJava } from './zookeeper.ts'
 
-/** A directory to restore: everything from snapshot `from` (none: no snapshot at all) up to zxid `last`. */
+/** A restore from snapshot `from`, or from no snapshot if that is null, up to zxid `last`. */
 export interface RestoreCase {
   readonly name: string
-  /** version-2 directories. */
+  /** `snapshots` and `logs` are version-2 directories. */
   readonly snapshots: string
   readonly logs: string
   readonly from: bigint | null
   readonly last?: bigint
 }
 
-/** A tree as lines, see TreeOracle.java: what two restores must agree on, sorted. */
+/** A tree as sorted lines in the format of TreeOracle.java. Two restores must agree on them. */
 export interface TreeDump {
   readonly failed: string | null
-  /** The highest zxid replayed before it failed. */
+  /** The highest zxid that was replayed before the failure. */
   readonly reached: bigint | null
   readonly lines: readonly string[]
   readonly mismatches: readonly bigint[]
   readonly digest: string | null
 }
 
-/** What the classes of `version` restore in each case; `flags` for the JVM. */
+/** Restores each case with the classes of `version`. `flags` are passed to the JVM. */
 export async function restoreWithServer(
   version: string,
   cases: readonly RestoreCase[],
   flags: readonly string[] = [],
 ): Promise<readonly TreeDump[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'zkops-oracle-'))
+  const directory = mkdtempSync(join(tmpdir(), 'zkops-oracle-'))
   try {
     const lines = cases.map((one, i) => {
-      const place = join(folder, String(i))
-      mkdirSync(join(place, 'snapshots/version-2'), { recursive: true })
-      cpSync(one.logs, join(place, 'logs/version-2'), { recursive: true })
+      const caseDir = join(directory, String(i))
+      mkdirSync(join(caseDir, 'snapshots/version-2'), { recursive: true })
+      cpSync(one.logs, join(caseDir, 'logs/version-2'), { recursive: true })
       for (const name of usableSnapshots(one))
-        cpSync(join(one.snapshots, name), join(place, 'snapshots/version-2', name))
-      const parts = [join(place, 'logs'), join(place, 'snapshots'), join(place, 'out'), one.last?.toString(16) ?? '-']
+        cpSync(join(one.snapshots, name), join(caseDir, 'snapshots/version-2', name))
+      const parts = [
+        join(caseDir, 'logs'),
+        join(caseDir, 'snapshots'),
+        join(caseDir, 'out'),
+        one.last?.toString(16) ?? '-',
+      ]
       return `${parts.join('\t')}\n`
     })
     await runJava(version, 'TreeOracle', [], lines.join(''), flags)
-    return cases.map((_, i) => parse(readFileSync(join(folder, String(i), 'out'), 'utf8')))
+    return cases.map((_, i) => parse(readFileSync(join(directory, String(i), 'out'), 'utf8')))
   } finally {
-    rmSync(folder, { recursive: true })
+    rmSync(directory, { recursive: true })
   }
 }
 
@@ -91,7 +96,6 @@ function withoutQuotaData(line: string): string {
     : line
 }
 
-/** Our own restore of a case. */
 export function restoreWithZkops(one: RestoreCase, tree: RestoreOptions['tree'] = {}): Promise<Restored> {
   return restore({
     snapshots: usableSnapshots(one).map((name) => join(one.snapshots, name)),
@@ -110,10 +114,10 @@ export function restoreWithZkops(one: RestoreCase, tree: RestoreOptions['tree'] 
   })
 }
 
-/** The same lines for our tree. */
+/** Formats a tree that zkops restored as TreeOracle.java does. */
 export function dump({ tree, sources, proof }: Pick<Restored, 'tree' | 'sources' | 'proof'>): TreeDump {
   const { kernel } = tree
-  const files = sources.map((file) => (file === '' ? new Uint8Array() : unpacked(file)))
+  const files = sources.map((file) => (file === '' ? new Uint8Array() : decompressed(file)))
   const lines: string[] = []
   for (const row of kernel.rows()) {
     const path = hex(kernel.pathOf(row))
@@ -147,13 +151,13 @@ function aclText(list: Uint8Array): string {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const textHex = (text: Uint8Array | null): string => (text === null ? 'null' : hex(text))
 
-function unpacked(file: string): Uint8Array {
+function decompressed(file: string): Uint8Array {
   const bytes = readFileSync(file)
   if (basename(file).endsWith('.gz')) return gunzipSync(bytes)
   return basename(file).endsWith('.snappy') ? Buffer.concat([...snappyDecoder().push(bytes)]) : bytes
 }
 
-/** Every snapshot of a directory as a start, and none. */
+/** Returns the zxids of the snapshots in a directory, in ascending order. */
 export function startsOf(snapshots: string): readonly bigint[] {
   return readdirSync(snapshots)
     .map((name) => zxidFromName(name, 'snapshot'))

@@ -12,7 +12,7 @@ const JAVA = join(ROOT, 'test/helpers/java')
 /** The release of each line that the tests run: the one that the sandbox installs for that line. */
 export const RELEASES = ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] as const
 
-/** Runs one of test/helpers/java against the jars of a release (installed now if missing); its output, or an error. */
+/** Runs a program of test/helpers/java with the jars of a release, which is installed if needed. Returns its output. */
 export async function runJava(
   version: string,
   program: string,
@@ -24,7 +24,7 @@ export async function runJava(
   const installation = await locate({ version, progress: noProgress })
   const { classPath } = installation
   const classes = [...classPath, await compiled(program, version, classPath), JAVA].join(':')
-  const flags = [...LIGHT, ...(await classArchiveFlags(installation)), ...jvmFlags]
+  const flags = [...LIGHTWEIGHT_JVM, ...(await classArchiveFlags(installation)), ...jvmFlags]
   const command = [...wrapper, findJava(), ...flags, '-cp', classes, program, ...args]
   const { exitCode, stdout, stderr } = await run(command[0]!, command.slice(1), { input })
   if (exitCode !== 0) throw new Error(`${program} with ${version} exited with ${exitCode}:\n${stderr}${stdout}`)
@@ -32,32 +32,39 @@ export async function runJava(
 }
 
 /** Most runs are short, and two cores are shared with servers. */
-const LIGHT = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
+const LIGHTWEIGHT_JVM = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const COMPILED = join(ROOT, 'node_modules/.cache/zkops/java')
 
-/** The folder with the classes of a program; compiling takes longer than most runs, so it is done once. */
+/** Returns the directory with a program's classes. Compiling takes longer than most runs, so the classes are cached. */
 export async function compiled(program: string, version: string, classPath: readonly string[]): Promise<string> {
   const source = join(JAVA, `${program}.java`)
-  const state = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 16)
-  const folder = join(COMPILED, `${program}-${version}-${state}`)
-  if (existsSync(folder)) return folder
+  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 16)
+  const directory = join(COMPILED, `${program}-${version}-${hash}`)
+  if (existsSync(directory)) return directory
   mkdirSync(COMPILED, { recursive: true })
-  const made = mkdtempSync(join(COMPILED, 'new-'))
-  // the compiler looks for classes where it was looked for itself
+  const temporary = mkdtempSync(join(COMPILED, 'new-'))
+  // The compiler uses the class path of its own JVM.
   const compiler = ['-cp', classPath.join(':'), '-m', 'jdk.compiler/com.sun.tools.javac.Main']
-  const { exitCode, stderr } = await run(findJava(), [...LIGHT, ...compiler, '-nowarn', '-d', made, source])
+  const { exitCode, stderr } = await run(findJava(), [
+    ...LIGHTWEIGHT_JVM,
+    ...compiler,
+    '-nowarn',
+    '-d',
+    temporary,
+    source,
+  ])
   if (exitCode !== 0) throw new Error(`${program} does not compile with ${version}:\n${stderr}`)
   try {
-    renameSync(made, folder)
+    renameSync(temporary, directory)
   } catch (error) {
-    // another test file was faster
-    if (!existsSync(folder)) throw error
-    rmSync(made, { recursive: true })
+    // Another test file has compiled the program in the meantime.
+    if (!existsSync(directory)) throw error
+    rmSync(temporary, { recursive: true })
   }
-  return folder
+  return directory
 }
 
-/** How a release's own reader gets through a log. */
+/** The result of reading a log with a release's own reader. */
 export interface ServerReadResult {
   readonly records: number
   readonly lastZxid: string | null
@@ -75,22 +82,22 @@ export async function readWithServer(version: string, files: readonly string[]):
     .map((line) => JSON.parse(line) as ServerReadResult)
 }
 
-/** What a release's own classes read in one log: the lines of `log dump --format jsonl` without `file`. */
+/** Reads a log with a release's own classes, as the lines of `log dump --format jsonl` without `file`. */
 export async function dumpWithServer(version: string, file: string): Promise<readonly object[]> {
   const output = (await runJava(version, 'LogOracle', ['dump', file])).trim()
   return output === '' ? [] : output.split('\n').map((line) => JSON.parse(line) as object)
 }
 
-/** What a release's server makes of a data directory. */
+/** The result of loading a data directory with a release's server. */
 export interface ServerStart {
   readonly serves: boolean
   readonly lastZxid: string | null
   readonly message: string
-  /** A line a znode: path, data, zxids, versions. */
+  /** One line per znode, with its path, data, zxids and versions. */
   readonly nodes: readonly string[]
 }
 
-/** Starts the data of a server of `version` on each directory, all in one JVM; the directories are changed. */
+/** Loads each directory as a server of `version` does, all in one JVM. This changes the directories. */
 export function startOn(version: string, directories: readonly string[]): Promise<readonly ServerStart[]> {
   return load(
     version,
@@ -98,14 +105,14 @@ export function startOn(version: string, directories: readonly string[]): Promis
   )
 }
 
-/** The tree that the logs of each directory give from nothing up to a zxid. */
+/** Replays the logs of each directory onto an empty tree, up to a zxid. */
 export function replayUpTo(
   version: string,
-  places: readonly (readonly [directory: string, zxid: bigint])[],
+  directories: readonly (readonly [directory: string, zxid: bigint])[],
 ): Promise<readonly ServerStart[]> {
   return load(
     version,
-    places.map(([directory, zxid]) => `replay\t${directory}\t${zxid}`),
+    directories.map(([directory, zxid]) => `replay\t${directory}\t${zxid}`),
   )
 }
 
@@ -119,20 +126,20 @@ async function load(version: string, lines: readonly string[]): Promise<readonly
 export function covers(range: string, release: string): boolean {
   const parts = (version: string) => version.split('.').map(Number)
   const [from, to] = range.endsWith('+') ? [range.slice(0, -1), undefined] : range.split('-')
-  // a line covers all of its releases: only as many parts as are given count
+  // A release line covers all of its releases, so only the given parts of the version are compared.
   const compare = (version: string) => {
-    const given = parts(version)
-    const i = given.findIndex((part, n) => part !== parts(release)[n])
-    return i === -1 ? 0 : parts(release)[i]! - given[i]!
+    const wanted = parts(version)
+    const i = wanted.findIndex((part, n) => part !== parts(release)[n])
+    return i === -1 ? 0 : parts(release)[i]! - wanted[i]!
   }
   return compare(from!) >= 0 && (to === undefined || compare(to) <= 0)
 }
 
-/** What a release's own loader makes of a snapshot that lies alone in a directory. */
+/** The result of loading a single snapshot with a release's own loader. */
 export interface ServerLoadResult {
   readonly outcome: 'loads' | 'skips' | 'fails' | 'refuses'
   readonly zxid: string | null
-  /** Without the second name of the root. */
+  /** The number of znodes, without the second name of the root. */
   readonly nodes: number
   readonly sessions: number
   readonly digest: string | null
@@ -152,7 +159,7 @@ export async function loadWithServer(
     .map((line) => JSON.parse(line) as ServerLoadResult)
 }
 
-/** What a member of a release makes of its data and epoch files. */
+/** The result of loading a member's data and epoch files. */
 export interface EpochLoadResult {
   readonly serves: boolean
   readonly zxid: string
@@ -161,13 +168,13 @@ export interface EpochLoadResult {
   readonly accepted?: number
 }
 
-/** Loads each pair of data and log directory as a member of `version` does, all in one JVM; the files are changed. */
+/** Loads each pair of data and log directory as a member of `version` does, all in one JVM. This changes the files. */
 export async function loadEpochs(
   version: string,
-  places: readonly (readonly [data: string, logs: string])[],
+  directories: readonly (readonly [data: string, logs: string])[],
   jvmFlags: readonly string[] = [],
 ): Promise<readonly EpochLoadResult[]> {
-  const input = places.map((place) => `${place.join('\t')}\n`).join('')
+  const input = directories.map((pair) => `${pair.join('\t')}\n`).join('')
   const output = await runJava(version, 'EpochOracle', [], input, jvmFlags)
   const results = output.split('\n').filter((line) => line.startsWith('{"serves"'))
   return results.map((line) => JSON.parse(line) as EpochLoadResult)

@@ -4,8 +4,8 @@ import { test } from 'vitest'
 import { findProgram } from '../../../src/sandbox/programs.ts'
 
 /**
- * A test that another program judges; .ci/tools installs all of them. Where one is missing the test is left out on a
- * developer's machine, and fails in the gate.
+ * Declares a test that needs another program, which .ci/tools installs. Without the program, the test is skipped on a
+ * developer's machine and fails in CI.
  */
 export function testWith(program: string) {
   return test.runIf(shouldTestWith(program))
@@ -14,9 +14,9 @@ export function testWith(program: string) {
 export const shouldTestWith = (program: string): boolean =>
   process.env.CI !== undefined || findProgram(program) !== undefined
 
-/** Makes a folder to be the PATH of a machine that has these programs and no others. */
-export function createPathDirectory(folder: string, programs: readonly string[]): string {
-  mkdirSync(folder)
-  for (const program of programs) symlinkSync(findProgram(program)!, join(folder, program))
-  return folder
+/** Creates a directory that, as the whole PATH, provides only these programs. */
+export function createPathDirectory(directory: string, programs: readonly string[]): string {
+  mkdirSync(directory)
+  for (const program of programs) symlinkSync(findProgram(program)!, join(directory, program))
+  return directory
 }

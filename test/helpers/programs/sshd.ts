@@ -8,15 +8,15 @@ import { findProgram } from '../../../src/sandbox/programs.ts'
 import { reservePorts } from '../servers/ports.ts'
 
 export interface Sshd extends AsyncDisposable {
-  /** The words in front of a host: its own configuration, keys and known hosts. */
+  /** The ssh command up to the host, with its own configuration, keys and known hosts. */
   readonly ssh: string
 }
 
-/** A real sshd on a loopback port, for this user alone. `path`: the PATH of those who come in. Logins print banners. */
-export async function startSshd(folder: string, path: string): Promise<Sshd> {
-  const file = (name: string) => join(folder, name)
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  // where it locks itself in as root; the package leaves that to the start of its service
+/** Starts a real sshd on a loopback port, for this user alone. Logins get `path` as their PATH, and print banners. */
+export async function startSshd(directory: string, path: string): Promise<Sshd> {
+  const file = (name: string) => join(directory, name)
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  // As root, sshd needs its privilege separation directory, which the package creates only when the service starts.
   if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
   for (const key of ['host', 'user']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file(key)])
   const [port] = (await reservePorts(1)) as [number]
@@ -31,7 +31,7 @@ export async function startSshd(folder: string, path: string): Promise<Sshd> {
       'StrictModes no',
       'UsePAM no',
       'PasswordAuthentication no',
-      `SetEnv PATH=${path} HOME=${folder}`,
+      `SetEnv PATH=${path} HOME=${directory}`,
     ],
   ]
   writeFileSync(file('sshd_config'), `${server.join('\n')}\n`)
@@ -44,7 +44,7 @@ export async function startSshd(folder: string, path: string): Promise<Sshd> {
     ...[`UserKnownHostsFile ${file('known_hosts')}`, 'BatchMode yes', 'StrictHostKeyChecking yes'],
   ]
   writeFileSync(file('ssh_config'), `${client.join('\n')}\n`)
-  // it wants to be called by its whole name
+  // sshd must be started by its absolute path.
   const child = spawn(findProgram('sshd')!, ['-D', '-e', '-f', file('sshd_config')], { stdio: 'ignore' })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   for (let tries = 0; (await isListening('127.0.0.1', port, 1000, null)) !== true; tries++) {

@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import { afterEach } from 'vitest'
 
 delete process.env.FORCE_COLOR
-// the user's own sandboxes are not ours; all workers share one place, so that their ports do not meet
+// Keeps the user's sandboxes out of the tests. All workers share one state directory, so that their ports do not
+// collide.
 process.env.XDG_STATE_HOME = join(tmpdir(), `zkops-test-state-${process.ppid}`)
 Object.assign(globalThis, { oclif: { enableAutoTranspile: false } })
 

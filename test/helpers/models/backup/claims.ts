@@ -173,25 +173,25 @@ export class Claims {
   }
 
   async #checkLatest(): Promise<void> {
-    const moments = [
+    const targets = [
       {},
       ...(this.#events.has('clock') && !this.#events.has('rewind') && !this.#events.has('clone')
         ? [{ timeMs: Date.now() }]
         : []),
     ]
-    for (const moment of moments) {
-      const restored = await this.#operator.tree(moment)
+    for (const target of targets) {
+      const restored = await this.#operator.tree(target)
       const latest = this.#identify(restored)
       if (this.#newest === undefined) return
       const { write, sighting } = this.#newest
-      if ('timeMs' in moment && (latest === undefined || write.timeMs > Date.now() || sighting.member < 0)) return
+      if ('timeMs' in target && (latest === undefined || write.timeMs > Date.now() || sighting.member < 0)) return
       if (latest === undefined) {
         if (!this.#mayAsk(restored as string)) fail('not refused', `latest is refused with ${restored}`)
       } else if (
         !ancestry(latest).some((one) => isSame(one, write)) &&
         !this.#evidence.looksSuperseded(write, sighting)
       ) {
-        fail('timeMs' in moment ? 'time' : 'latest', `${hex(latest.zxid)} does not contain ${hex(write.zxid)}`)
+        fail('timeMs' in target ? 'time' : 'latest', `${hex(latest.zxid)} does not contain ${hex(write.zxid)}`)
       }
     }
   }

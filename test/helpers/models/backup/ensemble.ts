@@ -14,7 +14,7 @@ export function ancestry(point: Point): Point[] {
 
 const OBSERVER = 3
 
-/** What an ensemble and its clones have in common. */
+/** The state that an ensemble and its clones share. */
 export class World {
   readonly points: Point[] = [ORIGIN]
   /** The transactions that a majority has logged. */

@@ -1,4 +1,4 @@
-/* What the files that were backed up show about the true history. Nothing here comes from zkops. */
+/* What the backed-up files show about the true history. Nothing here comes from zkops. */
 import { ancestry, type Ensemble } from './ensemble.ts'
 import { isTxn, type Point } from './files.ts'
 import type { Volume } from './volume.ts'

@@ -192,17 +192,17 @@ const znodeBytes = ([path, one]: readonly [string, Znode]): Buffer[] => [
 ]
 
 export function snapshotBytes(point: Point, digests: boolean): Buffer {
-  const sealed = (bytes: Buffer): Buffer => Buffer.concat([bytes, long(adler32(bytes)), text('/')])
+  const withChecksum = (bytes: Buffer): Buffer => Buffer.concat([bytes, long(adler32(bytes)), text('/')])
   const sessions = [int(point.sessions.length), ...point.sessions.flatMap((id) => [long(id), int(TIMEOUT_MS)])]
   const lists = [...new Set([...point.znodes.values()].map(({ perms }) => perms))]
   const cache = [int(lists.length), ...lists.flatMap((perms) => [long(perms), acl(perms)])]
   const tree = [...cache, ...[...point.znodes].flatMap(znodeBytes), text('/')]
-  const body = sealed(Buffer.concat([Buffer.from('ZKSN'), int(2), long(-1), ...sessions, ...tree]))
+  const body = withChecksum(Buffer.concat([Buffer.from('ZKSN'), int(2), long(-1), ...sessions, ...tree]))
   if (!digests) return body
   // The digest belongs to the last transaction, and not to the start of an epoch.
   let last = point
   while (last.operation.kind === 'epoch' && last.previous !== undefined) last = last.previous
-  return sealed(Buffer.concat([body, long(last.zxid), digestOf(point)]))
+  return withChecksum(Buffer.concat([body, long(last.zxid), digestOf(point)]))
 }
 
 export function readSnapshot(bytes: Buffer): State {
@@ -243,7 +243,7 @@ export function readSnapshot(bytes: Buffer): State {
   return { znodes, sessions }
 }
 
-/** Equal for equal trees.  */
+/** Returns a text that is equal for equal trees. */
 export function fingerprint({ znodes }: State): string {
   const lines = [...znodes]
     .filter(([path]) => !path.startsWith('/zookeeper'))

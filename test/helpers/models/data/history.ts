@@ -56,11 +56,11 @@ function editLog(ensemble: Ensemble, random: Random, edit: (txn: Point) => Point
   const writes = records.filter(
     ({ zxid, operation }) => zxid > member.disk.snapshots.at(-1)!.zxid && 'path' in operation,
   )
-  const victim = writes[random(Math.max(1, writes.length))]
+  const target = writes[random(Math.max(1, writes.length))]
   // The member leaves first, so that an election does not change its files.
   const { disk } = member
   ensemble.stop(member)
-  const logs = disk.logs.map((log) => log.flatMap((txn) => (txn === victim ? edit(txn) : [txn])))
+  const logs = disk.logs.map((log) => log.flatMap((txn) => (txn === target ? edit(txn) : [txn])))
   member.disk = { ...disk, logs: logs.filter((log) => log.length > 0) }
   ensemble.start(member)
 }

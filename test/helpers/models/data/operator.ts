@@ -1,5 +1,5 @@
 /*
- * An operator who does what zkops advises, and the model's judgement of the result. Offline advice comes from real files.
+ * An operator who follows the advice of zkops, and the model's check of the result. Offline advice comes from real files.
  * Live advice comes from scripted members that answer four-letter commands and sessions from the model, not from real servers.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -28,7 +28,7 @@ export interface Outcome {
   readonly kind: string
   /** Harmful advice, a false "same" or a false "different". */
   readonly faults: string[]
-  /** What zkops answered, to show that it does not pass by saying nothing. */
+  /** The answers of zkops, which show that it does not pass by giving no advice. */
   readonly answers: string[]
 }
 
@@ -130,7 +130,7 @@ async function followResync(history: History, advisor: Advisor, root: string, ou
   if (lost.length > 0) outcome.faults.push(`the resync of m${member.id} loses ${describe(lost)}`)
 }
 
-function wordsOf({ ensemble, digests }: History, member: Member, ports: readonly number[]): Record<string, string> {
+function responsesOf({ ensemble, digests }: History, member: Member, ports: readonly number[]): Record<string, string> {
   if (!member.running || ensemble.leader === undefined) return LOOKING_RESPONSES
   const mode = member === ensemble.leader ? 'leader' : 'follower'
   const version = digests ? '3.8.6' : '3.5.10'
@@ -163,7 +163,7 @@ async function followLive(history: History, advisor: Advisor, outcome: Outcome):
   const scripts = ensemble.members.map((): Record<string, string> => ({}))
   const fakes = await Promise.all(scripts.map((words) => fakeMember({ kind: 'words', words })))
   const ports = fakes.map(({ port }) => port)
-  for (const [i, member] of ensemble.members.entries()) Object.assign(scripts[i]!, wordsOf(history, member, ports))
+  for (const [i, member] of ensemble.members.entries()) Object.assign(scripts[i]!, responsesOf(history, member, ports))
   const connect = ports.map((port) => `127.0.0.1:${port}`).join()
   try {
     judgeLive(history, 'live', await advisor.divergence(connect, false), outcome)
