@@ -1,6 +1,8 @@
 /* Samples of matrices and sweeps that are too large for a tier. */
 import { FULL, seeded } from '../fixtures/fixtures.ts'
 
+const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
+
 /** Selects a few cases that together have every value of every dimension. The full tier runs all cases. */
 export function covering<T>(cases: readonly T[], dimensionsOf: (one: T) => readonly unknown[]): readonly T[] {
   if (FULL) return cases
@@ -21,6 +23,19 @@ export function covering<T>(cases: readonly T[], dimensionsOf: (one: T) => reado
 /** Selects `count` evenly spaced cases of a sweep. A new ZKOPS_MODEL_SEED shifts the selection. */
 export function evenlySpaced<T>(cases: readonly T[], count: number): readonly T[] {
   const stride = Math.ceil(cases.length / count)
-  const offset = Math.floor(seeded(Number(process.env.ZKOPS_MODEL_SEED ?? 1))() * stride)
+  const offset = Math.floor(seeded(SEED)() * stride)
   return cases.filter((_, i) => i % stride === offset)
+}
+
+/**
+ * Selects the releases for a scenario from those that have its feature, which are ordered from the oldest. The full
+ * tier runs the oldest, the newest and one in between; consecutive values of ZKOPS_MODEL_SEED reach all of those. The
+ * other tiers run `usual`, which defaults to the newest.
+ */
+export function scenarioReleases<T>(releases: readonly T[], usual: readonly T[] = releases.slice(-1)): readonly T[] {
+  if (!FULL) return usual
+  const between = releases.slice(1, -1)
+  if (between.length === 0) return releases
+  // Counting from the end makes the default seed select the second newest line.
+  return [releases[0]!, between.at(-(SEED % between.length))!, releases.at(-1)!]
 }
