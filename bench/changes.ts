@@ -24,7 +24,7 @@ export async function* changes(root: string): AsyncGenerator<Row> {
     })
     return { result: JSON.parse(text), wallMs: performance.now() - startedAt }
   }
-  await using ensemble = await startEnsemble({ members: 3 })
+  await using ensemble = await startEnsemble({ members: 3, adminServer: true })
   yield* rolls(zkops, ensemble)
   yield* adds(zkops, ensemble)
 }

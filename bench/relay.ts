@@ -13,7 +13,7 @@ const ZNODES = 100_000
 
 /** Live commands through one shared ssh connection on loopback, against the same commands without `via: exec`. */
 export async function* relay(root: string): AsyncGenerator<Row> {
-  await using ensemble = await startEnsemble({ members: 3, jvmFlags: SERVER_JVM_FLAGS })
+  await using ensemble = await startEnsemble({ members: 3, adminServer: true, jvmFlags: SERVER_JVM_FLAGS })
   const { dir, servers } = ensemble.status
   await using sshd = await startSshd(join(dir, 'ssh'), process.env.PATH!)
   const ssh = `${sshd.ssh} -o ControlPath=${dir}/ssh/control`

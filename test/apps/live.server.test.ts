@@ -16,7 +16,7 @@ let open: TestEnsemble
 let restricted: TestEnsemble
 
 beforeAll(async () => {
-  open = await startEnsemble({ members: 0 })
+  open = await startEnsemble({ members: 0, adminServer: true })
   const properties = { '4lw.commands.whitelist': 'srvr', 'admin.enableServer': 'false' }
   restricted = await startEnsemble({ members: 0, properties })
 })

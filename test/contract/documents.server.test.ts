@@ -42,7 +42,7 @@ let stage: string
 let password: string
 
 beforeAll(async () => {
-  ensemble = await startEnsemble({ members: 3 })
+  ensemble = await startEnsemble({ members: 3, adminServer: true })
   password = (await ensemble.password()).trim()
   await withSession({ connect: ensemble.connect, timeoutMs: 10_000 }, async (session) => {
     for (const path of ['/app', '/app/members', '/app/lock']) await session.create(path, null)

@@ -49,7 +49,7 @@ test.each(ways)('%s runs log dump, znode ls and reconfig add', { timeout: 1_200_
   const log = join(ROOT, 'test/fixtures/examples/log.185')
   expect(await succeed(zkops, ['log', 'dump', log], { cwd })).toContain('0x185')
 
-  await using ensemble = await startEnsemble({ members: 1 })
+  await using ensemble = await startEnsemble({ members: 1, adminServer: true })
   await using user = await createReconfigRunner(ensemble, '3.9.7', folder)
   const options = { cwd, env: user.env }
   expect(await succeed(zkops, ['znode', 'ls', '/', ...user.access], options)).toContain('zookeeper')

@@ -15,6 +15,7 @@ test('restricted commands require all permissions on /, and HTTPS is the fallbac
   const { server, ca, otherCa, clientCert, clientKey } = await createCertificates(folder)
   await using alone = await startEnsemble({
     members: 0,
+    adminServer: true,
     properties: {
       'admin.forceHttps': 'true',
       'admin.needClientAuth': 'true',

@@ -11,7 +11,7 @@ const ask = (port: number, word: string) => fourLetterCommand('127.0.0.1', port,
 
 describe.each(RELEASES)('%s', (version) => {
   test('a standalone server serves, has an AdminServer from 3.5 on, and is removed', async () => {
-    const ensemble = await startEnsemble({ zookeeper: version, members: 0 })
+    const ensemble = await startEnsemble({ zookeeper: version, members: 0, adminServer: true })
     const [server] = ensemble.status.servers
     expect(server).toMatchObject({ role: 'standalone', state: 'standalone' })
     expect(await ask(server!.clientPort, 'srvr')).toContain(`Zookeeper version: ${version}`)

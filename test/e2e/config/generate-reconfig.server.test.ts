@@ -44,7 +44,7 @@ test.for(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
     const members = `--server ${lines.join(',')} --zookeeper ${version} --set admin.enableServer=false`
     await cli(0, `config generate --profile small ${members} ${directories} --reconfig ${login} --execute`)
     for (const { id } of servers) {
-      const command = await serverCommand(version, install(cwd, id), ['-XX:TieredStopAtLevel=1'])
+      const command = await serverCommand(version, install(cwd, id))
       started.push(start(cwd, id, ['env', `ZOO_LOG_DIR=${cwd}`, 'sh', '-euc', command]))
     }
     const modes = await serving(

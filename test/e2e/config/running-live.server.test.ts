@@ -18,6 +18,7 @@ test.each(FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.
       await using ensemble = await startEnsemble({
         zookeeper: version,
         members: 3,
+        adminServer: true,
         properties: { maxSessionTimeout: 50_000 },
       })
       const { servers } = ensemble.status

@@ -48,7 +48,7 @@ describe.each(RELEASES)('%s', (zookeeper) => {
   let ways: readonly (readonly [via: string, args: readonly string[]])[]
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'zkops-clients-'))
-    ensemble = await startEnsemble({ zookeeper, members: 3, properties: { maxClientCnxns: 20 } })
+    ensemble = await startEnsemble({ zookeeper, members: 3, adminServer: true, properties: { maxClientCnxns: 20 } })
     const servers = ensemble.status.servers.map(
       ({ id, clientPort, adminPort }) =>
         `      - {id: ${id}, host: 127.0.0.1, ports: {client: ${clientPort}, admin: ${adminPort ?? 'null'}}}`,
@@ -268,6 +268,7 @@ test('queries both client ports, and reports no disconnected session if one of t
   await using ensemble = await startEnsemble({
     zookeeper: '3.8',
     members: 0,
+    adminServer: true,
     properties: tlsProperties(files, securePort),
   })
   const material = ['--tls-ca', files.ca, '--tls-cert', files.clientCert, '--tls-key', files.clientKey]

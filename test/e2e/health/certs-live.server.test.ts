@@ -39,6 +39,7 @@ function tlsEnsemble(zookeeper: string, kind: 'jks' | 'p12' | 'pem', own: string
   return startEnsemble({
     zookeeper,
     members: 3,
+    adminServer: true,
     properties: {
       sslQuorum: 'true',
       serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
@@ -155,7 +156,7 @@ test.each(FULL ? JOINS : [])(
 )
 
 test('the quorum and election ports of a plaintext ensemble are not contacted', async () => {
-  await using ensemble = await startEnsemble({ zookeeper: '3.9', members: 3 })
+  await using ensemble = await startEnsemble({ zookeeper: '3.9', members: 3, adminServer: true })
   const config = ensemble.status.servers[0]!.config
   const { exitCode, result, codes } = await certs('--config', config)
   expect({ exitCode, codes }).toEqual({ exitCode: 0, codes: ['certs.none', 'certs.not-asked'] })

@@ -13,7 +13,7 @@ let ensemble: TestEnsemble
 let folder: string
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zkops-health-'))
-  ensemble = await startEnsemble({ members: 3, observers: 1, properties: { syncLimit: 30 } })
+  ensemble = await startEnsemble({ members: 3, observers: 1, adminServer: true, properties: { syncLimit: 30 } })
   await write('/before')
 })
 afterAll(async () => {

@@ -16,7 +16,12 @@ const LINES = FULL ? ['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.9']
 
 describe.each(LINES)('%s', (zookeeper) => {
   test('heap, clients, the configuration file, and a forecast from the state', async () => {
-    await using server = await startEnsemble({ zookeeper, members: 0, properties: { maxClientCnxns: 40 } })
+    await using server = await startEnsemble({
+      zookeeper,
+      members: 0,
+      adminServer: true,
+      properties: { maxClientCnxns: 40 },
+    })
     const folder = mkdtempSync(join(tmpdir(), 'zkops-rules-'))
     const [{ config, clientPort, adminPort }] = server.status.servers as [(typeof server.status.servers)[0]]
     const ports = `{client: ${clientPort}, admin: ${adminPort}}`

@@ -16,7 +16,7 @@ const LINES = FULL ? ['3.4', '3.5', '3.6', '3.7', '3.8'] : ['3.4']
 
 describe.each(LINES)('%s', (zookeeper) => {
   test('a healthy ensemble is ok, but a member in standalone mode is not', async () => {
-    await using ensemble = await startEnsemble({ zookeeper, members: 3 })
+    await using ensemble = await startEnsemble({ zookeeper, members: 3, adminServer: true })
     const all = ensemble.connect
     const one = all.split(',')[0]!
     const verdict = await health(['--connect', zookeeper === '3.4' ? all : one])
@@ -225,6 +225,7 @@ test('TLS: four-letter commands on the secure port work with a client certificat
   const [port] = await reservePorts(1)
   await using server = await startEnsemble({
     members: 0,
+    adminServer: true,
     properties: {
       secureClientPort: port!,
       serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',

@@ -19,7 +19,7 @@ describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'
     let user: ReconfigRunner
 
     beforeAll(async () => {
-      ensemble = await startEnsemble({ zookeeper: version, members: 3 })
+      ensemble = await startEnsemble({ zookeeper: version, members: 3, adminServer: true })
       user = await createReconfigRunner(ensemble, version, folder)
       writer = await startWriter(ensemble.connect)
     })

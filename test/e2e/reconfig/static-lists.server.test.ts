@@ -6,7 +6,7 @@ import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 test('the outdated /zookeeper/config of a leader is not mistaken for its server list', async () => {
   const properties = { reconfigEnabled: 'false', '4lw.commands.whitelist': 'srvr' }
-  await using ensemble = await startEnsemble({ properties })
+  await using ensemble = await startEnsemble({ adminServer: true, properties })
   const { servers } = ensemble.status
   await ensemble.kill()
   for (const { config } of servers) appendFileSync(`${config}.dynamic`, '\nserver.4=127.0.0.1:1:2:observer\n')

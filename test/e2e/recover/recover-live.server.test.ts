@@ -36,7 +36,13 @@ type Server = TestEnsemble['status']['servers'][number]
 test.each(CASES)('recovers %j', { timeout: 400_000 }, async (one) => {
   const { zookeeper, members, raised } = one
   const folder = mkdtempSync(join(tmpdir(), 'zkops-recover-'))
-  await using ensemble = await startEnsemble({ zookeeper, members, static: 'static' in one })
+  // With AdminServers, the new members start only if recover has given each its own port.
+  await using ensemble = await startEnsemble({
+    zookeeper,
+    members,
+    static: 'static' in one,
+    adminServer: members === 3,
+  })
   const servers = ensemble.status.servers
   const server = (id: number) => servers.find((one) => one.id === id)!
   const connectOf = (ids: readonly number[]) => ids.map((id) => `127.0.0.1:${server(id).clientPort}`).join(',')

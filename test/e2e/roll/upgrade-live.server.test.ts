@@ -30,7 +30,11 @@ function adminAnswers({ status }: TestEnsemble): Promise<readonly boolean[]> {
 }
 
 test('from 3.9 to 3.10 with the default whitelist, no write is lost, and the AdminServer is off as announced', async () => {
-  await using ensemble = await startEnsemble({ zookeeper: '3.9.7', properties: { '4lw.commands.whitelist': 'srvr' } })
+  await using ensemble = await startEnsemble({
+    zookeeper: '3.9.7',
+    adminServer: true,
+    properties: { '4lw.commands.whitelist': 'srvr' },
+  })
   expect(await adminAnswers(ensemble)).toEqual([true, true, true])
   const load = await startLoad(ensemble.connect)
   const upgraded = await roll(ensemble, ['upgrade', '--to', '3.10', ...EXECUTE])
@@ -51,7 +55,7 @@ test('from 3.9 to 3.10 with the default whitelist, no write is lost, and the Adm
 })
 
 test.runIf(FULL)('the remedy of the warning keeps the AdminServer through the upgrade', async () => {
-  await using ensemble = await startEnsemble({ zookeeper: '3.9.7' })
+  await using ensemble = await startEnsemble({ zookeeper: '3.9.7', adminServer: true })
   const set = await roll(ensemble, ['config', '--set', 'admin.enableServer=true', ...EXECUTE])
   expect(set.exitCode, set.text).toBe(0)
   const upgraded = await roll(ensemble, ['upgrade', '--to', '3.10.0', ...EXECUTE])
@@ -60,7 +64,11 @@ test.runIf(FULL)('the remedy of the warning keeps the AdminServer through the up
 })
 
 test('the Java version is read from the AdminServer or the process, and is otherwise unknown', async () => {
-  await using ensemble = await startEnsemble({ members: 1, properties: { '4lw.commands.whitelist': 'srvr' } })
+  await using ensemble = await startEnsemble({
+    members: 1,
+    adminServer: true,
+    properties: { '4lw.commands.whitelist': 'srvr' },
+  })
   const { clientPort, adminPort, dataDir } = ensemble.status.servers[0]!
   const plan = (admin: number | null, config?: string): Promise<RollRun> => {
     const inventory = join(scratchDirectory(), 'zkops.yaml')

@@ -10,6 +10,7 @@ import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { ROOT } from '../cli/run.ts'
 import { compiled } from '../oracles/zookeeper.ts'
+import { quickStartFlags } from '../servers/class-archive.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 
 type Value = string | Uint8Array | null
@@ -38,9 +39,10 @@ export const digestId = (user: string): string =>
   `digest:${user}:${createHash('sha1').update(`${user}:pw`).digest('base64')}`
 
 export async function javaClient(ensemble: TestEnsemble): Promise<JavaClient> {
-  const { classPath } = await locate({ version: '3.9.7', progress: noProgress })
-  const classes = [await compiled('ZnodeClient', '3.9.7', classPath), join(ROOT, 'test/helpers/java'), ...classPath]
-  const flags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Djute.maxbuffer=16777216']
+  const installation = await locate({ version: '3.9.7', progress: noProgress })
+  const { classPath } = installation
+  const classes = [...classPath, await compiled('ZnodeClient', '3.9.7', classPath), join(ROOT, 'test/helpers/java')]
+  const flags = ['-XX:+UseSerialGC', ...(await quickStartFlags(installation)), '-Djute.maxbuffer=16777216']
   const child = spawn(findJava(), [...flags, '-cp', classes.join(':'), 'ZnodeClient', ensemble.connect], {
     env: { ...process.env, CREDENTIALS: `super:${(await ensemble.password()).trim()}` },
     stdio: ['pipe', 'pipe', 'ignore'],

@@ -31,6 +31,11 @@ export async function classArchiveFlags(installation: Installation): Promise<rea
   return existsSync(archive) ? [`-XX:SharedArchiveFile=${archive}`, '-Xlog:cds*=off', COMPILE_LATE] : []
 }
 
+/** Adds the quick compiler, because the optimizing one costs a short-lived JVM more CPU time than it saves. */
+export async function quickStartFlags(installation: Installation): Promise<readonly string[]> {
+  return ['-XX:TieredStopAtLevel=1', ...(await classArchiveFlags(installation))]
+}
+
 /** Runs a one-member ensemble, whose JVM writes the classes that it has loaded when it exits. */
 async function record(installation: Installation, archive: string): Promise<void> {
   mkdirSync(CACHE, { recursive: true })

@@ -48,9 +48,9 @@ export async function startDeployment(options: DeploymentOptions = {}) {
   }
   const read = (id: number, name: string) => readFileSync(join(member(id).dir, name), 'utf8')
   const service = async (action: string, selected: readonly number[]) => {
-    for (const id of selected) {
-      const { exitCode, stderr } = await run('sh', [SERVICE, member(id).dir, action])
-      if (exitCode !== 0) throw new Error(`cannot ${action} server ${id}: ${stderr}`)
+    const results = await Promise.all(selected.map((id) => run('sh', [SERVICE, member(id).dir, action])))
+    for (const [i, { exitCode, stderr }] of results.entries()) {
+      if (exitCode !== 0) throw new Error(`cannot ${action} server ${selected[i]}: ${stderr}`)
     }
   }
   const mode = async (id: number) => {
@@ -67,7 +67,7 @@ export async function startDeployment(options: DeploymentOptions = {}) {
         if (performance.now() > deadline) {
           throw new Error(`server ${id} does not serve:\n${read(id, 'server.log').slice(-3000)}`)
         }
-        await sleep(250)
+        await sleep(100)
       }
     }
   }

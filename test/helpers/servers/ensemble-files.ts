@@ -8,8 +8,7 @@ export const serverLog = ({ status }: TestEnsemble, id: number): string =>
 export function inventoryOf({ status }: TestEnsemble, exec: (id: number) => string): string {
   const servers = status.servers.map(({ id, role, clientPort, adminPort, quorumPort, electionPort }) => {
     const observer = role === 'observer' ? ', role: observer' : ''
-    const admin = status.zookeeper.startsWith('3.4') ? 'null' : adminPort
-    const ports = `quorum: ${quorumPort}, election: ${electionPort}, client: ${clientPort}, admin: ${admin}`
+    const ports = `quorum: ${quorumPort}, election: ${electionPort}, client: ${clientPort}, admin: ${adminPort}`
     return `      - {id: ${id}, host: 127.0.0.1${observer}, exec: '${exec(id)}', ports: {${ports}}}`
   })
   return `ensembles:\n  prod:\n    timeout: 3s\n    servers:\n${servers.join('\n')}\n`

@@ -4,22 +4,25 @@ import { join } from 'node:path'
 import { down, kill, pause, start, stop, up } from '../../../src/sandbox/ensemble.ts'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { observe, type SandboxStatus } from '../../../src/sandbox/observe.ts'
+import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { findSandbox, type SandboxSpec } from '../../../src/sandbox/state.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { classArchiveFlags } from './class-archive.ts'
 
 export interface EnsembleOptions {
   readonly zookeeper?: string
-  /** 0: standalone. */
+  /** The number of participants (default: 3), or 0 for a standalone server. */
   readonly members?: number
   readonly observers?: number
   /** Selects a static server list and default settings. */
   readonly static?: boolean
+  /** Starts the AdminServers, which slow every start down. Without them, `adminPort` is null. */
+  readonly adminServer?: boolean
   readonly properties?: Readonly<Record<string, string | number>>
   readonly jvmFlags?: readonly string[]
 }
 
-/** Real servers in a temporary folder; `await using` takes them down. */
+/** Real servers in a temporary directory. `await using` kills them and deletes their files. */
 export interface TestEnsemble extends AsyncDisposable {
   readonly status: SandboxStatus
   readonly connect: string
@@ -39,17 +42,19 @@ const TIMEOUT_MS = 120_000
 export async function startEnsemble(options: EnsembleOptions = {}): Promise<TestEnsemble> {
   const members = options.members ?? 3
   const installation = await locate({ version: options.zookeeper ?? '3.9', progress: noProgress })
-  const folder = await mkdtemp(join(tmpdir(), 'zkops-ensemble-'))
-  const name = `test-${process.pid}-${folder.slice(-6)}`
+  const directory = await mkdtemp(join(tmpdir(), 'zkops-ensemble-'))
+  const name = `test-${process.pid}-${directory.slice(-6)}`
+  const disablesAdmin = !options.adminServer && isAtLeast(installation.version, '3.5')
+  const properties = { ...(disablesAdmin ? { 'admin.enableServer': 'false' } : {}), ...options.properties }
   const status = await up({
     installation,
     name,
-    dir: folder,
+    dir: directory,
     members,
     observers: options.observers ?? 0,
     standalone: members === 0,
     static: options.static ?? false,
-    properties: Object.entries(options.properties ?? {}).map(([key, value]) => `${key}=${value}`),
+    properties: Object.entries(properties).map(([key, value]) => `${key}=${value}`),
     jvmFlags: [...(await classArchiveFlags(installation)), ...(options.jvmFlags ?? [])],
     timeoutMs: TIMEOUT_MS,
     progress: noProgress,
@@ -58,12 +63,13 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Test
   const all = spec.servers.map(({ id }) => id)
   const orAll = (ids: number[]) => (ids.length === 0 ? all : ids)
   const takeDown = async () => {
-    // with servers that have joined since
+    // The current state includes servers that have joined since the start.
     await down(await findSandbox(name).catch(() => spec), { keepData: false })
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
+  const servers = status.servers.map((server) => (disablesAdmin ? { ...server, adminPort: null } : server))
   return {
-    status,
+    status: { ...status, servers },
     connect: status.connect,
     password: () => readFile(status.passwordFile, 'utf8'),
     observe: () => observe(spec),

@@ -7,11 +7,11 @@ import { locate } from '../../../src/sandbox/locate.ts'
 import { readIdentity, signalProcess, spawnServer, waitForExit } from '../../../src/sandbox/process.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { quoted } from '../../../src/support/shell-words.ts'
 import { run } from '../cli/run.ts'
+import { quickStartFlags } from './class-archive.ts'
 
-/**
- * Limits the memory so that eight servers can run at once. The collector and all other flags are the generated ones.
- */
+/** Limits the memory so that eight servers can run at once. The collector remains the generated one. */
 const OVERRIDES = ['-Xms64m', '-Xmx192m', '-XX:MaxDirectMemorySize=64m', '-XX:-AlwaysPreTouch']
 
 const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
@@ -44,8 +44,10 @@ export function install(directory: string, id: number): string {
 
 /** Returns a shell command that execs the server configured in `conf`, with the flags of its java.env. */
 export async function serverCommand(version: string, conf: string, more: readonly string[] = []): Promise<string> {
-  const { classPath } = await locate({ version, progress: noProgress })
-  const flags = [...OVERRIDES, ...more, '-cp', `'${[conf, ...classPath].join(':')}'`].join(' ')
+  const installation = await locate({ version, progress: noProgress })
+  const classPath = [...installation.classPath, conf].join(':')
+  const words = [...OVERRIDES, ...(await quickStartFlags(installation)), ...more, '-cp', classPath]
+  const flags = words.map((word) => quoted(word)).join(' ')
   return `. '${conf}/java.env'; exec '${findJava()}' $SERVER_JVMFLAGS ${flags} ${MAIN} '${conf}/zoo.cfg'`
 }
 
@@ -79,14 +81,15 @@ export async function serving(servers: readonly StartedServer[], ports: readonly
     if (!modes.includes('')) return modes
     const log = () => servers.map(({ logFile }) => readFileSync(logFile, 'utf8').slice(-2000)).join('\n--\n')
     if (performance.now() > deadline) throw new Error(`not serving: ${modes.join(' ')}\n${log()}`)
-    await sleep(500)
+    await sleep(100)
   }
 }
 
 /** Runs a command of ZooKeeper's own command-line client. */
 export async function stockClient(port: number, ...command: readonly string[]): Promise<string> {
   // The clients of 3.4 and 3.6 do not work with newer Java releases.
-  const { classPath } = await locate({ version: '3.9.7', progress: noProgress })
-  const main = ['-cp', classPath.join(':'), 'org.apache.zookeeper.ZooKeeperMain']
+  const installation = await locate({ version: '3.9.7', progress: noProgress })
+  const flags = ['-XX:+UseSerialGC', ...(await quickStartFlags(installation))]
+  const main = [...flags, '-cp', installation.classPath.join(':'), 'org.apache.zookeeper.ZooKeeperMain']
   return (await run(findJava(), [...main, '-waitforconnection', '-server', `127.0.0.1:${port}`, ...command])).stdout
 }

@@ -7,11 +7,11 @@ import { isRunning, readIdentity, signalProcess, spawnServer, waitForExit } from
 import { findJava } from '../../../src/sandbox/programs.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { run } from '../cli/run.ts'
-import { classArchiveFlags } from './class-archive.ts'
+import { quickStartFlags } from './class-archive.ts'
 
 export interface ServerOptions {
   readonly version: string
-  /** java.env beside it counts. */
+  /** The path of zoo.cfg. A java.env in the same directory supplies JVM flags. */
   readonly config: string
   readonly clientPort: number
 }
@@ -20,17 +20,14 @@ export interface ServerOptions {
 export interface RealServer extends AsyncDisposable {
   log(): string
   isRunning(): boolean
-  /** Waits until srvr says one of these; at most a minute unless it begins with milliseconds. */
+  /** Waits until `srvr` reports one of these modes. A leading number is the timeout in milliseconds. */
   reach(...modes: readonly (string | number)[]): Promise<void>
 }
 
 const START_TIMEOUT_MS = 60_000
-/** The optimizing compiler costs more CPU time than it saves in a short-lived JVM. */
-const QUICK_COMPILER = '-XX:TieredStopAtLevel=1'
 
 export async function startServer({ version, config, clientPort }: ServerOptions): Promise<RealServer> {
   const installation = await locate({ version, progress: noProgress })
-  const archive = await classArchiveFlags(installation)
   const conf = dirname(config)
   const env = join(conf, 'java.env')
   const sourced = await run('sh', [
@@ -38,7 +35,7 @@ export async function startServer({ version, config, clientPort }: ServerOptions
     `SERVER_JVMFLAGS=; [ ! -e '${env}' ] || . '${env}'; printf %s "$SERVER_JVMFLAGS"`,
   ])
   const [pidFile, logFile] = [join(conf, 'server.pid'), join(conf, 'server.log')]
-  const flags = [...sourced.stdout.split(' ').filter((flag) => flag !== ''), '-Xmx192m', QUICK_COMPILER]
+  const flags = [...sourced.stdout.split(' ').filter((flag) => flag !== ''), '-Xmx192m']
   rmSync(pidFile, { force: true })
   const started = performance.now()
   spawnServer({
@@ -46,11 +43,17 @@ export async function startServer({ version, config, clientPort }: ServerOptions
     pidFile,
     logFile,
     command: [
-      ...[findJava(), ...archive, ...flags, '-cp', [...installation.classPath, conf].join(':')],
+      ...[
+        findJava(),
+        ...(await quickStartFlags(installation)),
+        ...flags,
+        '-cp',
+        [...installation.classPath, conf].join(':'),
+      ],
       ...['org.apache.zookeeper.server.quorum.QuorumPeerMain', config],
     ],
   })
-  // written by the process itself
+  // The process writes its own pid file.
   let identity = readIdentity(pidFile)
   while (identity === undefined || !isRunning(identity)) {
     if (performance.now() > started + START_TIMEOUT_MS) throw new Error(`${config} does not start`)
@@ -63,15 +66,15 @@ export async function startServer({ version, config, clientPort }: ServerOptions
     log,
     isRunning: () => isRunning(running),
     async reach(...modes) {
-      const patience = typeof modes[0] === 'number' ? modes[0] : START_TIMEOUT_MS
-      const deadline = performance.now() + patience
+      const timeoutMs = typeof modes[0] === 'number' ? modes[0] : START_TIMEOUT_MS
+      const deadline = performance.now() + timeoutMs
       for (;;) {
-        const now = await modeOf(clientPort)
-        if (modes.includes(now)) return
+        const mode = await modeOf(clientPort)
+        if (modes.includes(mode)) return
         if (performance.now() > deadline || !isRunning(running)) {
-          throw new Error(`${config} is ${now || 'not serving'}, not ${modes.join(' or ')}:\n${log().slice(-4000)}`)
+          throw new Error(`${config} is ${mode || 'not serving'}, not ${modes.join(' or ')}:\n${log().slice(-4000)}`)
         }
-        await sleep(300)
+        await sleep(100)
       }
     },
     async [Symbol.asyncDispose]() {
@@ -81,13 +84,13 @@ export async function startServer({ version, config, clientPort }: ServerOptions
   }
 }
 
-/** What srvr says; empty when it does not answer. */
+/** Returns the mode that `srvr` reports, or an empty string if the server does not serve. */
 export async function modeOf(port: number): Promise<string> {
-  const answer = await fourLetterCommand('127.0.0.1', port, 'srvr', { timeoutMs: 2000, routes: null }).catch(() => '')
-  return /^Mode: (\w+)$/m.exec(answer)?.[1] ?? ''
+  const response = await fourLetterCommand('127.0.0.1', port, 'srvr', { timeoutMs: 2000, routes: null }).catch(() => '')
+  return /^Mode: (\w+)$/m.exec(response)?.[1] ?? ''
 }
 
-/** Commands of zkCli.sh, one after the other in one session, of the newest release; what it prints. */
+/** Runs commands in one session of ZooKeeper's own command-line client, and returns its output. */
 export async function zkCli(port: number, ...commands: readonly string[]): Promise<string> {
   const installation = await locate({ version: '3.9.7', progress: noProgress })
   const main = [
@@ -99,7 +102,7 @@ export async function zkCli(port: number, ...commands: readonly string[]): Promi
   ]
   const { stdout, stderr } = await run(
     findJava(),
-    [QUICK_COMPILER, ...(await classArchiveFlags(installation)), ...main],
+    ['-XX:+UseSerialGC', ...(await quickStartFlags(installation)), ...main],
     {
       input: `${[...commands, 'quit'].join('\n')}\n`,
     },

@@ -53,6 +53,7 @@ test('the AdminServer provides a snapshot, and a drill serves it', async () => {
   {
     await using server = await startEnsemble({
       members: 0,
+      adminServer: true,
       zookeeper: '3.9.7',
       properties: { extendedTypesEnabled: 'true' },
     })

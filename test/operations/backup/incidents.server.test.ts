@@ -139,7 +139,7 @@ test.runIf(FULL)('an AdminServer snapshot after a restore starts a timeline', { 
   const root = scratchDirectory()
   const [repo, output] = [join(root, 'repo'), join(root, 'out')]
   const jvmFlags = ['-Dzookeeper.admin.rateLimiterIntervalInMS=0']
-  await using server = await startEnsemble({ zookeeper: '3.9.7', members: 0, jvmFlags })
+  await using server = await startEnsemble({ zookeeper: '3.9.7', members: 0, adminServer: true, jvmFlags })
   const { adminPort, dataDir, logDir } = server.status.servers[0]!
   const login = ['--admin-auth-user', 'super', '--admin-password-file', server.status.passwordFile]
   const snapshot = () => create(repo, '--admin', `127.0.0.1:${adminPort}`, ...login)
@@ -206,7 +206,7 @@ test.runIf(FULL)(
 test.runIf(FULL)('a digest mismatch fails every backup until the next snapshot', { timeout: 600_000 }, async () => {
   const repo = join(scratchDirectory(), 'repo')
   const jvmFlags = ['-Dzookeeper.admin.rateLimiterIntervalInMS=0']
-  await using server = await startEnsemble({ zookeeper: '3.9', members: 0, jvmFlags })
+  await using server = await startEnsemble({ zookeeper: '3.9', members: 0, adminServer: true, jvmFlags })
   const { connect, status } = server
   const { adminPort, config } = status.servers[0]!
   const headers = { Authorization: `digest super:${readFileSync(status.passwordFile, 'utf8').trim()}` }
