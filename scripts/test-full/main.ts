@@ -1,12 +1,14 @@
 /*
- * The full tier, in parts that resume: npm run test:full -- [--minutes N] [--reuse] [--summary] [FILES]
+ * The full tier, in parts that resume: npm run test:full -- [--minutes N] [--shard I/N] [--reuse] [--summary] [FILES]
  * CONTRIBUTING.md describes the options and the exit codes.
  */
 import { relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createVitest, type TestSpecification } from 'vitest/node'
 import { Part } from './part.ts'
-import { currentSources, type FileResult, readResult } from './results.ts'
+import { type FileResult, readResult } from './results.ts'
+import { filesOfShard, parseShard } from './shard.ts'
+import { currentSources } from './sources.ts'
 import { summarize } from './summary.ts'
 
 const { values, positionals: filters } = parseArgs({
@@ -14,6 +16,7 @@ const { values, positionals: filters } = parseArgs({
   options: {
     minutes: { type: 'string', default: '30' },
     reuse: { type: 'boolean', default: false },
+    shard: { type: 'string' },
     summary: { type: 'boolean', default: false },
   },
 })
@@ -26,24 +29,36 @@ function fail(message: string): never {
 const minutes = Number(values.minutes)
 if (!(minutes > 0 && minutes <= 10_000))
   fail(`invalid --minutes "${values.minutes}": expected a number above 0, up to 10000`)
+const shard =
+  parseShard(values.shard ?? '1/1') ??
+  fail(`invalid --shard "${values.shard}": expected I/N with I from 1 to N, such as 2/4`)
 
 process.env.ZKOPS_TEST_FULL = '1'
 process.env.NODE_ENV ??= 'test'
 const sources = currentSources()
 const part = new Part(minutes * 60_000, sources)
 const vitest = await createVitest('test', { watch: false, reporters: [part] })
-const files = await vitest.globTestSpecifications(filters)
-if (files.length === 0) fail(`no test file matches "${filters.join(' ')}"`)
+const matching = await vitest.globTestSpecifications(filters)
+if (matching.length === 0) fail(`no test file matches "${filters.join(' ')}"`)
+if (shard.count > matching.length)
+  fail(`invalid --shard "${values.shard}": more shards than test files (${matching.length})`)
+const duplicate = matching.find((file, i) => matching.findIndex(({ moduleId }) => moduleId === file.moduleId) < i)
+if (duplicate !== undefined)
+  fail(`${relative('.', duplicate.moduleId)} is in two projects, but only one result per file can be stored`)
+const files = filesOfShard(matching, shard)
+
+const isOutdated = (result: FileResult | undefined): boolean =>
+  result !== undefined && result.inputs !== sources.inputsOf(result.name)
 
 /** Returns the result of a file if it counts for this run. */
 function resultOf({ moduleId }: TestSpecification): FileResult | undefined {
   const result = readResult(moduleId)
-  return result?.status !== 'interrupted' && (values.reuse || result?.sources === sources) ? result : undefined
+  return result?.status !== 'interrupted' && (values.reuse || !isOutdated(result)) ? result : undefined
 }
 
 const pending = (): TestSpecification[] => files.filter((file) => resultOf(file) === undefined)
 
-const outdated = pending().filter(({ moduleId }) => (readResult(moduleId)?.sources ?? sources) !== sources)
+const outdated = pending().filter(({ moduleId }) => isOutdated(readResult(moduleId)))
 if (outdated.length > 0 && filters.length === 0 && !values.reuse)
   console.log(
     `The results of ${outdated.length} files are from other sources and do not count. Pass --reuse to keep them.`,
@@ -64,8 +79,10 @@ await vitest.close()
 const remaining = new Set([...pending(), ...incomplete])
 const results = files.flatMap((file) => (remaining.has(file) ? [] : (resultOf(file) ?? [])))
 const names = [...remaining].map(({ moduleId }) => relative('.', moduleId))
-const status = summarize(results, names, sources)
-if (currentSources() !== sources) console.log('The sources changed during this part.')
+const status = summarize(results, names, sources, values.shard)
+const sourcesNow = currentSources()
+if (files.some(({ moduleId }) => sourcesNow.inputsOf(moduleId) !== sources.inputsOf(moduleId)))
+  console.log('The sources changed during this part.')
 if (part.broken) console.log('An error occurred outside of the test files; see above.')
 process.exitCode = status === 0 && part.broken ? 1 : status
 await vitest.exit()

@@ -3,6 +3,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Reporter, TestCase, TestModule, TestSpecification, Vitest } from 'vitest/node'
 import { DEFERRED, type FileResult, readResult, type TestResult, writeResult } from './results.ts'
+import type { Sources } from './sources.ts'
 import { duration } from './summary.ts'
 
 const GATE = fileURLToPath(new URL('gate.ts', import.meta.url))
@@ -33,7 +34,7 @@ function testResult(test: TestCase): TestResult {
 export class Part implements Reporter {
   readonly #start = Date.now()
   readonly #limit: number
-  readonly #sources: string
+  readonly #sources: Sources
   /** The start times of the files that have no result yet. */
   readonly #running = new Map<string, number>()
   readonly #reported = new Set<TestError>()
@@ -43,7 +44,7 @@ export class Part implements Reporter {
   /** True after an error that belongs to no file. */
   broken = false
 
-  constructor(limit: number, sources: string) {
+  constructor(limit: number, sources: Sources) {
     this.#limit = limit
     this.#sources = sources
   }
@@ -110,8 +111,9 @@ export class Part implements Reporter {
     const startTime = this.#running.get(name) ?? Date.now()
     this.#running.delete(name)
     const last = readResult(name)
-    const failedBefore = last?.sources === this.#sources && (last.status === 'failed' || last.failedBefore)
-    const common = { name, startTime, endTime: Date.now(), sources: this.#sources, part: this.#start, failedBefore }
+    const [sources, inputs] = [this.#sources.name, this.#sources.inputsOf(name)]
+    const failedBefore = last?.inputs === inputs && (last.status === 'failed' || last.failedBefore)
+    const common = { name, startTime, endTime: Date.now(), sources, inputs, part: this.#start, failedBefore }
     if (!this.#interrupted) {
       const failed = errors.length > 0 || tests.some(({ status }) => status === 'failed')
       save({ ...common, status: failed ? 'failed' : 'passed', message: errors.join('\n'), assertionResults: tests })

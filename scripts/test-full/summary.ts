@@ -1,7 +1,8 @@
 /* One summary of all parts of the full tier, as text and as tmp/full-run.json. */
-import { writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { FileResult, TestResult } from './results.ts'
+import type { Sources } from './sources.ts'
 
 export function duration(milliseconds: number): string {
   const seconds = Math.round(milliseconds / 1000)
@@ -20,7 +21,12 @@ function printList(title: string, lines: readonly string[]): void {
 }
 
 /** Prints the summary, writes the report and returns the exit code. */
-export function summarize(results: readonly FileResult[], remaining: readonly string[], sources: string): number {
+export function summarize(
+  results: readonly FileResult[],
+  remaining: readonly string[],
+  sources: Sources,
+  shard: string | undefined,
+): number {
   const nameOf = (file: FileResult): string => relative('.', file.name)
   const testsWith = (status: TestResult['status']): string[] =>
     results.flatMap((file) =>
@@ -33,7 +39,7 @@ export function summarize(results: readonly FileResult[], remaining: readonly st
     ...testsWith('failed'),
     ...fileErrors.map((file) => `${nameOf(file)}: ${file.message.split('\n')[0]}`),
   ]
-  const reused = results.filter((file) => file.sources !== sources)
+  const reused = results.filter((file) => file.inputs !== sources.inputsOf(file.name))
   const { parts, milliseconds } = elapsed(results)
 
   printList('skipped', skipped)
@@ -42,13 +48,15 @@ export function summarize(results: readonly FileResult[], remaining: readonly st
     results.filter((file) => file.status === 'passed' && file.failedBefore).map(nameOf),
   )
   printList('failed', failed)
-  console.log(`\nsources: ${sources}`)
+  console.log(`\nsources: ${sources.name}`)
+  if (shard !== undefined) console.log(`shard:   ${shard}`)
   for (const other of new Set(reused.map((file) => file.sources)))
     console.log(`reused:  ${reused.filter((file) => file.sources === other).length} files from sources ${other}`)
   console.log(`time:    ${duration(milliseconds)} in ${parts} ${parts === 1 ? 'part' : 'parts'}`)
   console.log(`files:   ${results.length} done, ${remaining.length} remaining`)
   console.log(`tests:   ${passed.length} passed, ${failed.length} failed, ${skipped.length} skipped`)
-  if (remaining.length > 0) console.log('Run "npm run test:full" again to continue.')
+  const command = shard === undefined ? 'npm run test:full' : `npm run test:full -- --shard ${shard}`
+  if (remaining.length > 0) console.log(`Run "${command}" again to continue.`)
 
   const report = {
     success: failed.length === 0 && remaining.length === 0,
@@ -56,12 +64,14 @@ export function summarize(results: readonly FileResult[], remaining: readonly st
     numPassedTests: passed.length,
     numFailedTests: failed.length,
     numPendingTests: skipped.length,
-    sources,
+    sources: sources.name,
+    shard,
     parts,
     milliseconds,
     remaining,
     testResults: results,
   }
+  mkdirSync('tmp', { recursive: true })
   writeFileSync('tmp/full-run.json', JSON.stringify(report))
   if (remaining.length > 0) return 3
   return report.success ? 0 : 1
