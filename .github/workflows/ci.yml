@@ -76,17 +76,23 @@ jobs:
       - run: npm run test:${{ matrix.tier }} -- --shard ${{ matrix.shard }}
 
   full:
-    name: full tier
+    name: full tier ${{ matrix.shard }}
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     container:
       image: buildpack-deps:bookworm
       options: --privileged --init
-    timeout-minutes: 360
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: ./.github/actions/set-up
       - run: RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends clickhouse-server
-      - run: npm run test:full -- --minutes 330
+      # Every run has new seeds, which its shards and their reruns share. The factor exceeds the number of consecutive
+      # seeds that a test uses.
+      - run: ZKOPS_MODEL_SEED=$((GITHUB_RUN_NUMBER * 10007)) npm run test:full -- --shard ${{ matrix.shard }} --minutes 150

@@ -2,8 +2,8 @@ name: Set up
 description: Installs Node, the tools of the tests and the dependencies in a Debian container, and builds zkops.
 inputs:
   node:
-    description: The major version of Node.
-    default: "24"
+    description: The major version of Node. The default is the oldest supported one, on which all tiers are known to pass.
+    default: "20"
 runs:
   using: composite
   steps:
