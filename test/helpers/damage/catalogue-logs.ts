@@ -16,10 +16,10 @@ export const LOGS: readonly CatalogueEntry[] = [
   }),
   entry('T2', 'zeros from the third-last record on', (d) => void d.log().zero(d.log().record(-3).at)),
   entry('T2', 'no padding', (d) => void d.log().cut(d.log().record(-1).end)),
-  entry('T3', 'zero hole in the middle of the last log', (d) => {
+  entry('T3', 'zeroed records in the middle of the last log', (d) => {
     d.log().zero(d.log().record(4).at, d.log().record(6).end)
   }),
-  entry('T3', 'zero hole in the chain', (d) => {
+  entry('T3', 'zeroed records in the chain', (d) => {
     d.keepOldestSnapshot().log(1).zero(d.log(1).record(3).at, d.log(1).record(5).end)
   }),
   entry('T4', 'flipped bit in a payload', (d) => void d.log().flip(d.log().record(4).at + 40)),
@@ -54,11 +54,11 @@ export const LOGS: readonly CatalogueEntry[] = [
     const { at } = d.log().record(4)
     d.log().edit((bytes) => bytes.fill(0xff, at + 8, at + 12))
   }),
-  entry('T8', 'noise behind the last record', (d) => {
+  entry('T8', 'noise after the last record', (d) => {
     const { end } = d.log().record(-1)
     d.log().edit((bytes) => Buffer.concat([bytes.subarray(0, end), noise(400), bytes.subarray(end)]))
   }),
-  entry('T8', 'noise behind padding', (d) => {
+  entry('T8', 'noise after padding', (d) => {
     const { end } = d.log().record(-1)
     d.log().edit((bytes) => Buffer.concat([bytes.subarray(0, end), Buffer.alloc(64), noise(400)]))
   }),
@@ -83,7 +83,7 @@ export const LOGS: readonly CatalogueEntry[] = [
   entry('T13', 'newest log named too low', (d) => d.log().rename(`log.${(d.lastName - 2n).toString(16)}`)),
   entry('T13', 'newest log named too high', (d) => d.log().rename('log.e0')),
   entry('T13', 'a log of the chain named too high', (d) => d.keepOldestSnapshot().log(1).rename('log.e0')),
-  entry('T13', 'all zeros in front', (d) => d.log().rename(`log.00${d.lastName.toString(16)}`)),
+  entry('T13', 'leading zeros', (d) => d.log().rename(`log.00${d.lastName.toString(16)}`)),
   entry('T13', 'upper case', (d) => d.log().rename(`log.${d.lastName.toString(16).toUpperCase()}`)),
   entry('T13', 'no hexadecimal name', (d) => d.log().rename(`log.${d.lastName.toString(16)}x`)),
   entry('T14', 'newest log renamed .bak', (d) => d.log().rename(`log.${d.lastName.toString(16)}.bak`)),
@@ -93,7 +93,7 @@ export const LOGS: readonly CatalogueEntry[] = [
     const name = d.logs.at(-2)!
     d.log(1).rename(`${name}.gz`)
   }),
-  entry('T14', 'a log of the chain packed', (d) => void d.keepOldestSnapshot().log(1).gzip()),
+  entry('T14', 'a log of the chain compressed', (d) => void d.keepOldestSnapshot().log(1).gzip()),
   entry('T14', 'an empty .bak', (d) => d.write('log.f0.bak', '')),
   entry('T14', 'a copy .fixed with a record changed', (d) => {
     d.log()
@@ -112,7 +112,7 @@ export const LOGS: readonly CatalogueEntry[] = [
     const copy = d.snapshot().copy('snapshot.f0.tmp')
     copy.cut(copy.bytes.length >> 1)
   }),
-  entry('T14', 'names that are none', (d) => {
+  entry('T14', 'invalid names', (d) => {
     for (const name of ['log', 'log.', 'log..1', 'logs.1', 'LOG.f0', 'snapshot', 'snapshot.', 'log.f0 ', 'log.0xf0']) {
       d.write(name, noise(40))
     }

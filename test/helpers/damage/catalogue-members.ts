@@ -29,7 +29,7 @@ const epochs = (
   )
 
 export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
-  entry('E0', 'as it is', () => {}, { role: 'quorum' }),
+  entry('E0', 'intact', () => {}, { role: 'quorum' }),
   epochs('E1', 'both missing', undefined, undefined),
   epochs('E1', 'currentEpoch missing', undefined, '9'),
   epochs('E1', 'acceptedEpoch missing', '2', undefined),
@@ -38,7 +38,7 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
   epochs('E3', 'hexadecimal', '0x2', '9'),
   epochs('E3', 'trailing blank', '2 ', '9'),
   epochs('E3', 'text', 'two', '9'),
-  epochs('E3', 'a blank in front', ' 2', '9'),
+  epochs('E3', 'a leading blank', ' 2', '9'),
   epochs('E3', 'an empty first line', '\n2', '9'),
   epochs('E3', 'too large for a long', '9223372036854775808', '9'),
   epochs('E3', 'a sign', '+2', '+9'),
@@ -53,14 +53,14 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
   epochs('E6', 'currentEpoch negative', '-1', '9'),
   epochs('E7', 'below the data, tmp has it', '1', '9', { 'currentEpoch.tmp': '2' }),
   epochs('E7', 'below the data, tmp above acceptedEpoch', '1', '2', { 'currentEpoch.tmp': '3' }),
-  epochs('E7', 'below the data, tmp no number', '1', '9', { 'currentEpoch.tmp': 'x' }),
+  epochs('E7', 'below the data, tmp not a number', '1', '9', { 'currentEpoch.tmp': 'x' }),
   epochs('E8', 'below the data, tmp too', '1', '9', { 'currentEpoch.tmp': '1' }),
   epochs('E9', 'below the data, tmp empty', '1', '9', { 'currentEpoch.tmp': '' }),
   epochs('E10', 'stray tmp files', '2', '2', { 'currentEpoch.tmp': '7', 'acceptedEpoch.tmp': '7' }),
   epochs('E11', 'accepted too low, tmp has it', '5', '2', { 'acceptedEpoch.tmp': '5' }),
   epochs('E12', 'acceptedEpoch far ahead', '2', '99'),
   entry('E6', 'currentEpoch ahead of lost data', (d) => d.log().remove(), { role: 'quorum' }),
-  entry('T15', 'hole in the newest log of a member', (d) => void d.log().drop(2, 4), { role: 'quorum' }),
+  entry('T15', 'gap in the newest log of a member', (d) => void d.log().drop(2, 4), { role: 'quorum' }),
   entry('T4', 'flipped bit in a member', (d) => void d.log().flip(d.log().record(2).at + 40), { role: 'quorum' }),
   entry(
     'E1',
@@ -76,7 +76,7 @@ export const MEMBER_ENTRIES: readonly CatalogueEntry[] = [
     role: 'quorum',
     flags: ['zookeeper.snapshot.trust.empty=true'],
   }),
-  entry('S7', 'all snapshots of a member fail their seal', corruptSnapshotChecksums, { role: 'quorum' }),
+  entry('S7', 'all snapshots of a member have a wrong checksum', corruptSnapshotChecksums, { role: 'quorum' }),
   entry('S8', 'a member without version-2', (d) => rmSync(d.version2, { recursive: true }), { role: 'quorum' }),
   entry(
     'S8',

@@ -52,7 +52,7 @@ export const RECORD_ENTRIES: readonly CatalogueEntry[] = [
   entry('T17', 'creations without digests', (d) =>
     append(d, [OP.create, creation('/foreign')], [OP.create, creation('/foreign/a')]),
   ),
-  entry('T18', 'a creation below nothing', (d) => append(d, [OP.create, creation('/no/such/parent')])),
+  entry('T18', 'a creation without a parent', (d) => append(d, [OP.create, creation('/no/such/parent')])),
   entry('T18', 'a creation without a path', (d) => append(d, [OP.create, creation('')])),
   entry('T18', 'a creation whose path has no slash', (d) => append(d, [OP.create, creation('name')])),
   entry('T18', 'a deletion without a path', (d) => append(d, deletion(OP.delete, ''))),
@@ -65,11 +65,11 @@ export const RECORD_ENTRIES: readonly CatalogueEntry[] = [
       { kind: 'multi', ops: [sub(OP.create, '/m1'), sub(OP.create2, '/m2'), sub(OP.create, '/m3')] },
     ]),
   ),
-  entry('V7', 'a creation of what is there', (d) =>
+  entry('V7', 'a creation of an existing znode', (d) =>
     append(d, [OP.create, creation('/twice')], [OP.create, creation('/twice')]),
   ),
-  entry('V7', 'a deletion of what is not there', (d) => append(d, deletion(OP.delete, '/never'))),
-  entry('V7', 'values and lists of what is not there', (d) =>
+  entry('V7', 'a deletion of a missing znode', (d) => append(d, deletion(OP.delete, '/never'))),
+  entry('V7', 'setData and setACL of a missing znode', (d) =>
     append(
       d,
       [OP.setData, { kind: 'setData', path: text('/never'), data: text('x'), version: 1 }],
@@ -81,10 +81,10 @@ export const RECORD_ENTRIES: readonly CatalogueEntry[] = [
   ),
   entry('V7', 'an error', (d) => append(d, [OP.error, { kind: 'error', code: -101 }])),
   entry('V5', 'a closeSession with a digest alone', (d) => append(d, [OP.closeSession, bare, digest])),
-  entry('V5', 'a closeSession whose list cannot be', (d) => append(d, [OP.closeSession, bare, oversizedList])),
+  entry('V5', 'a closeSession with an impossible list', (d) => append(d, [OP.closeSession, bare, oversizedList])),
   entry(
     'V5',
-    'a closeSession whose list cannot be, closeSessionTxn off',
+    'a closeSession with an impossible list, closeSessionTxn off',
     (d) => append(d, [OP.closeSession, bare, oversizedList]),
     CLOSE_OFF,
   ),

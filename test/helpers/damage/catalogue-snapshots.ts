@@ -11,7 +11,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
   entry('S1', 'newest snapshot cut', (d) => void d.snapshot().cut(d.snapshot().bytes.length >> 1)),
   entry('S1', 'newest snapshot all zeros', (d) => void d.snapshot().zero(0)),
   entry('S1', 'zeros at the end', (d) => void d.snapshot().zero(d.snapshot().bytes.length - 40)),
-  entry('S1', 'noise behind the end', (d) => void d.snapshot().edit((bytes) => Buffer.concat([bytes, noise(50)]))),
+  entry('S1', 'noise after the end', (d) => void d.snapshot().edit((bytes) => Buffer.concat([bytes, noise(50)]))),
   entry('S1', 'a directory named like a snapshot', (d) => void mkdirSync(join(d.version2, 'snapshot.f0'))),
   entry('S2', 'flipped bit in a value', (d) => {
     const { aclAt } = nodeOffsets(d.snapshot().bytes, pathsIn(d.snapshot().bytes).at(-1)!)
@@ -21,25 +21,25 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     const { at } = nodeOffsets(d.snapshot().bytes, pathsIn(d.snapshot().bytes).at(-1)!)
     d.snapshot().edit((bytes) => void bytes.writeInt32BE(3, at))
   }),
-  entry('S2', 'a parent that is not there', (d) => {
+  entry('S2', 'a parent that is missing', (d) => {
     const { at } = nodeOffsets(d.snapshot().bytes, pathsIn(d.snapshot().bytes).at(-1)!)
     d.snapshot().flip(at + 5)
   }),
   entry('S2', 'another magic', (d) => void d.snapshot().flip(0)),
-  entry('S2', 'another version and dbid, sealed', (d) => {
+  entry('S2', 'another version and dbid, checksums recomputed', (d) => {
     d.snapshot().reseal((bytes) => {
       bytes[7]! ^= 1
       bytes[15]! ^= 1
     })
   }),
-  entry('S2', 'flipped bit in what is behind the nodes', (d) => void d.snapshot().flip(-20)),
-  entry('S3', 'owner that no session has, seal wrong', (d) => {
+  entry('S2', 'flipped bit after the nodes', (d) => void d.snapshot().flip(-20)),
+  entry('S3', 'owner that no session has, wrong checksum', (d) => {
     const bytes = d.snapshot().bytes
     const path = pathsIn(bytes).find((one) => bytes.readBigInt64BE(nodeOffsets(bytes, one).aclAt + 52) === 0n)!
     const { aclAt } = nodeOffsets(bytes, path)
     d.snapshot().edit((all) => void all.writeBigInt64BE(0x123456789abcdefn, aclAt + 52))
   }),
-  entry('S3', 'owner in the last znodes, seal wrong', (d) => {
+  entry('S3', 'owner in the last znodes, wrong checksum', (d) => {
     const bytes = d.snapshot().bytes
     for (const path of pathsIn(bytes).slice(-4)) {
       const { aclAt } = nodeOffsets(bytes, path)
@@ -47,18 +47,23 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     }
   }),
   entry('S2', 'flipped bit in a session', (d) => void d.snapshot().flip(21)),
-  entry('S2', '100 snapshots that fail in front', (d) => addInvalidSnapshots(d, 100)),
-  entry('S2', '99 snapshots that fail in front', (d) => addInvalidSnapshots(d, 99)),
-  entry('S3', 'an owner of no kind, seal wrong', (d) => setOwner(d, -0x00ff00000000ffffn)),
-  entry('S3', 'an owner of no kind, seal wrong, types on', (d) => setOwner(d, -0x00ff00000000ffffn), {
+  entry('S2', '100 snapshots that are newer and invalid', (d) => addInvalidSnapshots(d, 100)),
+  entry('S2', '99 snapshots that are newer and invalid', (d) => addInvalidSnapshots(d, 99)),
+  entry('S3', 'an owner of an unknown kind, wrong checksum', (d) => setOwner(d, -0x00ff00000000ffffn)),
+  entry('S3', 'an owner of an unknown kind, wrong checksum, types on', (d) => setOwner(d, -0x00ff00000000ffffn), {
     flags: TYPES_ON,
   }),
-  entry('S3', 'the owner of a TTL, seal wrong', (d) => setOwner(d, BigInt.asIntN(64, 0xff00000000001234n))),
-  entry('S3', 'the owner of a TTL, seal wrong, types on', (d) => setOwner(d, BigInt.asIntN(64, 0xff00000000001234n)), {
-    flags: TYPES_ON,
-  }),
-  entry('S3', 'the owner of a container, seal wrong', (d) => setOwner(d, -(1n << 63n))),
-  entry('S3', 'packed snapshot with a flipped byte', (d) => {
+  entry('S3', 'the owner of a TTL, wrong checksum', (d) => setOwner(d, BigInt.asIntN(64, 0xff00000000001234n))),
+  entry(
+    'S3',
+    'the owner of a TTL, wrong checksum, types on',
+    (d) => setOwner(d, BigInt.asIntN(64, 0xff00000000001234n)),
+    {
+      flags: TYPES_ON,
+    },
+  ),
+  entry('S3', 'the owner of a container, wrong checksum', (d) => setOwner(d, -(1n << 63n))),
+  entry('S3', 'compressed snapshot with a flipped byte', (d) => {
     const compressed = d.snapshot().gzip()
     compressed.flip(compressed.bytes.length >> 1, 3)
   }),
@@ -70,10 +75,10 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
       return bytes
     })
   }),
-  entry('S4', 'too many access lists', (d) => {
+  entry('S4', 'too many ACLs', (d) => {
     d.snapshot().edit((bytes) => void bytes.writeInt32BE(0x7fffffff, 20 + 12 * bytes.readInt32BE(16)))
   }),
-  entry('S4', 'an access list too long', (d) => {
+  entry('S4', 'an ACL too long', (d) => {
     d.snapshot().edit((bytes) => void bytes.writeInt32BE(0x40000000, 20 + 12 * bytes.readInt32BE(16) + 12))
   }),
   entry('S4', 'unknown extended owner, types on', unknownOwner, { flags: ['zookeeper.extendedTypesEnabled=true'] }),
@@ -101,11 +106,11 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     for (const name of d.logs) rmSync(join(d.version2, name))
     d.write('log.1', '')
   }),
-  entry('S7', 'all snapshots fail their seal', corruptSnapshotChecksums),
+  entry('S7', 'all snapshots have a wrong checksum', corruptSnapshotChecksums),
   entry('S7', 'all snapshots fail, trusted', corruptSnapshotChecksums, {
     flags: ['zookeeper.snapshot.trust.empty=true'],
   }),
-  entry('S7', 'only a packed one, damaged', (d) => {
+  entry('S7', 'only a compressed snapshot, damaged', (d) => {
     while (d.snapshots.length > 1) d.snapshot(1).remove()
     const compressed = d.snapshot().gzip()
     compressed.cut(compressed.bytes.length - 30)
@@ -131,7 +136,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     },
     { flags: ['zookeeper.db.autocreate=false'] },
   ),
-  entry('S8', 'whole, db.autocreate off', () => {}, { flags: ['zookeeper.db.autocreate=false'] }),
+  entry('S8', 'intact, db.autocreate off', () => {}, { flags: ['zookeeper.db.autocreate=false'] }),
   entry('S8', 'no version-2', (d) => rmSync(d.version2, { recursive: true })),
   entry('S8', 'no version-2, datadir.autocreate off', (d) => rmSync(d.version2, { recursive: true }), {
     flags: ['zookeeper.datadir.autocreate=false'],
@@ -146,7 +151,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     const oldest = d.snapshot(d.snapshots.length - 1).bytes
     d.snapshot().edit(() => oldest)
   }),
-  entry('S10', 'a name that is no signed long', (d) => d.snapshot().rename('snapshot.ffffffffffffffff')),
+  entry('S10', 'a name beyond a signed long', (d) => d.snapshot().rename('snapshot.ffffffffffffffff')),
   entry('S10', 'a negative name', (d) => d.snapshot().rename('snapshot.-5')),
   entry('S10', 'newest snapshot renamed .bak', (d) => d.snapshot().rename(`${d.snapshots.at(-1)}.bak`)),
   entry('S10', 'only a snapshot .bak, no logs', (d) => {
@@ -154,7 +159,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
     while (d.snapshots.length > 1) d.snapshot(1).remove()
     d.snapshot().rename(`${d.snapshots.at(-1)}.bak`)
   }),
-  entry('S11', 'cut behind the first seal', (d) => {
+  entry('S11', 'cut after the first checksum', (d) => {
     d.snapshot().edit((bytes) =>
       bytes.subarray(
         0,
@@ -167,7 +172,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
       ),
     )
   }),
-  entry('S11', 'a wrong digest, sealed', (d) => {
+  entry('S11', 'a wrong digest, checksums recomputed', (d) => {
     d.snapshot().reseal((bytes) => {
       for (const left of [67, 46]) {
         const at = bytes.length - left
@@ -175,7 +180,7 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
       }
     })
   }),
-  entry('S11', 'a value edited, sealed', (d) => {
+  entry('S11', 'a value edited, checksums recomputed', (d) => {
     const path = pathsIn(d.snapshot().bytes).at(-1)!
     d.snapshot().reseal((bytes) => {
       const { aclAt } = nodeOffsets(bytes, path)
@@ -186,38 +191,38 @@ export const SNAPSHOTS: readonly CatalogueEntry[] = [
   entry('S11', 'digests and last zxid off', () => {}, {
     flags: ['zookeeper.digest.enabled=false', 'zookeeper.serializeLastProcessedZxid.enabled=false'],
   }),
-  entry('S12', 'packed and whole', (d) => void d.snapshot().gzip()),
-  entry('S12', 'packed and cut', (d) => {
+  entry('S12', 'compressed and intact', (d) => void d.snapshot().gzip()),
+  entry('S12', 'compressed and cut', (d) => {
     const compressed = d.snapshot().gzip()
     compressed.cut(compressed.bytes.length >> 1)
   }),
-  entry('S12', 'packed and empty', (d) => void d.snapshot().gzip().cut(0)),
+  entry('S12', 'compressed and empty', (d) => void d.snapshot().gzip().cut(0)),
   entry(
     'S12',
-    'packed under the plain name',
+    'compressed under the plain name',
     (d) =>
       void d
         .snapshot()
         .gzip(d.snapshots.at(-1)!.concat('.x'))
         .rename(d.snapshots.at(-1) ?? 'snapshot.1'),
   ),
-  entry('S12', 'packed by snappy', (d) => void d.snapshot().snappy()),
-  entry('S12', 'packed by snappy and cut', (d) => {
+  entry('S12', 'snappy', (d) => void d.snapshot().snappy()),
+  entry('S12', 'snappy and cut', (d) => {
     const compressed = d.snapshot().snappy()
     compressed.cut(compressed.bytes.length >> 1)
   }),
-  entry('S12', 'packed by snappy with a flipped byte', (d) => {
+  entry('S12', 'snappy with a flipped byte', (d) => {
     const compressed = d.snapshot().snappy()
     compressed.flip(compressed.bytes.length >> 1, 3)
   }),
-  entry('S12', 'packed by snappy and empty', (d) => void d.snapshot().snappy().cut(0)),
-  entry('S12', 'not packed, but named so', (d) => d.snapshot().rename(`${d.snapshots.at(-1)}.snappy`)),
-  entry('S12', 'noise behind what is packed', (d) => {
+  entry('S12', 'snappy and empty', (d) => void d.snapshot().snappy().cut(0)),
+  entry('S12', 'uncompressed with a .snappy name', (d) => d.snapshot().rename(`${d.snapshots.at(-1)}.snappy`)),
+  entry('S12', 'noise after the compressed stream', (d) => {
     d.snapshot()
       .gzip()
       .edit((bytes) => Buffer.concat([bytes, noise(20)]))
   }),
-  entry('S12', 'upper-case ending', (d) => {
+  entry('S12', 'upper-case suffix', (d) => {
     const name = d.snapshots.at(-1)!
     d.snapshot().gzip(`${name}.GZ`)
   }),

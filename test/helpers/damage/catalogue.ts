@@ -19,7 +19,7 @@ const OTHERS: readonly CatalogueEntry[] = [
     const path = pathsIn(bytes).find((one) => bytes.readBigInt64BE(nodeOffsets(bytes, one).aclAt + 52) === 0n)!
     d.snapshot().reseal((all) => void all.writeBigInt64BE(0x77n, nodeOffsets(all, path).aclAt + 52))
   }),
-  entry('V8', 'an access list that is not there', (d) => {
+  entry('V8', 'an ACL that is missing', (d) => {
     const path = pathsIn(d.snapshot().bytes).at(-1)!
     d.snapshot().reseal((bytes) => void bytes.writeBigInt64BE(42n, nodeOffsets(bytes, path).aclAt))
   }),
@@ -37,7 +37,7 @@ const OTHERS: readonly CatalogueEntry[] = [
   entry('C2', 'files beside version-2', (d) => {
     for (const name of readdirSync(d.version2)) renameSync(join(d.version2, name), join(d.dir, name))
   }),
-  entry('C2', 'logs apart', () => {}, { apart: true }),
+  entry('C2', 'separate log directory', () => {}, { apart: true }),
   entry('C2', 'logs in the directory of snapshots', (d) => writeFileSync(join(d.version2, 'log.1'), ''), {
     apart: true,
   }),

@@ -80,7 +80,7 @@ function recordsOf(context: Context): { readonly log: DamagedFile; readonly coun
 
 const DAMAGES: Readonly<Record<string, (context: Context) => string | undefined>> = {
   bytes: ({ directory, random }) => randomDamage(directory, random, 1),
-  ending(context) {
+  suffix(context) {
     const file = anyFile(context)
     const name = `${basename(file?.file ?? '')}${pick(context.random, SUFFIXES)}`
     file?.rename(name)
@@ -98,12 +98,12 @@ const DAMAGES: Readonly<Record<string, (context: Context) => string | undefined>
     if (!existsSync(join(context.directory.version2, name))) context.directory.write(name, '')
     return name
   },
-  folder(context) {
+  directory(context) {
     const name = `${pick(context.random, ['log', 'snapshot'])}.${someZxid(context)}`
     if (!existsSync(join(context.directory.version2, name))) mkdirSync(join(context.directory.version2, name))
     return name
   },
-  pack(context) {
+  compress(context) {
     const file = anyFile(context, context.random() < 0.8 ? 'snapshot.' : 'log.')
     if (context.random() < 0.5) file?.gzip()
     else file?.snappy()
@@ -150,7 +150,7 @@ const DAMAGES: Readonly<Record<string, (context: Context) => string | undefined>
     other.edit(() => bytes)
     return `${basename(one.file)} and ${basename(other.file)}`
   },
-  seal(context) {
+  checksum(context) {
     const file = anyFile(context, 'snapshot.')
     if (file === undefined || file.bytes.length < 100) return undefined
     const at = Math.floor(context.random() * file.bytes.length)
