@@ -1,10 +1,14 @@
+import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { type UnitFile, unitFiles } from './test/helpers/runner/tiers.ts'
 
-const SERVER_TESTS = 'test/**/*.server.test.ts'
-const HOST_TESTS = 'test/**/*.hosts.test.ts'
 const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/runner/sandbox-ports.cjs', import.meta.url))
+
+/** Each worker needs its own share of the ports, and sandbox-ports.cjs has this many. */
+const MAX_WORKERS = 8
+const workers = (perCore: number): number => Math.min(Math.ceil(perCore * availableParallelism()), MAX_WORKERS)
 
 /** Vitest starts with the largest files. These are small but run for minutes, and would otherwise end the tier alone. */
 const LONG_FILES = /\/(examples|sandbox-examples|documents|smoke|install|release|faults|roll-live|campaign)\.[\w.]+$/
@@ -16,7 +20,12 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-const shared = {
+/** Vitest ignores --sequence.shuffle.files if a sequencer is configured. */
+const isShuffled = process.argv.some((word) => word.startsWith('--sequence.shuffle'))
+
+const common = {
+  // The mode is part of the key of the module cache, which all tiers share.
+  mode: 'test',
   setupFiles: ['test/helpers/runner/setup.ts'],
   server: { deps: { external: [/\/dist\//] } },
   tags: [{ name: 'slow', description: 'Needs more than a quarter of a second, so `npm test` leaves it out.' }],
@@ -33,50 +42,74 @@ const shared = {
   },
 }
 
-export default defineConfig({
+const unit = {
+  ...common,
+  // Many tests wait for a child process or a timer, so the cores need more than one worker each.
+  maxWorkers: workers(1.5),
+  // These tests download nothing through Node, which would parse the extra certificates at every start.
+  env: { ...common.env, NODE_EXTRA_CA_CERTS: '' },
+}
+
+/** Importing the sources takes as long as the quick tests, so a worker keeps its modules for the next file if it can. */
+function projectsOf(files: readonly UnitFile[], tagFilter: string): TestProjectInlineConfiguration[] {
+  const filtered = { ...unit, tagsFilter: [tagFilter] }
+  const include = (isolated: boolean): string[] =>
+    files.filter(({ needsIsolation }) => needsIsolation === isolated).map(({ path }) => path)
+  return [
+    { test: { ...filtered, name: 'unit', include: include(false), isolate: false } },
+    // A worker is kept only while the next file is of its project, so these files come last in a shuffled run too.
+    { test: { ...filtered, name: 'isolated', include: include(true), sequence: { groupOrder: 1 } } },
+  ]
+}
+
+const quickTier = (): TestProjectInlineConfiguration[] => projectsOf(unitFiles(), '!slow')
+
+const slowTier = (): TestProjectInlineConfiguration[] => [
+  { test: { ...unit, name: 'slow', include: ['test/**/*.slow.test.ts'] } },
+  ...projectsOf(
+    unitFiles().filter(({ hasTags }) => hasTags),
+    'slow',
+  ),
+]
+
+const allTiers = (): TestProjectInlineConfiguration[] => [
+  // Vitest ignores --exclude for a project that has its own exclude list.
+  { test: { ...unit, name: 'unit', include: ['test/**/!(*.server|*.hosts).test.ts'] } },
+  {
+    test: {
+      ...common,
+      name: 'servers',
+      include: ['test/**/*.server.test.ts'],
+      // Each worker may run a whole ensemble, but often waits for an election or a timeout.
+      maxWorkers: workers(1.5),
+      sequence: { groupOrder: 1 },
+      // A test can take several times as long while other workers start ensembles.
+      testTimeout: 240_000,
+      env: { ...common.env, NODE_OPTIONS: `--require "${SANDBOX_PORTS}"` },
+      execArgv: [...common.execArgv, '--require', SANDBOX_PORTS],
+    },
+  },
+  {
+    test: {
+      ...common,
+      name: 'hosts',
+      include: ['test/**/*.hosts.test.ts'],
+      maxWorkers: workers(1),
+      sequence: { groupOrder: 2 },
+      testTimeout: 600_000,
+    },
+  },
+]
+
+// `--mode quick` and `--mode slow` select those tiers. Without a mode, a file runs all its tests in a process of its own.
+export default defineConfig(({ mode }) => ({
   test: {
     globalSetup: ['test/helpers/runner/global-setup.ts'],
-    // oclif and our own sink write past console; vitest must not stand in between
+    // oclif and the output sink write past the console, so Vitest must not intercept it.
     disableConsoleIntercept: true,
-    sequence: { sequencer: LongestFirst },
+    sequence: isShuffled ? {} : { sequencer: LongestFirst },
+    experimental: { fsModuleCache: true },
     coverage: { provider: 'v8', include: ['src/**'] },
-    projects: [
-      {
-        test: {
-          ...shared,
-          name: 'unit',
-          // Vitest ignores --exclude for a project that has its own exclude list.
-          include: ['test/**/!(*.server|*.hosts).test.ts'],
-          // Many tests wait for a child process or a timer, so a third worker keeps two cores busy.
-          maxWorkers: 3,
-          // These tests download nothing through Node, which would parse the extra certificates at every start.
-          env: { ...shared.env, NODE_EXTRA_CA_CERTS: '' },
-        },
-      },
-      {
-        test: {
-          ...shared,
-          name: 'servers',
-          include: [SERVER_TESTS],
-          // Each worker may run a whole ensemble on the same two cores, but often waits for an election or a timeout.
-          maxWorkers: 3,
-          sequence: { groupOrder: 1 },
-          // A test can take several times as long while other workers start ensembles.
-          testTimeout: 240_000,
-          env: { ...shared.env, NODE_OPTIONS: `--require "${SANDBOX_PORTS}"` },
-          execArgv: [...shared.execArgv, '--require', SANDBOX_PORTS],
-        },
-      },
-      {
-        test: {
-          ...shared,
-          name: 'hosts',
-          include: [HOST_TESTS],
-          maxWorkers: 2,
-          sequence: { groupOrder: 2 },
-          testTimeout: 600_000,
-        },
-      },
-    ],
+    projects: mode === 'quick' ? quickTier() : mode === 'slow' ? slowTier() : allTiers(),
   },
-})
+}))

@@ -1,6 +1,6 @@
 /*
  * Records the repositories that a zkops release writes when real servers are rolled back, as fixtures for
- * test/operations/backup/stored-rollbacks.test.ts. Needs Java.
+ * test/operations/backup/stored-rollbacks.slow.test.ts. Needs Java.
  *
  *     node --import tsx scripts/stored-fixtures/rollbacks.ts RELEASE/bin/run.js test/fixtures/stored
  */

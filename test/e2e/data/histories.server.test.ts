@@ -1,4 +1,4 @@
-/* Each kind of history that test/operations/data/histories.test.ts generates, once on real servers. */
+/* Each kind of history that test/operations/data/histories.slow.test.ts generates, once on real servers. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-/* Ledger metadata. The values are synthetic; test/apps/pulsar.test.ts decodes those of real bookies. */
+/* Ledger metadata. The values are synthetic; test/apps/pulsar.slow.test.ts decodes those of real bookies. */
 import { expect, test } from 'vitest'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
 import { parseTextMessage } from '../../../src/formats/payload/protobuf-text.ts'

@@ -1,7 +1,9 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach } from 'vitest'
+import { restoreEnvironment } from './worker-environment.ts'
 
+restoreEnvironment()
 delete process.env.FORCE_COLOR
 // Keeps the user's sandboxes out of the tests. All workers share one state directory, so that their ports do not
 // collide.

@@ -1,0 +1,55 @@
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
+import { manifestCommands } from '../helpers/cli/manifest.ts'
+import { ROOT, run } from '../helpers/cli/run.ts'
+import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
+
+const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
+const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
+
+let stage: string
+
+beforeAll(() => {
+  stage = createExampleDirectory(`--import "${GUARD}"`)
+})
+beforeEach(() => resetExampleDirectory(stage))
+afterAll(() => rmSync(stage, { recursive: true }))
+
+const shell = (line: string) =>
+  run('sh', ['-c', line], {
+    cwd: stage,
+    env: { NODE_EXTRA_CA_CERTS: undefined, PATH: `${join(stage, 'bin')}:${process.env.PATH}` },
+  })
+
+describe.each(offline.flatMap((command) => command.examples.map((example) => [example, command] as const)))(
+  '%s',
+  (example, command) => {
+    test('runs, without the native client, a child process or a socket', async () => {
+      const { exitCode, stdout, stderr } = await shell(example)
+      expect(stderr).not.toContain('offline guard')
+      expect([0, 1], stderr).toContain(exitCode)
+      expect(stdout).not.toBe('')
+    })
+
+    if (command.takesJson && !example.includes('|') && !example.includes('--json'))
+      test('prints exactly one JSON document with --json', async () => {
+        const { exitCode, stdout, stderr } = await shell(`${example} --json`)
+        expect([0, 1], stderr).toContain(exitCode)
+        expect(typeof JSON.parse(stdout)).toBe('object')
+      })
+  },
+)
+
+test('the offline guard catches forbidden access', async () => {
+  const spawn = await run(process.execPath, ['--import', GUARD, '-e', "require('child_process').spawnSync('true')"])
+  const socket = await run(process.execPath, ['--import', GUARD, '-e', "require('net').connect(1)"])
+  const native = await run(process.execPath, ['--import', GUARD, '-e', "require('zookeeper')"], { cwd: ROOT })
+  expect([spawn, socket, native].map(({ exitCode }) => exitCode)).toEqual([99, 99, 99])
+})
+
+test.runIf(HAS_NATIVE_CLIENT)('the guard catches an ES import of the native client', async () => {
+  const imported = await run(process.execPath, ['--import', GUARD, '-e', "import('zookeeper')"], { cwd: ROOT })
+  expect(imported.exitCode).toBe(99)
+})

@@ -1,0 +1,147 @@
+/* The survey on this machine. The server is a mock: a shell with the command line of a JVM. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, chownSync, mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
+import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+
+const MAIN = 'org.apache.zookeeper.server.quorum.QuorumPeerMain'
+const NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups'
+const asRoot = test.runIf(process.getuid?.() === 0)
+
+function install() {
+  const root = scratchDirectory()
+  chmodSync(root, 0o755)
+  const [conf, data, logs] = ["o'conf", 'my data', 'logs'].map((name) => join(root, name)) as [string, string, string]
+  for (const directory of [conf, `${data}/version-2`, logs]) mkdirSync(directory, { recursive: true })
+  const config = join(conf, 'zoo.cfg')
+  writeFileSync(
+    config,
+    `dataDir=/old\r\ndataDir = ${data}\r\ndataLogDir:${logs}\ndynamicConfigFile=${config}.dynamic.1`,
+  )
+  writeFileSync(`${config}.dynamic.1`, 'server.201=zk1:2888:3888;20181')
+  writeFileSync(join(data, 'myid'), '201\n')
+  writeFileSync(join(data, 'version-2/snapshot.5'), 'abc')
+  utimesSync(join(data, 'version-2/snapshot.5'), 1_766_000_000, 1_766_000_000)
+  return { conf, data, logs, config }
+}
+
+async function start(config: string, flags: readonly string[] = [], wrapper = ''): Promise<number> {
+  const script = `exec ${wrapper} bash --norc -c 'exec -a java bash --norc -c "echo; read _" "$@"' bash "$@"`
+  const env = { PATH: process.env.PATH, JAVA_TOOL_OPTIONS: '-Dtool=1' }
+  const child = spawn('sh', ['-c', script, 'sh', ...flags, MAIN, config], { env, cwd: '/' })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  await once(child.stdout, 'data')
+  return child.pid!
+}
+
+async function survey(fields: object, options: Partial<SurveyOptions> = {}) {
+  const executor = { id: 201, host: 'zk1', zone: null, dataDir: null, dataLogDir: null, config: null, exec: null }
+  const result = await surveyHost({ ...executor, ...fields }, { signal: new AbortController().signal, ...options })
+  expect(result.failure).toBeUndefined()
+  return result.survey!
+}
+
+test('finds the process, its flags, files and directories from the reported data directory', async () => {
+  const { config, conf, data, logs } = install()
+  const flags = ['-XX:OnOutOfMemoryError=kill -9 %p', '-Xmx1g']
+  const pid = await start(config, flags)
+  const found = await survey({ exec: 'sh -c' }, { dataDir: `${data}/version-2` })
+  expect(found).toMatchObject({
+    state: 'running',
+    process: { pid, uid: process.getuid!(), cwd: '/' },
+    flags: ['-Dtool=1', '--norc', '-c', ...flags],
+    flagsComplete: true,
+    configSource: 'matched',
+    files: {
+      config: { path: config, status: 'read' },
+      dynamic: { content: 'server.201=zk1:2888:3888;20181' },
+      next: { status: 'missing' },
+    },
+    configDir: { path: conf, writable: { answer: 'yes' }, owner: { uid: process.getuid!() } },
+    dataDir: { path: data, myid: 201, dataFiles: [{ name: 'snapshot.5', bytes: 3, modifiedMs: 1_766_000_000_000 }] },
+    dataLogDir: { path: logs, status: 'present', dataFiles: [] },
+  })
+  expect(found.dataDir!.disk!.freeBytes).toBeGreaterThan(0)
+  expect([found.clock!.minMs <= 0, found.clock!.maxMs >= 0]).toEqual([true, true])
+})
+
+test('an id identifies a server only together with its port, and a deleted file keeps its process', async () => {
+  const { config } = install()
+  const pid = await start(config)
+  expect(await survey({}, { port: 20_181 })).toMatchObject({ configSource: 'matched', process: { pid } })
+  expect(await survey({}, { port: 2018 })).toMatchObject({ configSource: undefined, process: undefined })
+  rmSync(config)
+  expect(await survey({ config })).toMatchObject({ process: { pid }, files: { config: { status: 'missing' } } })
+})
+
+asRoot("tells whether the server's user can write, and does not take denied for missing", async () => {
+  const { config, conf, data, logs } = install()
+  chownSync(data, 65_534, 0)
+  chownSync(logs, 0, 65_534)
+  chmodSync(logs, 0o770)
+  await start(config, [], NOBODY)
+  expect(await survey({ config })).toMatchObject({
+    configDir: {
+      writable: { answer: 'no', why: 'it belongs to root with mode 755, and the server runs as uid 65534' },
+    },
+    dataDir: { writable: { answer: 'yes' } },
+    dataLogDir: { writable: { answer: 'yes' } },
+  })
+  chmodSync(data, 0o700)
+  chmodSync(`${conf}/zoo.cfg.dynamic.1`, 0o600)
+  expect(await survey({ config, exec: `${NOBODY.replaceAll('65534', '65533')} sh -c` })).toMatchObject({
+    flagsComplete: false,
+    files: { dynamic: { status: 'denied' }, myid: { status: 'denied' } },
+    dataDir: { myid: undefined, dataFiles: undefined },
+  })
+})
+
+asRoot("names the volume that is mounted on a server's directory", async () => {
+  const { config, logs } = install()
+  const volume = join(scratchDirectory(), 'volume/_data')
+  mkdirSync(volume, { recursive: true })
+  await start(config, [], `unshare -m sh -c 'mount --bind "$0" "${logs}" && exec "$@"' "${volume}"`)
+  const { dataDir, dataLogDir } = await survey({ config })
+  expect([dataDir, dataLogDir].map((one) => one!.mountRoot!.endsWith('/volume/_data'))).toEqual([false, true])
+})
+
+asRoot('sees a mount that is read-only only for the server, as with ProtectSystem', async () => {
+  const { config, data } = install()
+  await start(config, [], `unshare -m sh -c 'mount --bind -o ro "$0" "$0" && exec "$@"' "${data}"`)
+  expect(await survey({ config })).toMatchObject({
+    configDir: { writable: { answer: 'yes' } },
+    dataDir: { writable: { answer: 'no', why: `${data} is mounted read-only for the server` } },
+  })
+})
+
+asRoot('judges version-2, the data files and the configuration with the credentials of the server', async () => {
+  const { config, conf, data } = install()
+  const [jaas, store] = [join(conf, 'jaas'), join(conf, 'private/key.pem')]
+  mkdirSync(join(conf, 'private'), { mode: 0o700 })
+  for (const file of [jaas, store]) writeFileSync(file, 'secret')
+  writeFileSync(config, `\nssl.quorum.keyStore.location = ${store}\r\n`, { flag: 'a' })
+  chownSync(data, 65_534, 0)
+  for (const file of [config, join(data, 'version-2/snapshot.5')]) chmodSync(file, 0o640)
+  await start(config, [`-Djava.security.auth.login.config=${jaas}`], NOBODY)
+  const found = await survey({ config })
+  expect(found.dataDir).toMatchObject({
+    writable: { answer: 'yes' },
+    store: { path: `${data}/version-2`, writable: { answer: 'no' } },
+    dataFiles: [{ readable: { answer: 'no' } }],
+  })
+  expect([config, jaas, store].map((path) => found.paths.get(path)!.readable)).toEqual([
+    { answer: 'no', why: 'it belongs to root with mode 640, and the server runs as uid 65534' },
+    { answer: 'yes' },
+    { answer: 'no', why: `${conf}/private belongs to root with mode 700, and the server runs as uid 65534` },
+  ])
+  expect(JSON.stringify(found)).not.toContain('secret')
+})
+
+test('finds the directory of the log that the server has open', async () => {
+  const { config, data } = install()
+  await start(config, [], `sh -c 'exec 7>"$0/version-2/log.1a" "$@"' "${data}"`)
+  expect((await survey({ config })).process!.logDirectory).toBe(data)
+})
