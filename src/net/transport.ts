@@ -11,6 +11,11 @@ export interface Transport extends Duplex {
   readonly localPort?: number | undefined
   /** Relayed connections only: the time from the first byte sent to the last received, without the relay's delay. */
   readonly serverMs?: number
+  /**
+   * Relayed connections only. Closes the connection, and returns null if the relay confirms that everything that the
+   * server sent had arrived. A timeout says something about the server only in that case.
+   */
+  routeFault?(): Promise<RelayError | null>
 }
 
 /** `request` sends one message and reads until the server closes. `probe` sends nothing. */

@@ -8,7 +8,8 @@ import { closeSync, openSync, readdirSync, readFileSync } from 'node:fs'
 const FDINFO_DIRECTORY = '/proc/self/fdinfo'
 const CLOSED_ON_EXEC = 0o2000000
 
-type LeadingStdio = readonly ['ignore' | 'pipe', 'pipe' | number, 'pipe' | number, ...'pipe'[]]
+type Output = 'ignore' | 'pipe' | number
+type LeadingStdio = readonly ['ignore' | 'pipe', Output, Output]
 
 /** Starts a child with `stdio` as its first descriptors, and /dev/null in place of any that it would inherit. */
 export function withoutInheritedDescriptors<S extends LeadingStdio, T>(

@@ -30,3 +30,7 @@ export function quoted(word: string): string {
   if (/^'[^"$`\\!]*'$/.test(word)) return `"${word}"`
   return `'${word.replaceAll("'", `'\\''`)}'`
 }
+
+/** A format with which `printf` prints exactly these bytes. */
+export const printfFormat = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')

@@ -3,6 +3,8 @@
     container_name: {{name}}-{{id}}
     hostname: {{host}}
     restart: unless-stopped
+    # The JVM does not reap orphans, such as those of a killed "docker exec".
+    init: true
     stop_grace_period: 60s
     entrypoint: [/bin/sh, /zkops/start.sh]
     command: [/docker-entrypoint.sh, zkServer.sh, start-foreground]

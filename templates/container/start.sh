@@ -53,11 +53,13 @@ can_split() {
 # Prints the list of each other pod that serves and permits the four-letter command conf.
 running_lists() {
   [ -n "${POD_NAME:-}" ] || return 0
-  entries "$1" | sed -nE "/^server\.$MEMBER_ID=/d; s/^server\.[0-9]+=([^:]+):.*;(.*:)?([0-9]+)$/\1\/\3/p" | sort -u |
+  entries "$1" | sed -nE "/^server\.$MEMBER_ID=/d; s/^server\.[0-9]+=([^:]+):.*;(.*:)?([0-9]+)$/\1\/\3/p" | sort -u | {
     while read -r peer; do
       # shellcheck disable=SC2016
-      timeout 5 bash -c 'exec 3<>"/dev/tcp/$0" && printf conf >&3 && cat <&3' "$peer" 2>/dev/null | list_in &
-    done | grep . || true
+      timeout 5 bash -c 'exec 3<>"/dev/tcp/$0" && printf conf >&3 && exec cat <&3' "$peer" 2>/dev/null | list_in &
+    done
+    wait
+  } | grep . || true
 }
 
 # Without reconfig, each member counts votes by its own list, so the new one must overlap all that may be in use.

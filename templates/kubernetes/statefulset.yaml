@@ -30,6 +30,8 @@ spec:
         zkops/configuration: {{sum}}
     spec:
       terminationGracePeriodSeconds: 60
+      # This makes the pause container process 1. The JVM would not reap orphans, such as those of a killed "kubectl exec".
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000

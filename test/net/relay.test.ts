@@ -2,7 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -186,14 +186,16 @@ test('the number of relays is bounded, and a waiting connection gets the next on
 })
 
 test('an exec that hangs is stopped when zkops is killed', { tags: ['slow'] }, async () => {
-  const { exec, pids } = member('sleep 600')
+  const started = join(directory, 'started')
+  const { exec, pids } = member(`sleep 1; : >${started}; sleep 600`)
   const inventory = join(directory, 'hanging.yaml')
   writeFileSync(
     inventory,
     JSON.stringify({ ensembles: { prod: { servers: [{ id: 1, host: HOST }], exec, via: 'exec' } } }),
   )
   const child = spawn(process.execPath, [BIN, 'znode', 'ls', '/', '--inventory', inventory, '--timeout', '5m'])
-  await vi.waitFor(() => expect(pids()).toHaveLength(1), { timeout: 30_000 })
+  await vi.waitFor(() => expect(existsSync(started)).toBe(true), { timeout: 30_000 })
+  expect(pids()).toHaveLength(1)
   child.kill('SIGKILL')
   await vi.waitFor(() => expect(processesOf(pids())).toEqual([]), { timeout: 30_000 })
 })

@@ -7,10 +7,10 @@ import { acceptsPlaintext } from '../../net/plain-port.ts'
 import { type ServedChain, servedChain } from '../../net/served-chain.ts'
 import type { Routes } from '../../net/transport.ts'
 import { type HostPort, unbracketed } from '../../support/host-port.ts'
-import { quoted } from '../../support/shell-words.ts'
+import { printfFormat, quoted } from '../../support/shell-words.ts'
 import type { MemberHost } from '../member-host.ts'
 import { EXEC_MS } from './probe.ts'
-import { isPlainHost } from './script.ts'
+import { isPlainHost, limitedFunction } from './script.ts'
 
 export interface ElectionPort {
   /** `both` is TLS and plaintext. `unseen` means that the port could not be reached. */
@@ -44,7 +44,11 @@ export async function probeElectionPort(endpoint: HostPort, options: ElectionPor
   return { protocol: both ? 'both' : 'tls', served }
 }
 
-const RELAY = 'exec 3<>"/dev/tcp/$0/$1" && printf "$2" >&3 && dd bs=16384 count=1 <&3 && timeout 1 cat <&3'
+/** Waits for the start of the reply, and then reads for one more second. */
+const RELAY = `exec 3<>"/dev/tcp/$0/$1" && printf "$2" >&3 || exit
+trap 'kill -9 $!; wait; exit' TERM
+dd bs=16384 count=1 <&3 & wait $!
+cat <&3 & sleep 1; kill -9 $!; wait`
 
 /**
  * Probes a port that a firewall blocks from this machine. A server sends its certificate in reply to the first
@@ -57,9 +61,9 @@ export function relayedChain(
 ): Promise<ServedChain> {
   if (!isPlainHost(endpoint.host)) return Promise.resolve({ state: 'unreachable', why: 'invalid host name' })
   const relay = async (hello: Buffer): Promise<Buffer> => {
-    const escaped = [...hello].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
-    const args = [RELAY, unbracketed(endpoint.host), String(endpoint.port), escaped].map((word) => quoted(word))
-    const script = `timeout ${Math.ceil(timeoutMs / 1000) + 1} bash --norc -c ${args.join(' ')} | od -An -v -tx1`
+    const args = [RELAY, unbracketed(endpoint.host), String(endpoint.port), printfFormat(hello)].map(quoted)
+    const limited = limitedFunction(Math.ceil(timeoutMs / 1000) + 1)
+    const script = `${limited}\nlimited bash --norc -c ${args.join(' ')} | od -An -v -tx1`
     const { stdout } = await host.run(script)
     return Buffer.from(stdout.toString().replace(/\s/g, ''), 'hex')
   }

@@ -46,7 +46,7 @@ export async function probeFrom(
   })
   if (failure !== undefined) return { failed: failure.message }
   if (sections.some(({ kind }) => kind === 'toolless')) {
-    return { failed: 'the member has neither bash with timeout nor an nc that supports -z' }
+    return { failed: 'the member has neither bash nor an nc that supports -z' }
   }
   const resolved = names.map((name, i) => [name, readAddresses(sections, i)] as const)
   return {

@@ -17,6 +17,18 @@ export type Sections = readonly Pick<Section, 'kind' | 'detail'>[]
 export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(unbracketed(host))
 
 const NOT_INSTALLED = 126
+const TERMINATED = 143
+
+/**
+ * Defines `limited COMMAND…`, for use in a subshell. It replaces `timeout`, whose BusyBox version leaves an orphan at
+ * every call.
+ */
+export const limitedFunction = (seconds: number): string => `limited() {
+"$@" & job=$!
+{ trap 'kill -9 $!; wait; exit' TERM; sleep ${seconds} & wait $! && kill $job; } >/dev/null 2>&1 &
+{ wait $job; status=$?; kill $!; wait; } 2>/dev/null
+return $status
+}`
 
 /** All hosts and names must satisfy `isPlainHost`. */
 export function probeScript(
@@ -27,9 +39,9 @@ export function probeScript(
   const seconds = Math.max(1, Math.ceil(timeoutMs / 1000))
   return [
     'has() { command -v "$1" >/dev/null 2>&1; }',
-    `limited() { if has timeout; then timeout ${seconds} "$@"; else "$@"; fi; }`,
+    limitedFunction(seconds),
     // Under sshd, bash would read ~/.bashrc for every probe, within its timeout.
-    'if has bash && has timeout; then connect() { limited bash --norc -c "exec 3<>/dev/tcp/$1/$2"; }',
+    'if has bash; then connect() { limited bash --norc -c "exec 3<>/dev/tcp/$1/$2"; }',
     `elif has nc && nc -h 2>&1 | grep -q -e -z; then connect() { limited nc -z -w ${seconds} -v "$1" "$2"; }`,
     'else section toolless; exit; fi',
     'report() { section "$1" "$2" "$3" "$(printf %.400s "$4" | tr "\\n" " ")"; }',
@@ -69,8 +81,8 @@ export function preferredAddress(addresses: readonly string[]): string | undefin
 function reachOf(status: number, message: string): Reach {
   if (status === 0) return { outcome: 'open', ms: null, detail: null }
   const known = MESSAGES.find(([pattern]) => pattern.test(message))?.[1]
-  // `timeout` exits with 124, or with the status of the signal that it sent.
-  const outcome = known ?? ([124, 137, 143].includes(status) ? 'timeout' : 'failed')
+  // A probe that reaches its limit is terminated.
+  const outcome = known ?? (status === TERMINATED ? 'timeout' : 'failed')
   return { outcome, ms: null, detail: message.trim() === '' ? null : message.trim() }
 }
 

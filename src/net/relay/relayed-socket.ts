@@ -1,59 +1,111 @@
 /* One connection through a relay, as a stream that behaves like a socket. */
 import { Duplex, type Readable, type Writable } from 'node:stream'
-import type { Transport } from '../transport.ts'
+import { printfFormat } from '../../support/shell-words.ts'
+import { RelayError, type Transport, type TransportUse } from '../transport.ts'
+
+const LATE = 'the response was delayed beyond the timeout'
 
 export class RelayedSocket extends Duplex implements Transport {
   connecting = true
+  /** The connection has ended on both sides, and the relay's streams no longer belong to it. */
+  isFinished = false
   readonly #input: Writable
   readonly #output: Readable
+  readonly #where: string
+  readonly #isRequest: boolean
   readonly #startedAt = performance.now()
+  readonly #fault: Promise<RelayError | null>
+  #setFault: (fault: RelayError | null) => void = () => {}
   #delayMs = 0
   #sentAt: number | undefined
   #receivedAt = 0
-  #isEnded = false
+  #receivedBytes = 0
+  /** The bytes that arrived before zkops abandoned the connection. */
+  #deliveredBytes = 0
+  /** The number of bytes that the server sent. */
+  #size = Number.POSITIVE_INFINITY
 
-  /** Takes the standard input and output of the relay. */
-  constructor(input: Writable, output: Readable) {
+  /** Takes the standard input and output of the relay, and the server's address for messages. */
+  constructor(input: Writable, output: Readable, where: string, use: TransportUse) {
     super({ allowHalfOpen: false })
     this.#input = input
     this.#output = output
+    this.#where = where
+    this.#isRequest = use === 'request'
+    this.#fault = new Promise((resolve) => {
+      this.#setFault = resolve
+    })
   }
 
   get serverMs(): number {
     return Math.max(0, this.#receivedAt - (this.#sentAt ?? this.#receivedAt) - this.#delayMs)
   }
 
+  async routeFault(): Promise<RelayError | null> {
+    this.destroy()
+    // The relay of an abandoned connection does not keep the process alive.
+    const keepAlive = setInterval(() => {}, 1000)
+    return this.#fault.finally(() => clearInterval(keepAlive))
+  }
+
   /** The relay has connected. Returns how long that took, which is one round trip. */
   opened(): number {
     this.#delayMs = performance.now() - this.#startedAt
     this.connecting = false
-    if (!this.destroyed) this.emit('connect')
+    if (this.destroyed) this.failed('it connected too late')
+    else this.emit('connect')
     return this.#delayMs
+  }
+
+  /** The relay could not connect. Without `why`, nothing listens on the port. */
+  refused(why: string | null): void {
+    if (why !== null) return this.failed(why)
+    this.destroy(Object.assign(new Error(`connect ECONNREFUSED ${this.#where}`), { code: 'ECONNREFUSED' }))
   }
 
   received(bytes: Buffer): void {
     this.#receivedAt = performance.now()
-    if (!this.destroyed && !this.push(bytes)) this.#output.pause()
+    this.#receivedBytes += bytes.length
+    if (!this.destroyed) {
+      this.#deliveredBytes += bytes.length
+      if (!this.push(bytes)) this.#output.pause()
+    }
+    this.#finishIfComplete()
   }
 
-  /** The server has closed the connection, and the relay's streams no longer belong to it. */
-  ended(): void {
-    this.#isEnded = true
+  /** The relay has closed its connection, on which the server has sent `size` bytes. */
+  closedAfter(size: number): void {
+    this.#size = size
+    if (this.destroyed && this.#deliveredBytes < size) this.failed(LATE)
+    this.#finishIfComplete()
+  }
+
+  failed(why: string): void {
+    const error = new RelayError(this.#where, why)
+    this.#setFault(error)
     this.#output.resume()
+    this.destroy(error)
+  }
+
+  #finishIfComplete(): void {
+    if (this.#receivedBytes < this.#size) return
+    this.isFinished = true
+    this.#output.resume()
+    this.#setFault(this.#deliveredBytes < this.#size ? new RelayError(this.#where, LATE) : null)
     if (!this.destroyed) this.push(null)
   }
 
   override _read(): void {
-    if (!this.#isEnded) this.#output.resume()
+    if (!this.isFinished) this.#output.resume()
   }
 
   override _write(bytes: Buffer, encoding: BufferEncoding, done: () => void): void {
     if (this.connecting) this.once('connect', () => this._write(bytes, encoding, done))
-    else if (this.#isEnded) done()
+    else if (this.isFinished || bytes.length === 0) done()
     else {
       this.#sentAt ??= performance.now()
       // A failed write means that the relay has exited, and the relay reports that.
-      this.#input.write(bytes, () => done())
+      this.#input.write(this.#isRequest ? `${printfFormat(bytes)}\n` : bytes, () => done())
     }
   }
 }

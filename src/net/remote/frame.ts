@@ -62,6 +62,9 @@ export class FrameReader {
   readonly #arrivals: { end: number; timeMs: number }[] = []
   #pieces: Buffer[] = []
   #size = 0
+  /** The latest bytes, with which the end of the frame may have begun. */
+  #recent: Buffer = Buffer.alloc(0)
+  #isComplete = false
   #state: 'closed' | 'pipe' | 'terminal' = 'closed'
 
   constructor(mark: string, onOutput?: (bytes: Buffer) => void) {
@@ -78,7 +81,16 @@ export class FrameReader {
     return this.#state !== 'closed'
   }
 
+  /** Whether the end of the frame has arrived. */
+  get isComplete(): boolean {
+    return this.#isComplete
+  }
+
   add(piece: Buffer): void {
+    const end = `\n${this.#mark} end`
+    const seam = Buffer.concat([this.#recent, piece.subarray(0, end.length)])
+    this.#isComplete ||= seam.includes(end) || piece.includes(end)
+    this.#recent = (piece.length > end.length ? piece : seam).subarray(-end.length)
     this.#pieces.push(piece)
     this.#size += piece.length
     if (this.#state === 'closed') this.#open()

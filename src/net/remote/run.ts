@@ -5,13 +5,17 @@
  * 2. Only the end of its output is kept.
  * 3. It is finished when the process exits, even if a child keeps the output open. On timeout or interruption, the
  *    whole process group is terminated. A process that cannot be killed is not awaited.
+ * 4. One of zkops's own scripts is finished when its output is complete, and is ended as supervise.ts describes.
  */
+import type { ChildProcess } from 'node:child_process'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
 import { onAbort } from '../../support/on-abort.ts'
 import { RES_OPTIONS } from '../lookup.ts'
 import type { MemberCommand } from './command.ts'
+import { killGroup } from './process-group.ts'
+import { ensureWatchdog, supervise } from './supervise.ts'
 
 export interface RunOptions {
   readonly timeoutMs: number
@@ -21,10 +25,12 @@ export interface RunOptions {
   readonly outputWaitMs?: number
   /** Receives all of standard output as it arrives. If it throws, the command is aborted with that error. */
   readonly onOutput?: (piece: Buffer) => void
+  /** Given for zkops's own scripts. Returns whether the output so far shows that the script has ended. */
+  readonly isComplete?: () => boolean
 }
 
 export interface CommandResult {
-  /** Null if a signal terminated the process. */
+  /** Null if a signal terminated the process, or if it outlives its script. */
   readonly exitCode: number | null
   readonly stdout: Buffer
   readonly stderr: string
@@ -36,12 +42,15 @@ const KEEP_BYTES = 64 << 10
 /** The time to wait for remaining output after the process has exited. */
 const DRAIN_MS = 100
 const KILL_AFTER_MS = 3000
+/** An ssh that shares its connection exits only with the last session. */
+const LINGER_MS = 1000
 
 /** Throws `environment.command` if the command cannot be started, `server.timeout` and `interrupted`. */
 export async function runCommand({ program, args, text }: MemberCommand, options: RunOptions): Promise<CommandResult> {
   const { timeoutMs, signal, input } = options
   signal.throwIfAborted()
   const { execa } = await import('execa')
+  if (options.isComplete !== undefined) ensureWatchdog()
   const child = withoutInheritedDescriptors([input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'], (stdio) =>
     execa(program, args, {
       reject: false,
@@ -54,6 +63,7 @@ export async function runCommand({ program, args, text }: MemberCommand, options
       ...(input === undefined ? {} : { input }),
     }),
   )
+  const script = options.isComplete && supervise(child as ChildProcess)
   const [out, errors, all] = [tail(KEEP_BYTES), tail(KEEP_BYTES), tail(KEEP_BYTES)]
   child.stdout!.on('data', out.add)
   child.stderr!.on('data', errors.add)
@@ -70,8 +80,10 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   const abandoned = new Promise<null>((resolve) => {
     abandon = () => resolve(null)
   })
+  let linger: NodeJS.Timeout | undefined
   const end = (reason: unknown) => {
     why ??= reason
+    if (script !== undefined) return abandon()
     killGroup(pid, 'SIGTERM')
     kill ??= setTimeout(() => {
       killGroup(pid, 'SIGKILL')
@@ -86,6 +98,10 @@ export async function runCommand({ program, args, text }: MemberCommand, options
     } catch (error) {
       end(error)
     }
+    if (linger !== undefined || !options.isComplete?.()) return
+    script?.spare()
+    clearTimeout(timer)
+    linger = setTimeout(abandon, LINGER_MS)
   })
   const timeoutError = new ZkopsError('server.timeout', `${text} did not finish within ${timeoutMs / 1000} s`)
   const timer = setTimeout(() => end(timeoutError), timeoutMs)
@@ -95,14 +111,17 @@ export async function runCommand({ program, args, text }: MemberCommand, options
     const exitCode = await Promise.race([ended, completion.then(() => ended), abandoned])
     await Promise.race([completion, sleep(DRAIN_MS)])
     if (why !== undefined) throw why
-    await Promise.race([outputClosed, sleep(options.outputWaitMs ?? 0, undefined, { ref: false })])
+    const outputWaitMs = linger === undefined ? (options.outputWaitMs ?? 0) : 0
+    await Promise.race([outputClosed, sleep(outputWaitMs, undefined, { ref: false })])
     // On a busy machine the timers can fire before the event loop has read the pipes.
     await setImmediate()
     if (why !== undefined && options.onOutput !== undefined) throw why
     return { exitCode, stdout: out.bytes(), stderr: errors.bytes().toString(), output: all.bytes().toString() }
   } finally {
     clearTimeout(timer)
+    clearTimeout(linger)
     kill?.unref()
+    script?.stop()
     signal.removeEventListener('abort', abort)
     child.stdout?.destroy()
     child.stderr?.destroy()
@@ -112,15 +131,6 @@ export async function runCommand({ program, args, text }: MemberCommand, options
 /** The last lines of error output, joined into one short line. */
 export function lastLines(text: string): string {
   return text.trim().split(/\r?\n/).slice(-2).join('; ').slice(-300)
-}
-
-function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
-  if (pid === undefined) return
-  try {
-    process.kill(-pid, signal)
-  } catch (error) {
-    if (systemErrorCode(error) !== 'ESRCH') throw error
-  }
 }
 
 function notStarted(text: string, code: string | undefined, cause: unknown): ZkopsError {

@@ -109,7 +109,8 @@ async function send(
   }
   const outputWaitMs = options.onOutput === undefined ? OUTPUT_WAIT_MS : STREAM_WAIT_MS
   const startedMs = Date.now()
-  const outcome = await runCommand(command, { timeoutMs, signal, input, outputWaitMs, onOutput }).catch((error) => {
+  const limits = { timeoutMs, signal, input, outputWaitMs, onOutput, isComplete: () => reader.isComplete }
+  const outcome = await runCommand(command, limits).catch((error) => {
     if (isCode(error, 'environment.command')) return new ZkopsError('stopped.command', error.message, { cause: error })
     if (error === tooLong || isCode(error, 'server.timeout')) return error as ZkopsError
     throw error
