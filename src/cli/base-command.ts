@@ -7,6 +7,7 @@ import { interrupted, ZkopsError } from '../support/errors.ts'
 import { withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
 import { noProgress, type Progress } from '../support/progress.ts'
+import { shutDown } from '../support/shutdown.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
 import { onWarning } from '../support/warn.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
@@ -66,6 +67,7 @@ export abstract class ZkopsCommand extends Command {
    */
   protected exitsOnClosedPipe = false
   protected isOutputClosed = false
+  private exitsAfterOutput = false
 
   private readonly controller = new AbortController()
   private sink: Sink | undefined
@@ -168,7 +170,7 @@ export abstract class ZkopsCommand extends Command {
 
   /** Call this if a member did not respond: its DNS lookup may hang and keep the process alive. */
   protected exitAfterOutput(): void {
-    setImmediate(() => process.exit())
+    this.exitsAfterOutput = true
   }
 
   protected get progress(): Progress {
@@ -200,6 +202,8 @@ export abstract class ZkopsCommand extends Command {
 
   protected override async finally(_error: Error | undefined): Promise<void> {
     this.sink?.flush()
+    await shutDown()
+    if (this.exitsAfterOutput) setImmediate(() => process.exit())
     // Exit explicitly, because a pending read would keep the process alive.
     // Work that finished before the signal arrived keeps its exit code.
     if (this.signal.aborted) exitProcess(process.exitCode ?? ExitCode.Interrupted)

@@ -17,11 +17,13 @@ import type { Socket } from 'node:net'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
 import { quoted } from '../../support/shell-words.ts'
+import { ensureWatchdog, GRACE_MS } from '../../support/watchdog.ts'
 import { RES_OPTIONS } from '../lookup.ts'
 import { type Executor, throughExec } from '../remote/command.ts'
 import { lastLines } from '../remote/run.ts'
 import { packagedScript } from '../remote/script.ts'
-import { ensureWatchdog, GRACE_MS, type Supervision, supervise } from '../remote/supervise.ts'
+import { argumentsOf } from '../remote/ssh.ts'
+import { type Supervision, supervise } from '../remote/supervise.ts'
 import type { Transport, TransportUse } from '../transport.ts'
 import { RelayedSocket } from './relayed-socket.ts'
 
@@ -64,7 +66,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     const env = { ...process.env, RES_OPTIONS }
     ensureWatchdog()
     this.#child = withoutInheritedDescriptors(['pipe', 'pipe', 'pipe'], (stdio) =>
-      spawn(program, args, { stdio, env, detached: true }),
+      spawn(program, argumentsOf({ program, args }), { stdio, env, detached: true }),
     )
     this.#supervision = supervise(this.#child)
     this.#pipes = this.#child.stdio.slice(0, 3) as [Socket, Socket, Socket]

@@ -12,10 +12,12 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
 import { onAbort } from '../../support/on-abort.ts'
+import { ensureWatchdog } from '../../support/watchdog.ts'
 import { RES_OPTIONS } from '../lookup.ts'
 import type { MemberCommand } from './command.ts'
 import { killGroup } from './process-group.ts'
-import { ensureWatchdog, supervise } from './supervise.ts'
+import { argumentsOf } from './ssh.ts'
+import { supervise } from './supervise.ts'
 
 export interface RunOptions {
   readonly timeoutMs: number
@@ -52,7 +54,7 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   const { execa } = await import('execa')
   if (options.isComplete !== undefined) ensureWatchdog()
   const child = withoutInheritedDescriptors([input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'], (stdio) =>
-    execa(program, args, {
+    execa(program, argumentsOf({ program, args }), {
       reject: false,
       buffer: false,
       cleanup: false,

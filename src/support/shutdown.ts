@@ -1,0 +1,30 @@
+/* The end of a command. zkops waits for its children, because in a container its own process 1 may not reap them. */
+import type { ChildProcess } from 'node:child_process'
+
+const EXIT_WAIT_MS = 2000
+
+type Step = () => Promise<unknown>
+
+const steps: Step[] = []
+
+/** The steps run once, in the reverse order of their registration. */
+export function onShutdown(step: Step): void {
+  if (!steps.includes(step)) steps.push(step)
+}
+
+export async function shutDown(): Promise<void> {
+  while (steps.length > 0) await steps.pop()!()
+}
+
+/** Closes the input of a child, and waits briefly for its exit. */
+export function closeAndWait(child: ChildProcess): Promise<void> {
+  child.stdin?.end()
+  if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, EXIT_WAIT_MS)
+    child.once('exit', () => {
+      clearTimeout(timer)
+      resolve()
+    })
+  })
+}

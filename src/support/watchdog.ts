@@ -1,0 +1,62 @@
+/* A shell that outlives zkops for a moment, to end its processes and remove its temporary files if it is killed. */
+import type { ChildProcess } from 'node:child_process'
+import type { Socket } from 'node:net'
+import { withoutInheritedDescriptors } from './inherited-descriptors.ts'
+import { printfFormat } from './shell-words.ts'
+import { closeAndWait, onShutdown } from './shutdown.ts'
+
+/** The time that a process has to end by itself. */
+export const GRACE_MS = 4000
+
+/** Each line of the input replaces the previous one. The input ends with zkops. */
+const SCRIPT = `while IFS=: read -r first second; do pids=$first directories=$second; done
+for directory in $directories; do rm -rf -- "$(printf "$directory")"; done
+tenths=${GRACE_MS / 100}
+while running=; for pid in $pids; do ! kill -0 $pid || running="$running $pid"; done; pids=$running; [ -n "$pids" ]; do
+  [ $((tenths -= 1)) -ge 0 ] || for pid in $pids; do kill -9 -$pid; done
+  [ $tenths -ge 0 ] || exit
+  sleep 0.1
+done`
+
+/** The leader of a process group, or an absolute path. */
+export type Leftover = { readonly pid: number } | { readonly directory: string }
+
+const leftovers = new Set<Leftover>()
+let watchdog: ChildProcess | undefined
+
+/** Call it before starting a process, so that zkops can be killed right after that start. */
+export function ensureWatchdog(): ChildProcess {
+  return (watchdog ??= start())
+}
+
+/** Cleans up after the end of zkops, unless the returned function has been called. */
+export function cleanUpAfterExit(leftover: Leftover): () => void {
+  ensureWatchdog()
+  leftovers.add(leftover)
+  update()
+  return () => void (leftovers.delete(leftover) && update())
+}
+
+const processIds = (): readonly number[] => [...leftovers].flatMap((one) => ('pid' in one ? one.pid : []))
+
+function update(): void {
+  const directories = [...leftovers].flatMap((one) => ('pid' in one ? [] : printfFormat(Buffer.from(one.directory))))
+  watchdog?.stdin?.write(`${processIds().join(' ')}:${directories.join(' ')}\n`)
+}
+
+function start(): ChildProcess {
+  const { spawn } = process.getBuiltinModule('node:child_process')
+  const child = withoutInheritedDescriptors(['pipe', 'ignore', 'ignore'], (stdio) =>
+    spawn('/bin/sh', ['-c', SCRIPT], { stdio, detached: true, cwd: '/' }),
+  )
+  child.on('error', () => {}).unref()
+  ;(child.stdin as Socket | null)?.on('error', () => {}).unref()
+  onShutdown(async () => {
+    if (processIds().length > 0) return
+    // The remaining directories may still be in use, and are removed by their exit handlers.
+    child.stdin?.write(':\n')
+    watchdog = undefined
+    await closeAndWait(child)
+  })
+  return child
+}
