@@ -8,7 +8,13 @@ import { resample } from '../net/observe/ensemble.ts'
 import { sameHost } from '../net/observe/identify.ts'
 import { isKeeper } from '../net/observe/keeper.ts'
 import { type Membership, membershipOf } from '../net/observe/membership.ts'
-import { addressKey, type ObservedMember, type ObserveOptions, stateOf } from '../net/observe/model.ts'
+import {
+  addressKey,
+  type ObservedMember,
+  type ObserveOptions,
+  sessionTimeoutOf,
+  stateOf,
+} from '../net/observe/model.ts'
 import { clientEndpoint } from '../net/observe/source.ts'
 import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
@@ -176,8 +182,7 @@ async function confirmQuorum(
   rules: Membership | null,
   options: ObserveOptions,
 ): Promise<QuorumCheck> {
-  const timedOut = witness.failures.some(({ source, code }) => source === 'client' && code === 'server.timeout')
-  if (timedOut) return { members, confirmed: false }
+  if (sessionTimeoutOf(witness) !== undefined) return { members, confirmed: false }
   const session = await openSession(witness, options)
   if (typeof session === 'number') return { members, confirmed: true }
   if (session === 'timeout' && witness.answer?.via !== 'admin') {

@@ -28,8 +28,9 @@ async function identify(executor: Executor, signal: AbortSignal): Promise<Probe>
   const directories = [...new Set([dataDir, configured.dataDir])].filter((one) => one !== null)
   if (directories.length === 0 && config !== null) {
     // A relative dataDir is resolved against the server's working directory, which the survey determines.
-    const path = (await surveyHost(executor, { signal })).survey?.dataDir?.path
-    if (path !== undefined) directories.push(path)
+    const { survey, failure } = await surveyHost(executor, { signal })
+    if (failure !== undefined) return { state: 'unknown', detail: failure.message }
+    if (survey?.dataDir !== undefined) directories.push(survey.dataDir.path)
   }
   const ids = await Promise.all(directories.map((directory) => readMyId(host, directory)))
   const other = ids.findIndex((found) => found !== undefined && found !== id)

@@ -6,6 +6,7 @@ import type { Target } from '../config/inventory/target.ts'
 import { addressesOf } from '../net/lookup.ts'
 import type { RelayPool } from '../net/relay/pool.ts'
 import type { Executor } from '../net/remote/command.ts'
+import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Route, Routes } from '../net/transport.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { warn } from '../support/warn.ts'
@@ -15,8 +16,6 @@ export type RoutedServer = Executor & { readonly via?: Via | undefined }
 
 type RoutedTarget = Pick<Target, 'ensemble' | 'servers' | 'executor' | 'timeoutMs'>
 
-/** An `exec` may have to log in first, so it gets more time than a server. */
-const MIN_START_MS = 10_000
 /** A failed lookup can take seconds, so it is not repeated for every connection. */
 const UNRESOLVED_MS = 10_000
 
@@ -59,7 +58,7 @@ function createRoutes(target: RoutedTarget): Routes {
       const isFallback = server.via !== 'exec'
       if (isFallback && !pools.get(key)?.isRunning && !(await isUnresolved(host))) return null
       const { RelayPool } = await import('../net/relay/pool.ts')
-      const pool = pools.get(key) ?? new RelayPool(server, host, Math.max(MIN_START_MS, 2 * target.timeoutMs))
+      const pool = pools.get(key) ?? new RelayPool(server, host, execTimeoutMs(target.timeoutMs))
       pools.set(key, pool)
       return routeOver(pool, address.port, isFallback, target.executor === undefined)
     },

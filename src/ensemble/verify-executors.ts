@@ -139,7 +139,7 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
     }
   }
   const accept = options.accept === undefined ? '' : `, or pass --accept ${RISK}`
-  return refuse(RISK, `${message}.${advice} Set exec and dataDir in zkops.yaml so that myid can be read${accept}`)
+  return refuse(RISK, `${message}.${advice} Make myid readable through exec and dataDir in zkops.yaml${accept}`)
 }
 
 function probePeers({ template }: Route, options: ExecutorOptions): Promise<(Probe & Pick<Route, 'subject'>)[]> {

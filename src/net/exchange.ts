@@ -10,14 +10,7 @@ import { hostPort, unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { cannotConnect } from './connect-failure.ts'
 import { lookupOnce } from './lookup.ts'
-import {
-  isRelayed,
-  openTransport,
-  RelayError,
-  type Transport,
-  type TransportOptions,
-  type TransportUse,
-} from './transport.ts'
+import { openTransport, RelayError, type Transport, type TransportOptions, type TransportUse } from './transport.ts'
 
 const MAX_RESPONSE_BYTES = 16 << 20
 
@@ -59,7 +52,7 @@ export interface ExchangeOptions extends TransportOptions {
 export const remainingTimeoutMs = ({ deadline }: { readonly deadline: number }): number =>
   Math.max(1, Math.round(deadline - performance.now()))
 
-/** A timeout after the TCP connection was established. */
+/** A timeout after the TCP connection was established. Through a relay, the relay has confirmed the server's silence. */
 export class StalledError extends ZkopsError {}
 
 /**
@@ -97,11 +90,14 @@ export async function converse(
       socket.destroy()
       reject(error)
     }
-    const deadline = setTimeout(() => {
-      if (transport.connecting && isRelayed(transport))
-        return fail(new RelayError(where, `no response within ${options.timeoutMs} ms`))
+    const deadline = setTimeout(async () => {
       const Timeout = transport.connecting ? ZkopsError : StalledError
-      fail(new Timeout('server.timeout', `${where} did not answer ${what} within ${options.timeoutMs} ms`))
+      const timeout = new Timeout('server.timeout', `${where} did not answer ${what} within ${options.timeoutMs} ms`)
+      if (transport.routeFault === undefined) return fail(timeout)
+      if (transport.connecting) return fail(new RelayError(where, `no response within ${options.timeoutMs} ms`))
+      hasFailed = true
+      socket.destroy()
+      reject((await transport.routeFault()) ?? timeout)
     }, options.timeoutMs)
     const abort = () => fail(interrupted())
     onAbort(options.signal, abort)
@@ -125,7 +121,8 @@ export async function converse(
     socket.on('close', () => {
       clearTimeout(deadline)
       options.signal?.removeEventListener('abort', abort)
-      if (transport.serverMs !== undefined && !hasFailed) options.onServerTime?.(transport.serverMs)
+      if (hasFailed) return
+      if (transport.serverMs !== undefined) options.onServerTime?.(transport.serverMs)
       resolve()
     })
   })

@@ -56,7 +56,8 @@ function handshake(socket: Transport, { timeoutMs, signal }: ReachOptions): Prom
       resolve({ outcome, ms: outcome === 'open' ? Math.round(performance.now() - started) : null, detail })
     }
     const abort = () => end('failed', 'interrupted')
-    const timer = setTimeout(() => end('timeout'), timeoutMs)
+    const isRelayed = socket.routeFault !== undefined
+    const timer = setTimeout(() => (isRelayed ? end('failed', 'exec did not respond') : end('timeout')), timeoutMs)
     onAbort(signal, abort)
     socket.on('connect', () => end('open'))
     socket.on('error', (error) => {

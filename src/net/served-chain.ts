@@ -17,7 +17,7 @@ import { unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import type { Endpoint, ExchangeOptions } from './exchange.ts'
 import { allowLookupTime } from './lookup.ts'
-import { RelayError, tryTransport } from './transport.ts'
+import { RelayError, type Transport, tryTransport } from './transport.ts'
 
 export type ServedChain =
   | {
@@ -102,14 +102,15 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
     socket.on('error', failed)
     wire.on('error', failed)
     socket.on('data', () => {})
-    socket.on('close', () => {
+    socket.on('close', async () => {
       clearTimeout(deadline)
       options.signal?.removeEventListener('abort', abort)
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
       if (certificates.length > 0)
         return resolve({ state: 'tls', chain: certificates, protocol, refusedUs: problem !== null })
-      resolve(failedHandshake(problem, timedOut, options.timeoutMs))
+      const routeFault = timedOut ? await (wire as Transport).routeFault?.() : null
+      resolve(failedHandshake(routeFault ?? problem, timedOut, options.timeoutMs))
     })
   })
 }

@@ -1,7 +1,7 @@
 /* Opens a TCP connection to a server: directly, or through the `exec` of its member (see `relay/`). */
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { ZkopsError } from '../support/errors.ts'
+import { type ErrorCode, ZkopsError } from '../support/errors.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { lookupOnce } from './lookup.ts'
 
@@ -49,10 +49,20 @@ export const RELAY_FAILURE = 'through exec:'
 
 /** A failure of `exec`, which says nothing about the state of the server. */
 export class RelayError extends ZkopsError {
-  constructor(where: string, why: string) {
-    super('server.refused', `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, {
+  readonly #where: string
+  readonly #why: string
+
+  constructor(where: string, why: string, code: ErrorCode = 'server.refused') {
+    super(code, `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, {
       hint: 'Check that exec in zkops.yaml runs a command on this member. The state of the server is unknown.',
     })
+    this.#where = where
+    this.#why = why
+  }
+
+  /** Explains another error. Its code is kept, because that tells whether a request may have reached the server. */
+  inPlaceOf({ code }: ZkopsError): RelayError {
+    return new RelayError(this.#where, this.#why, code)
   }
 }
 
@@ -78,5 +88,3 @@ export function tryTransport(
     throw error
   })
 }
-
-export const isRelayed = (transport: Transport): boolean => transport.serverMs !== undefined

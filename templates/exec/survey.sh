@@ -58,6 +58,8 @@ clock() {
 clock
 section host "$(uname -n)"
 cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/mnt
+# A section counts only once the next has begun, and the following steps can block on a failed disk.
+section checkpoint
 
 # Each server is listed as "PROCESS CONFIG". Wrappers such as sudo and tini repeat the arguments, but are not java.
 servers=$(for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmdline); do
@@ -184,6 +186,7 @@ if [ "$source" = guessed ] && [ -d "$given_data" ]; then data="" logs=""; fi
 data=${data:-$given_data}
 logs=${logs:-${given_logs:-$data}}
 section paths; printf "%s\n" "$conf" "$data" "$logs"
+section checkpoint
 if [ -n "$data" ]; then
   show myid "$data/myid"
   show currentEpoch "$data/version-2/currentEpoch"

@@ -24,6 +24,7 @@ import {
   withOptions,
 } from '../../config/inventory/target.ts'
 import { clientSettings } from '../../net/client/settings.ts'
+import { allowScriptTime } from '../../net/remote/time-limit.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS } from '../../support/limits.ts'
@@ -59,6 +60,7 @@ export async function findTarget(options: LiveOptions, search: SearchContext = s
     isSandbox && options.authUser === undefined ? { ...environment, ZKOPS_PASSWORD: undefined } : environment,
     configs,
   )
+  allowScriptTime(target.timeoutMs)
   return { target, findings: [...findings, ...passwordFindings(target.auth)] }
 }
 

@@ -28,6 +28,7 @@ export const bytesOf = (file: RemoteFile | undefined): Buffer | undefined =>
 /** Returns the reason if the configuration is unknown. `newConfig` is a zoo.cfg that the change will install. */
 export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: Uint8Array): NextStart | string {
   if (survey === undefined) return 'no access to the host: set exec in zkops.yaml'
+  if (survey.failure !== undefined) return survey.failure
   const onDisk = survey.files.config
   if (onDisk === undefined || survey.configSource === 'guessed')
     return 'zoo.cfg was not found: set config in zkops.yaml'

@@ -101,6 +101,8 @@ export interface LoggingFacts {
 
 /** Flags, variables and file contents may contain secrets. */
 export interface Survey {
+  /** Why `exec` failed. Everything else is then unknown. */
+  readonly failure?: string
   readonly hostname: string
   /** Equal for two surveys of the same server. */
   readonly identity: string

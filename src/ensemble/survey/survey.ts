@@ -1,5 +1,6 @@
 /* Surveys a member's host in one round trip, for every command that needs its process, files or disks. */
 import type { Executor } from '../../net/remote/command.ts'
+import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
 import type { ZkopsError } from '../../support/errors.ts'
 import type { Survey } from './model.ts'
@@ -18,7 +19,7 @@ export interface SurveyOptions extends Pick<ScriptOptions, 'signal' | 'timeoutMs
 }
 
 export interface SurveyResult {
-  /** Undefined if the host was not reached. After a later failure, such as a hung disk, it is incomplete. */
+  /** Undefined after a failure. Only a diagnosis gets what was read before one, such as a hung disk. */
   readonly survey: Survey | undefined
   readonly failure: ZkopsError | undefined
 }
@@ -30,8 +31,21 @@ export async function surveyHost(executor: Executor, options: SurveyOptions): Pr
   const directories = [dataDir, dataLogDir].map(withoutVersion)
   const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '', ...paths]
   const result = await runScript(executor, packagedScript('survey'), { ...options, args })
-  const survey = result.sections.some(({ kind }) => kind === 'host') ? parseSurvey(result) : undefined
-  return { survey, failure: result.failure }
+  const { failure, startedMs } = result
+  const sections = failure === undefined ? result.sections : diagnosis ? completeGroups(result.sections) : []
+  const survey = sections.some(({ kind }) => kind === 'host') ? parseSurvey({ sections, startedMs }) : undefined
+  return { survey, failure }
+}
+
+/** The sections of the process and its configuration count only together: a zoo.cfg without its dynamic file lists no servers. */
+function completeGroups(sections: readonly Section[]): readonly Section[] {
+  const indexOf = (kind: string): number => sections.findIndex((section) => section.kind === kind)
+  return indexOf('paths') === -1 ? sections.slice(0, indexOf('host') + 1) : sections
+}
+
+/** For a check that reports why it has no answer. The survey of a failed `exec` has nothing but the failure. */
+export function surveyOrFailure({ survey, failure }: SurveyResult): Survey | undefined {
+  return survey ?? (failure && { ...parseSurvey({ sections: [], startedMs: 0 }), failure: failure.message })
 }
 
 /** Servers report their directories with the suffix version-2. */

@@ -6,6 +6,7 @@ import { openBuiltin } from './builtin/operations.ts'
 import { chrooted } from './chroot.ts'
 import { loadNativeClient } from './native/load.ts'
 import { parseEndpoints } from './resolve.ts'
+import { RouteLog } from './route-log.ts'
 import { clientSettings } from './settings.ts'
 import type { ClientName, Session, SessionOptions } from './types.ts'
 
@@ -25,11 +26,16 @@ export async function withSession<T>(options: SessionOptions, work: (session: Se
   if (routes.every((route) => route !== null)) await firstReady(routes, options.signal)
   options.signal?.throwIfAborted()
   const open = client === 'native' ? (await import('./native/session.ts')).openNative : openBuiltin
-  const { session, close } = await open({ ...options, connect })
+  const { routeLog = new RouteLog() } = options
   try {
-    return await work(chroot === '' ? session : chrooted(session, chroot))
-  } finally {
-    await close()
+    const { session, close } = await open({ ...options, connect, routeLog })
+    try {
+      return await work(chroot === '' ? session : chrooted(session, chroot))
+    } finally {
+      await close()
+    }
+  } catch (error) {
+    throw isRelayed ? await routeLog.explain(error) : error
   }
 }
 

@@ -6,6 +6,7 @@ import type { CreateMode, CreateOptions } from '../../formats/wire/requests.ts'
 import type { ErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { TlsMaterial } from '../exchange.ts'
 import type { Routes } from '../transport.ts'
+import type { RouteLog } from './route-log.ts'
 import type { SaslMechanism } from './sasl-mechanism.ts'
 
 export type { Acl, CreateMode, CreateOptions, LazyStat, MultiOp, MultiResult, ReadOp, WatchEvent, ZnodeStat }
@@ -34,6 +35,8 @@ export interface SessionOptions {
   /** The largest reply that the built-in client accepts, in bytes (default: ZKOPS_REPLY_LIMIT). */
   readonly replyLimit?: number
   readonly signal?: AbortSignal
+  /** Given by a caller that handles the errors of operations itself. */
+  readonly routeLog?: RouteLog
   /** Called when the connection is lost and when it is restored. */
   readonly onConnection?: (event: ConnectionEvent) => void
 }

@@ -11,6 +11,7 @@ import { overHttpOrHttps } from '../admin/admin-access.ts'
 import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
 import { fourLetterCommand, NOT_SERVING } from '../admin/four-letter.ts'
 import type { Endpoint } from '../exchange.ts'
+import { RelayError } from '../transport.ts'
 import { notAllowed } from './from-four-letter.ts'
 import { clockMetrics, heapMetrics, snapshotMetrics } from './further-metrics.ts'
 import { idFrom, metricsFrom, serverStatsMetrics, stateFrom, versionFrom, zxidFrom } from './keys.ts'
@@ -68,10 +69,15 @@ async function queryAll(at: Endpoint, context: SourceContext): Promise<Replies> 
   let others: readonly Promise<AdminReply | undefined>[] | undefined
   const options = () => ({ ...exchangeOptions(context), onChallenge: context.admin?.auth })
   const queryOthers = () =>
-    (others ??= OTHER_COMMANDS.map((command) => orUndefined(adminCommand(at, command, options()))))
+    (others ??= OTHER_COMMANDS.map((command) => adminCommand(at, command, options()).catch(unlessRouteFault)))
   // A relay reports no local port, so its other queries wait until the first has shown that the server responds.
   const configuration = await adminCommand(at, 'configuration', { ...options(), onLocalPort: queryOthers })
   return [configuration, ...(await Promise.all(queryOthers()))]
+}
+
+/** Without the other replies, a member would appear to have no role. */
+function unlessRouteFault(error: unknown): undefined {
+  if (error instanceof RelayError) throw error
 }
 
 /** A release that lacks one of these commands responds with an error. */

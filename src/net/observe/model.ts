@@ -133,7 +133,7 @@ export interface SourceFailure {
   readonly stalled?: boolean
   /** The host did not respond at all, so a host failure cannot be distinguished from a network failure. */
   readonly unreached?: boolean
-  /** The member's `exec` failed, so the server was not even tried. */
+  /** The member's `exec` failed, which says nothing about the server. */
   readonly relayFailed?: boolean
 }
 
@@ -159,6 +159,10 @@ function hasKnownAddress({ address, failures }: ObservedMember): boolean {
   if (unroutable || (clientPort === null && securePort === null)) return false
   return !(guessed && hasWrongServerFailure(failures))
 }
+
+/** The failure that shows that a member did not grant a session in time. */
+export const sessionTimeoutOf = ({ failures }: ObservedMember): SourceFailure | undefined =>
+  failures.find(({ source, code, relayFailed }) => source === 'client' && code === 'server.timeout' && !relayFailed)
 
 const hasWrongServerFailure = (failures: readonly SourceFailure[]): boolean =>
   failures.some(({ source, code }) => source !== 'admin' && code === 'server.other')

@@ -28,6 +28,7 @@ export interface Frame {
   readonly stdout: Buffer
   /** The start of the script's standard error. */
   readonly stderr: string
+  /** Only those that are complete, because another section or the end of the frame follows them. */
   readonly sections: readonly Section[]
   /** The executor allocated a terminal, which alters line endings. */
   readonly terminal: boolean
@@ -128,6 +129,7 @@ export class FrameReader {
       if (current === undefined) sections.push({ kind: kind!, detail: utf8(detail!), body, arrivedMs })
       else sections.push({ ...current, error: utf8(body).trim() || `exit code ${detail}` })
     }
+    if (end === null) sections.pop()
     const stderr = utf8(normalizeNewlines(end?.[2] ?? ''))
     return { exitCode: end === null ? null : Number(end[1]), stdout, stderr, sections, terminal }
   }

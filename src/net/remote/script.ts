@@ -16,6 +16,7 @@ import { exactSizeText } from '../../support/size.ts'
 import { type Executor, SUDO_EXEC, throughExec } from './command.ts'
 import { type Frame, FrameReader, wrapInFrame } from './frame.ts'
 import { lastLines, runCommand } from './run.ts'
+import { scriptTimeoutMs } from './time-limit.ts'
 
 export interface ScriptOptions {
   readonly signal: AbortSignal
@@ -42,7 +43,6 @@ export interface ScriptResult extends Frame {
 
 type Transport = 'argument' | 'stdin' | 'compressed'
 
-const TIMEOUT_MS = 30_000
 const OUTPUT_WAIT_MS = 2000
 const STREAM_WAIT_MS = 30_000
 const MAX_BYTES = 32 << 20
@@ -96,7 +96,8 @@ async function send(
   transport: Transport,
   options: ScriptOptions,
 ): Promise<ScriptResult> {
-  const { signal, timeoutMs = TIMEOUT_MS, maxBytes = MAX_BYTES } = options
+  const { signal, maxBytes = MAX_BYTES } = options
+  const timeoutMs = scriptTimeoutMs(options.timeoutMs)
   const { name = `the exec command of server ${executor.id}` } = options
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
@@ -130,6 +131,7 @@ async function send(
     const why = printed || `exit code ${outcome.exitCode}`
     return result(new ZkopsError('stopped.command', `${name} failed: ${why}`))
   }
+  if (reader.isOpen) return result(new ZkopsError('stopped.command', `${name} failed: its output was cut off`))
   const hint = `For ssh, which splits its arguments again, use "exec: ssh {host}" or "${SUDO_EXEC}".`
   const message = `${name} does not preserve the quoting or the output of a command`
   return result(new ZkopsError('refused.executor', message, { hint }))

@@ -21,7 +21,7 @@ import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import type { NextStart } from '../../ensemble/preflight/next-start.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -55,7 +55,7 @@ async function surveyOf(
   if (executor === undefined) return undefined
   const directory = (key: 'dataDir' | 'dataLogDir'): string | null => executor[key] ?? answer?.settings.get(key) ?? null
   const hints = { port: address.clientPort, dataDir: directory('dataDir'), dataLogDir: directory('dataLogDir') }
-  return (await surveyHost(executor, { ...hints, signal })).survey
+  return surveyOrFailure(await surveyHost(executor, { ...hints, signal }))
 }
 
 /** Checks the last membership of `path`, if it has one. `last` is the final membership of the whole change. */

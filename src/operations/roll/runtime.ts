@@ -8,7 +8,7 @@ import { accessOf } from '../../ensemble/access.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { type SurveyOptions, surveyHost } from '../../ensemble/survey/survey.ts'
+import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { queryMember } from '../../net/observe/query.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -50,12 +50,12 @@ export async function surveyOf(
   const config = values.config ?? sandbox?.config ?? null
   const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
   const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
-  return (
+  return surveyOrFailure(
     await surveyHost(
       { ...values, exec, config },
       { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
-    )
-  ).survey
+    ),
+  )
 }
 
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {

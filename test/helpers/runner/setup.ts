@@ -1,6 +1,7 @@
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach } from 'vitest'
+import { allowScriptTime } from '../../../src/net/remote/time-limit.ts'
 import { restoreEnvironment } from './worker-environment.ts'
 
 restoreEnvironment()
@@ -12,4 +13,5 @@ Object.assign(globalThis, { oclif: { enableAutoTranspile: false } })
 
 afterEach(() => {
   process.exitCode = undefined
+  allowScriptTime(0)
 })

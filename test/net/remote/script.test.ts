@@ -1,8 +1,10 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { FrameReader } from '../../../src/net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../../src/net/remote/script.ts'
+import { scriptTimeoutMs } from '../../../src/net/remote/time-limit.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
 const LONG = `: ${'padding '.repeat(1000)}\n`
@@ -120,4 +122,27 @@ test('concurrent jobs keep their sections when their lines are interleaved', () 
   reader.add(Buffer.from(`m 'a  b' "$0" \\c\n\n\n\nm port 0\nm port 1\nm name 0\n\nm exit 0\n\nm end\n`))
   const sections = reader.finish().sections.map(({ kind, detail, body }) => `${kind} ${detail}${body}`)
   expect(sections).toEqual(['port 0', 'port 1', 'name 0'])
+})
+
+test('wherever the output is cut off, every section that is kept is complete', () => {
+  const output = `m 'a  b' "$0" \\c\n\nm config read\na=1\nb=2\n\nm dynamic read\nx\nm error 1\nI/O error\nm exit 0\n\nm end`
+  const read = (length: number) => {
+    const reader = new FrameReader('m')
+    for (const byte of Buffer.from(output).subarray(0, length)) reader.add(Buffer.of(byte))
+    expect(reader.isComplete).toBe(length === output.length)
+    return reader.finish().sections.map(({ kind, detail, body, error }) => ({ kind, detail, body, error }))
+  }
+  const complete = read(output.length)
+  expect(complete.map(({ error }) => error)).toEqual([undefined, 'I/O error'])
+  for (let length = 0; length < output.length; length++) {
+    const kept = read(length)
+    expect(kept).toEqual(complete.slice(0, kept.length))
+  }
+})
+
+test('a longer timeout of the target extends the limit of every script', slow, async () => {
+  expect((await run(null, 'sleep 1', { timeoutMs: 100 })).failure?.code).toBe('server.timeout')
+  await findTarget({ connect: '127.0.0.1:1', timeoutMs: 600_000 })
+  expect((await run(null, 'sleep 1', { timeoutMs: 100 })).failure).toBeUndefined()
+  expect(scriptTimeoutMs()).toBe(600_000)
 })

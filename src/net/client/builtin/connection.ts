@@ -12,6 +12,7 @@ import { cannotConnect } from '../../connect-failure.ts'
 import { type OpenSocket, openSocket, type TlsMaterial } from '../../exchange.ts'
 import { RelayError, type TransportOptions } from '../../transport.ts'
 import type { Address } from '../resolve.ts'
+import type { ConnectionFault } from '../route-log.ts'
 import type { OnEvent } from '../types.ts'
 
 /** The reply to a connection request is 37 bytes long. A much longer one indicates a different service. */
@@ -67,6 +68,8 @@ export class Connection {
   sentAt = performance.now()
   /** The time of the first send since data was last received. */
   waitingSince: number | undefined
+  /** Closes a relayed connection, as `Transport.routeFault` does. */
+  readonly fault: ConnectionFault
   readonly #socket: Duplex
   readonly #splitter = new FrameSplitter(HANDSHAKE_LIMIT)
   readonly #replyLimit: number
@@ -77,6 +80,7 @@ export class Connection {
     this.address = address
     this.where = hostPort({ host: address.name, port: address.port })
     this.#socket = socket
+    this.fault = async () => transport.routeFault?.() ?? null
     if (transport instanceof Socket) transport.setNoDelay(true)
     this.#replyLimit = replyLimit
     let connected = false

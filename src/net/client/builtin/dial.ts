@@ -45,12 +45,16 @@ export async function addressesFor({ connect, routes }: SessionOptions): Promise
 export async function performHandshake(
   address: Address,
   request: Handshake & { readonly lastZxid?: bigint },
-  { tls = null, replyLimit, routes }: DialOptions,
+  { tls = null, replyLimit, routes, routeLog }: DialOptions,
   signal: AbortSignal,
 ): Promise<GrantedSession> {
   const connection = await connectTo(address, { tls, replyLimit, routes, signal }).catch((error) => {
-    throw isCode(error, 'interrupted') ? new ZkopsError('server.timeout', `${hostPort(address)} did not answer`) : error
+    const isLate = isCode(error, 'interrupted')
+    const fault = isLate ? new RelayError(hostPort(address), 'no relay was ready in time') : error
+    routeLog?.attempted(async () => (fault instanceof RelayError ? fault : null))
+    throw isLate ? new ZkopsError('server.timeout', `${hostPort(address)} did not answer`) : error
   })
+  routeLog?.attempted(connection.fault)
   const abandon = (): void => {
     // The server may still grant the session, which would then remain open until it expires.
     if (request.sessionId === 0n) connection.send(CLOSE_FRAME)
@@ -66,7 +70,10 @@ export async function performHandshake(
     const granted = readConnectReply(frame)
     // ClickHouse Keeper cannot resume a session, and grants a new one instead.
     const replaced = request.sessionId !== 0n && granted.sessionId !== request.sessionId && !granted.readOnly
-    if (granted.timeoutMs > 0 && !replaced) return { connection, granted }
+    if (granted.timeoutMs > 0 && !replaced) {
+      routeLog?.accepted(connection.fault)
+      return { connection, granted }
+    }
     if (granted.timeoutMs > 0) connection.send(CLOSE_FRAME)
     throw request.sessionId === 0n
       ? new ZkopsError('server.closed', `${connection.where} did not grant a session`)

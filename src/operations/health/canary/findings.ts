@@ -58,7 +58,7 @@ export const CANARY_FINDINGS = {
   },
   'canary.unreachable': {
     summary: 'A member was not tested because its client port is not reachable from this host.',
-    cause: 'A firewall, a mapped port, an unknown client port, or a client port bound to the loopback interface.',
+    cause: 'A firewall, a failing exec, a mapped or unknown client port, or a port bound to the loopback interface.',
     evidence: "The connection error, and whether the leader's count of synced members includes the member.",
     remedy: "Run the canary on the member's host, or set a reachable clientHost and ports.client in zkops.yaml.",
     source: "the member's AdminServer; synced_followers of the leader; a session, which requires a quorum",

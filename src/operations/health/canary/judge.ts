@@ -1,6 +1,7 @@
 /* Turns canary results into findings and an overall status. */
 
 import { memberKey } from '../../../ensemble/overview.ts'
+import { RelayError } from '../../../net/transport.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import type { HealthStatus } from '../judge.ts'
 import { type Limits, severityOf } from '../rule.ts'
@@ -14,7 +15,8 @@ type Code = keyof typeof CANARY_FINDINGS
 
 export function failureFinding({ member, reader, failure }: TrialResult): readonly Finding[] {
   if (failure === null || member.unreachable !== undefined) return []
-  const code = isClientPortBlocked(member, failure) ? 'canary.unreachable' : codeOf(failure)
+  const isUnreachable = failure.error instanceof RelayError || isClientPortBlocked(member, failure)
+  const code = isUnreachable ? 'canary.unreachable' : codeOf(failure)
   const { step, error } = failure
   const other = reader === null || reader === member ? '' : ` (reading from server ${memberKey(reader)})`
   const description = step === 'state' || step === 'session' ? error.message : `${step}: ${error.message}${other}`

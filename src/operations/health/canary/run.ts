@@ -46,6 +46,7 @@ import {
   type Trial,
   type TrialOptions,
   type TrialResult,
+  withRouteFault,
 } from './trial.ts'
 
 export interface CanaryOptions extends LiveOptions, LimitFlags {
@@ -93,10 +94,11 @@ export async function runCanary(options: CanaryOptions, { prompt, signal }: Live
   const parent = canaryParent(overview.members, prefixChroot(target.chroot, options.parent))
   const count = options.performance ?? 1
   const plan = { parent, count, timeoutMs, isOver: () => signal.aborted }
-  const { tried, removed, end } = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
+  const { removed, end, ...outcome } = await withTrials(testedMembers(overview), { ...access, client }, (trials) =>
     runTrials(trials, plan),
   )
   if (signal.aborted) throw interrupted()
+  const tried = await Promise.all(outcome.tried.map((one) => withRouteFault(one, outcome.tried)))
   const members = tried.map((one) => canaryMember(one, options.performance !== undefined))
   const findings = [
     ...tried.flatMap(failureFinding),

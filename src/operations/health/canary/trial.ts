@@ -3,6 +3,7 @@
 import { type HeldSession, holdSession } from '../../../ensemble/held-session.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
 import type { SessionAuth } from '../../../ensemble/session.ts'
+import { RouteLog } from '../../../net/client/route-log.ts'
 import type { SaslMechanism } from '../../../net/client/sasl-mechanism.ts'
 import type { ClientName } from '../../../net/client/session.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
@@ -29,6 +30,7 @@ export interface Trial {
   readonly held: HeldSession | null
   readonly connectMs: number | null
   readonly failure: TrialFailure | null
+  readonly routeLog?: RouteLog
 }
 
 export interface TrialOptions {
@@ -55,7 +57,8 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
   const started = performance.now()
   try {
     const connect = hostPort({ host: member.address.host, port: endpoint.port })
-    const held = await holdSession({ ...options, connect, tls: endpoint.tls })
+    const routeLog = new RouteLog()
+    const held = await holdSession({ ...options, connect, tls: endpoint.tls, routeLog })
     // No server.N entry has the TLS port, and a guessed port may belong to another member on the same host.
     const id = idOf(member)
     const mayBeOther = member.address.clientPort !== null && stateOf(member) !== 'standalone' && !isKeeper(member)
@@ -63,7 +66,8 @@ export async function openTrial(member: ObservedMember, options: TrialOptions): 
       await held.close()
       return failed('session', unknownSecurePort(id))
     }
-    return { member, held, connectMs: Math.max(0, performance.now() - started - 2 * delayOf(member)), failure: null }
+    const connectMs = Math.max(0, performance.now() - started - 2 * delayOf(member))
+    return { member, held, connectMs, failure: null, routeLog }
   } catch (error) {
     if (!isKind(error, 'server')) throw error
     return failed('session', error)
@@ -112,6 +116,16 @@ export async function runTrial(
     rounds.push(withoutDelays(result, delayOf(trial.member), delayOf(reader.member)))
   }
   return { ...trial, reader: reader.member, rounds }
+}
+
+/** Attributes a failed round to the relay of its writer or reader, if that is at fault. The sessions must be closed. */
+export async function withRouteFault(trial: TrialResult, all: readonly TrialResult[]): Promise<TrialResult> {
+  if (trial.failure === null) return trial
+  let { error } = trial.failure
+  for (const { routeLog } of [trial, ...all.filter(({ member }) => member === trial.reader)]) {
+    error = (await routeLog?.explain(error)) ?? error
+  }
+  return { ...trial, failure: { ...trial.failure, error } }
 }
 
 /** `read` is a sync plus a read. `watch` is a request to the writer plus a notification from the reader. */

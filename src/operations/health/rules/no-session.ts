@@ -1,4 +1,4 @@
-import { stateOf } from '../../../net/observe/model.ts'
+import { sessionTimeoutOf, stateOf } from '../../../net/observe/model.ts'
 import { memberRule } from '../rule.ts'
 
 export const noSession = memberRule(
@@ -12,7 +12,7 @@ export const noSession = memberRule(
     expectedInMaintenance: false,
   },
   function* (member) {
-    const timeoutFailure = member.failures.find(({ source, code }) => source === 'client' && code === 'server.timeout')
+    const timeoutFailure = sessionTimeoutOf(member)
     if (timeoutFailure === undefined) return
     const state = stateOf(member)
     yield { severity: 'error', message: `the server is ${state}, but ${timeoutFailure.message}`, evidence: { state } }
