@@ -37,6 +37,7 @@ import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
 import { measureLatency } from './measure.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { backupAge } from './rules/backup-age.ts'
+import { execFailed } from './rules/exec-failed.ts'
 import { ignoredState, stateFinding, stateTarget, withStateLock, writeState } from './state-file.ts'
 import { expectationsOf, healthView } from './view.ts'
 
@@ -145,7 +146,9 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const view = { ...sampled, measured: await measureLatency(sampled, applied, limits, { ...options, target }) }
   const discovered = initialOverview.members.map(({ address }) => address)
   const { silence, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
-  const judged = withTargetFlags(judge(view, rules, limits, silence), target, options.state)
+  // A rule that --only selects must not pass in silence because exec failed.
+  const implied = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
+  const judged = withTargetFlags(judge(view, [...rules, ...implied], limits, silence), target, options.state)
   const { checks, isUnanswered } = checksOf(view, rules, limits, judged)
   const notes = [
     ...(problem === null ? [] : [ignoredState(problem, unsupported)]),
@@ -158,10 +161,10 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   // These concern local files, not the ensemble.
   const localFindings = found.findings.map((finding) => ({ ...finding, severity: 'info' }) as const)
   const findings = [...judged, ...notes, ...writeFindings, ...localFindings]
-  const status = statusOf(view, findings)
+  const ofRules = findings.filter(({ code }) => code !== execFailed.code)
   return {
     ensemble: name,
-    status: status === 'ok' && isUnanswered(options.only) ? 'unknown' : status,
+    status: isUnanswered(options.only) && statusOf(view, ofRules) === 'ok' ? 'unknown' : statusOf(view, findings),
     at: overview.at.toISOString(),
     tookMs: Math.round(tookMs),
     leader: overview.leader?.address.id ?? overview.leader?.answer?.id ?? null,

@@ -10,16 +10,21 @@ import type { HealthView } from './view.ts'
 
 const REASONS = {
   host: 'no access to the host; use --local on the member, or exec in zkops.yaml',
+  exec: 'exec failed',
+  off: 'host checks are off (--no-local)',
   process: 'the server process or its zoo.cfg cannot be read on the host',
   stateless: 'no state file; pass --state',
   history: 'no earlier sample in the state file',
   metrics: 'not reported; needs mntr, conf, the AdminServer or a newer release',
+  admin: 'not reported; needs the AdminServer',
   membership: 'not all voters are known and reachable',
   unused: 'not used with these flags and this zkops.yaml',
   silent: 'not serving or not responding',
 } as const
 
 type Reason = keyof typeof REASONS
+
+const HOST_REASONS: readonly Reason[] = ['host', 'exec', 'off']
 
 export interface Gap {
   readonly reason: Reason
@@ -43,7 +48,7 @@ const memberNeed =
     const lacking = view.members.filter((member) => !has(member, view, limits))
     if (lacking.length === 0) return undefined
     const members = lacking.length === view.members.length ? undefined : lacking
-    return { reason: reason !== 'host' && lacking.every(isUnresponsive) ? 'silent' : reason, members }
+    return { reason: !HOST_REASONS.includes(reason) && lacking.every(isUnresponsive) ? 'silent' : reason, members }
   }
 
 /** The first gap that is not explained by an unresponsive member, or else the first gap. */
@@ -79,7 +84,12 @@ const counter = (name: string): Need =>
     memberNeed('history', (member, view) => view.delta(member, name) !== null),
   )
 
-const surveyed = memberNeed('host', (member, { local }) => local.has(memberKey(member)))
+const hostChecks = ensembleNeed('off', ({ skipsHosts }) => !skipsHosts)
+const surveyed = all(
+  hostChecks,
+  memberNeed('exec', (member, { hostFailures }) => !hostFailures?.has(memberKey(member))),
+  memberNeed('host', (member, { local }) => local.has(memberKey(member))),
+)
 
 const onHost = (has: (facts: LocalFacts, member: ObservedMember) => boolean): Need =>
   all(
@@ -201,7 +211,13 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'read-latency': timed(READS),
   outstanding: reports('outstanding_requests'),
   'fsync-mean': timed(FSYNCS),
-  'fsync-slow': counter('fsync_threshold_exceed_count'),
+  'fsync-slow': all(
+    memberNeed(
+      'admin',
+      (member) => member.answer?.via === 'admin' || metric(member, 'fsync_threshold_exceed_count') !== null,
+    ),
+    counter('fsync_threshold_exceed_count'),
+  ),
   // The counters exist even if jvm.pause.monitor is off, but then stay at 0.
   'jvm-pause': all(
     reports('sum_jvm_pause_time_ms'),
@@ -253,6 +269,10 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'backup-age': ensembleNeed('unused', ({ backup }) => backup != null),
   'digest-mismatches': inEnsemble(reports('digest_mismatches_count')),
   'unrecoverable-errors': counter('unrecoverable_error_count'),
+  'exec-failed': all(
+    hostChecks,
+    ensembleNeed('host', ({ hostFailures }) => hostFailures !== undefined),
+  ),
   blind: noNeed,
 }
 

@@ -20,6 +20,10 @@ import type { Rule } from './rule.ts'
 export interface HealthDetails {
   /** Host facts, only for the members whose hosts may be inspected. */
   readonly local: ReadonlyMap<string, LocalFacts>
+  /** Why a host that should be inspected was not. Undefined if no host was tried. */
+  readonly hostFailures?: HostDetails['unseen'] | undefined
+  /** Host checks were switched off, or no selected rule needs them. */
+  readonly skipsHosts?: boolean
   readonly certificates: readonly CertificateValidity[]
   /** The client with the most connections, only for members that have enough connections to approach the limit. */
   readonly clients: ReadonlyMap<string, TopClient>
@@ -57,7 +61,8 @@ export async function collectDetails(
   options: DetailOptions,
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
-  const hostDetails = HOST_RULES.some(isSelected) ? await collectHostDetails(initialOverview, target, options) : null
+  const skipsHosts = options.local === false || !HOST_RULES.some(isSelected)
+  const hostDetails = skipsHosts ? null : await collectHostDetails(initialOverview, target, options)
   const overview =
     hostDetails === null
       ? initialOverview
@@ -79,8 +84,8 @@ export async function collectDetails(
   ])
   const nextStarts =
     hostDetails === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys)
-  const local = hostDetails?.facts ?? NO_DETAILS.local
-  return { overview, details: { nextStarts, local, certificates, clients, data, recounted, backup } }
+  const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
+  return { overview, details: { ...hosts, nextStarts, certificates, clients, data, recounted, backup } }
 }
 
 /** The rules that need data from the member's host. */
@@ -90,6 +95,7 @@ const HOST_RULES: readonly Rule['code'][] = [
   'health.reconfig-pending',
   'health.anonymous-volume',
   'health.next-start',
+  'health.exec-failed',
 ]
 
 async function collectHostDetails(
@@ -98,25 +104,16 @@ async function collectHostDetails(
   options: DetailOptions,
 ): Promise<HostDetails | null> {
   const { local, signal } = options
-  if (local === false || (local === undefined && target.servers.every(({ exec }) => exec === null))) return null
+  if (local === undefined && target.servers.every(({ exec }) => exec === null)) return null
   const { surveyHosts } = await import('./local.ts')
   return surveyHosts(members, target, { includeLocal: local === true, signal })
 }
 
-function withHostMetrics(member: ObservedMember, { metrics, unseen }: HostDetails): ObservedMember {
+function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {
   const { answer } = member
   if (answer === null) return member
-  const key = memberKey(member)
-  const failure = unseen.get(key)
-  const missingData = failure === undefined ? [] : [{ what: 'its host metrics', ...failure }]
-  return {
-    ...member,
-    answer: {
-      ...answer,
-      metrics: new Map([...(metrics.get(key) ?? []), ...answer.metrics]),
-      missingData: [...answer.missingData, ...missingData],
-    },
-  }
+  const all = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
+  return { ...member, answer: { ...answer, metrics: all } }
 }
 
 /** Clients are listed only if the total reaches this share of the limit, since no address can exceed the total. */

@@ -1,6 +1,6 @@
 /*
  * Collects the data that the health rules need from each member's host: disks, snapshots, swap, open files, the clock
- * and the configuration. Hosts are surveyed in parallel, so a hung host adds only one timeout.
+ * and the configuration. Hosts are surveyed in parallel, so hung hosts delay the check only once.
  */
 import { loadMember } from '../../config/files/load.ts'
 import type { TargetServer } from '../../config/inventory/target.ts'
@@ -13,7 +13,8 @@ import { isThisMachine } from '../../ensemble/member-host.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import type { Directory, RemoteFile, Survey } from '../../ensemble/survey/model.ts'
 import { surveyHost, withoutVersion } from '../../ensemble/survey/survey.ts'
-import type { MissingData, ObservedMember } from '../../net/observe/model.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
+import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { autopurgeOf } from './autopurge.ts'
 
@@ -61,7 +62,10 @@ export interface HostDetails {
   readonly unseen: ReadonlyMap<string, HostFailure>
 }
 
-type HostFailure = Omit<MissingData, 'what'>
+export interface HostFailure {
+  readonly why: string
+  readonly timedOut: boolean
+}
 
 export interface LocalOptions {
   /** Members on this machine are surveyed too. */
@@ -82,7 +86,9 @@ export async function surveyHosts(
       const server = target.servers.find(({ id }) => String(id) === key)
       const isLocal = includeLocal && server?.exec == null && (await isThisMachine(member.address.host))
       if (!isLocal && server?.exec == null) return []
-      const survey = await surveyMember(member, server, target.timeoutMs, signal)
+      // The host of a silent member is probably down, and its alert must not be delayed.
+      const timeoutMs = member.answer === null ? target.timeoutMs : execTimeoutMs(target.timeoutMs)
+      const survey = await surveyMember(member, server, timeoutMs, signal)
       if ('why' in survey) return [{ key, unseen: survey }]
       return [{ key, survey, ...factsOf(member, server, survey), isLocal }]
     }),
@@ -109,25 +115,18 @@ async function surveyMember(
   const [dataDir, dataLogDir] = directoriesOf(member, server)
   const local = { id: member.address.id ?? 0, host: member.address.host, zone: null, config: null, exec: null }
   // Placeholders in the exec command are still filled in from the inventory.
-  const options = { timeoutMs, signal, name: server?.exec ?? 'the local host check', dataDir, dataLogDir }
+  const options = { timeoutMs, signal, name: server?.exec == null ? 'the local script' : 'exec', dataDir, dataLogDir }
   try {
     const { survey, failure } = await surveyHost(server ?? { ...local, dataDir, dataLogDir }, {
       ...options,
       port: member.address.clientPort,
     })
     if (failure !== undefined) throw failure
-    return survey ?? hostFailure('the host printed nothing', false)
+    return survey ?? { why: 'the host printed nothing', timedOut: false }
   } catch (error) {
     if (!(error instanceof ZkopsError) || signal.aborted) throw error
-    return hostFailure(error.message, error.code === 'server.timeout')
+    return { why: error.message, timedOut: error.code === 'server.timeout' }
   }
-}
-
-function hostFailure(why: string, timedOut: boolean): HostFailure {
-  const remedy = timedOut
-    ? 'Raise --timeout. If the host still does not respond, check it for a hung mount.'
-    : 'Correct the exec command in zkops.yaml, or pass --no-local to skip host checks.'
-  return { why, setting: timedOut ? '--timeout' : 'exec', remedy }
 }
 
 /** The directories that the server reports, or else those in the inventory. */

@@ -42,7 +42,7 @@ async function deployment({ hosts = HOSTS, before = '', fields = {}, running = [
       messages: findings.map(({ message }) => message),
     }
   }
-  return { check }
+  return { check, zkops }
 }
 
 describe('through exec', () => {
@@ -80,6 +80,35 @@ describe('through exec', () => {
   test('the state is unknown if every exec fails', async () => {
     const { status, states } = await (await deployment({ before: 'exit 1', fields: { via: 'exec' } })).check()
     expect({ status, states }).toEqual({ status: 'unknown', states: ['unknown', 'unknown', 'unknown'] })
+  })
+})
+
+describe('host checks', () => {
+  const hosts = ['localhost', 'localhost', 'localhost']
+  const CRON = ['health', 'check', '--quiet', '--skip', 'slow-answer', '--skip', 'members-differ']
+
+  test('a failing exec is a warning with its error, which --no-local accepts', async () => {
+    const { zkops } = await deployment({ hosts, before: 'echo "Permission denied (publickey)." >&2; exit 255' })
+    const { exitCode, stdout } = await zkops(...CRON)
+    expect([exitCode, stdout]).toEqual([
+      1,
+      expect.stringMatching(/health\.exec-failed.*Permission denied \(publickey\)/s),
+    ])
+    expect(await zkops(...CRON, '--no-local')).toMatchObject({ exitCode: 0, stdout: '' })
+    for (const flags of [[], ['--no-local']]) {
+      expect((await zkops('health', 'check', '--verbose', ...flags)).stdout).not.toContain('use --local')
+    }
+  })
+
+  test('a rule that --only selects does not pass in silence if one exec fails', async () => {
+    const { zkops } = await deployment({ hosts, before: '[ $1 != 2 ] || exit 255' })
+    const { findings } = JSON.parse((await zkops('health', 'check', '--json', '--only', 'clock-offset')).stdout)
+    expect(findings).toContainEqual(expect.objectContaining({ code: 'health.exec-failed', member: '2' }))
+  })
+
+  test('one slow run sends no mail', async () => {
+    const { zkops } = await deployment({ hosts, before: 'sleep 60' })
+    expect(await zkops(...CRON)).toMatchObject({ exitCode: 0, stdout: '', stderr: '' })
   })
 })
 

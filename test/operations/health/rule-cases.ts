@@ -36,6 +36,8 @@ export interface RuleCase {
   readonly data?: HealthDetails['data']
   readonly backup?: HealthDetails['backup']
   readonly measured?: HealthDetails['measured']
+  /** The host of server 1 could not be checked. */
+  readonly exec?: 'fails' | 'times out'
 }
 
 /** When rules are applied; the run before was a minute ago. */
@@ -828,6 +830,16 @@ export const RULE_CASES: readonly RuleCase[] = [
     severity,
     local: { disks: [{ directory: '/datalog', usedPercent: 5, freeBytes: 10, mountRoot }] },
   })),
+  { code: 'health.exec-failed', severity: 'warning', exec: 'fails' },
+  { code: 'health.exec-failed', severity: 'info', exec: 'times out' },
+  { code: 'health.exec-failed', severity: 'warning', exec: 'times out', expected: { stateless: true } },
+  {
+    code: 'health.exec-failed',
+    severity: 'warning',
+    exec: 'times out',
+    breaches: { 'health.exec-failed 1': { minutes: 2, runs: 2 } },
+  },
+  { code: 'health.exec-failed', severity: null },
   { code: 'health.swapped', severity: 'warning', local: { swappedBytes: 4096 } },
   {
     code: 'health.swapped',

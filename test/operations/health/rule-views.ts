@@ -99,6 +99,10 @@ export function findings(one: Partial<RuleCase>) {
   const { certificates = [], clients = {}, data, backup, measured } = one
   const nextStarts = new Map([['1', one.nextStart === undefined ? [] : [one.nextStart]]])
   const looked = { local, nextStarts, certificates, clients: new Map(Object.entries(clients)), data, backup, measured }
-  const view = healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one), looked)
+  const hostFailures = new Map(one.exec ? [['1', { why: `exec ${one.exec}`, timedOut: one.exec === 'times out' }]] : [])
+  const view = healthView(overview(one), { ...EXPECTED, ...one.expected }, stateBefore(one), {
+    ...looked,
+    hostFailures,
+  })
   return { view, found: judge(view, RULES, limits, null) }
 }

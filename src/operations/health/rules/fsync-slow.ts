@@ -8,7 +8,7 @@ export const fsyncSlow = limitRule(
     evidence: 'The number of slow fsyncs in five minutes.',
     remedy: 'Search the server log for "fsync-ing the write ahead log", and use a dedicated dataLogDir device.',
     source:
-      'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; on 3.5 only through the AdminServer)',
+      'fsync_threshold_exceed_count: fsyncs above fsync.warningthresholdms (3.4.13 and later; from 3.5 on only through the AdminServer)',
     limits: { warn: 1, critical: 5, unit: '' },
     storedMetrics: ['fsync_threshold_exceed_count'],
     counts: ['fsync_threshold_exceed_count'],

@@ -17,6 +17,7 @@ import { elections } from './elections.ts'
 import { ephemeralsDiffer } from './ephemerals-differ.ts'
 import { epochDiffers } from './epoch-differs.ts'
 import { evenVoters } from './even-voters.ts'
+import { execFailed } from './exec-failed.ts'
 import { fileDiffers } from './file-differs.ts'
 import { fsyncMean } from './fsync-mean.ts'
 import { fsyncSlow } from './fsync-slow.ts'
@@ -136,5 +137,6 @@ export const RULES: readonly Rule[] = [
   backupAge,
   digestMismatches,
   unrecoverableErrors,
+  execFailed,
   blind,
 ]
