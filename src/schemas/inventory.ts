@@ -60,7 +60,9 @@ const SERVER_DEFAULTS = {
     description: 'Server logs for diagnose --collect: absolute paths or patterns, journal:UNIT, or container.',
   },
   pod: {
-    ...LINE,
+    type: 'string',
+    // A second shell may read the name, as in "ssh bastion kubectl exec {pod}".
+    pattern: '^(?!-)(?:[A-Za-z0-9_.:/-]|\\{(?:id|ordinal)\\})+$',
     examples: ['zookeeper-{ordinal}'],
     description: 'Kubernetes pod name, for {pod} in commands.',
   },

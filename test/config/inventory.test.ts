@@ -144,6 +144,10 @@ describe('validation', () => {
       '4 inventory.wrong-value ensembles.prod.servers[0].host: invalid value "-oProxyCommand=x": expected a value such as zk1.example.org',
     ],
     [
+      prod('servers:\n  - {id: 1, host: a, pod: zk-0;reboot}'),
+      '4 inventory.wrong-value ensembles.prod.servers[0].pod: invalid value "zk-0;reboot": expected a value such as zookeeper-{ordinal}',
+    ],
+    [
       prod('servers:\n  - {id: 1, host: a}\n  - {id: 1, host: b}'),
       '5 inventory.duplicate-server ensembles.prod.servers[1]: duplicate server id 1',
     ],
