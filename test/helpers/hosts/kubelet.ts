@@ -9,16 +9,15 @@ import type { AddressInfo } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type WebSocket, WebSocketServer } from 'ws'
-import { quoted } from '../../../src/support/shell-words.ts'
 import { createCertificates } from '../certificates/client-tls.ts'
 import type { ApiServer } from '../programs/kube-apiserver.ts'
 import type { Host } from './host.ts'
 import type { Network } from './network.ts'
-import { bootPodHost, type Container, type StartedContainer, startContainer } from './pods.ts'
+import { bootPodHost, inContainer, type PodSpec, type StartedContainer, startContainer } from './pods.ts'
 
 interface PodObject {
   readonly metadata: { readonly name: string; readonly uid: string; readonly deletionTimestamp?: string }
-  readonly spec: { readonly nodeName?: string; readonly containers: readonly [Container] }
+  readonly spec: PodSpec & { readonly nodeName?: string }
 }
 
 interface RunningPod extends StartedContainer {
@@ -54,15 +53,15 @@ export async function startKubelet(api: ApiServer, network: Network, directory: 
   await api.call('POST', 'nodes', { metadata: { name: NODE }, status })
 
   const list = async <T>(path: string): Promise<readonly T[]> => ((await api.call('GET', path)) as { items: T[] }).items
-  const start = async (name: string, container: Container): Promise<RunningPod> => {
+  const start = async (name: string, spec: PodSpec): Promise<RunningPod> => {
     const ordinal = Number(name.split('-').at(-1))
-    const host = hosts.get(ordinal) ?? (await bootPodHost(network, ordinal, container))
+    const host = hosts.get(ordinal) ?? (await bootPodHost(network, ordinal, spec.containers[0]))
     hosts.set(ordinal, host)
     const maps = await list<{ metadata: { name: string }; data: Record<string, string> }>(
       'namespaces/default/configmaps',
     )
     const configMaps = new Map(maps.map(({ metadata, data }) => [metadata.name, data]))
-    return { host, sessions: new Set(), ...(await startContainer(host, ordinal, container, configMaps)) }
+    return { host, sessions: new Set(), ...(await startContainer(host, ordinal, spec, configMaps)) }
   }
   const stop = async (name: string): Promise<void> => {
     const pod = pods.get(name)
@@ -78,11 +77,10 @@ export async function startKubelet(api: ApiServer, network: Network, directory: 
     }
     if (spec.nodeName === undefined)
       return api.call('POST', `${PODS}/${name}/binding`, { metadata: { name }, target: { name: NODE } })
-    const [container] = spec.containers
-    const pod = pods.get(name) ?? (await start(name, container))
+    const pod = pods.get(name) ?? (await start(name, spec))
     pods.set(name, pod)
-    const probe = container.readinessProbe.exec.command.map(quoted).join(' ')
-    const isReady = (await pod.host.run(probe, { user: 'zookeeper', env: pod.env })).exitCode === 0
+    const probe = inContainer(spec.containers[0].readinessProbe.exec.command)
+    const isReady = (await pod.host.run(probe, { env: pod.env })).exitCode === 0
     if (isReady === pod.isReady) return undefined
     pod.isReady = isReady
     const ready = { type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime: new Date() }
@@ -107,12 +105,7 @@ export async function startKubelet(api: ApiServer, network: Network, directory: 
 /** As in a container runtime, a client that disconnects closes the command's input but does not kill it. */
 function exec(socket: WebSocket, { host, env, sessions }: RunningPod, query: URLSearchParams): void {
   const input = new PassThrough()
-  const command = host.spawn(`exec ${query.getAll('command').map(quoted).join(' ')}`, {
-    user: 'zookeeper',
-    env,
-    input,
-    binary: true,
-  })
+  const command = host.spawn(inContainer(query.getAll('command')), { env, input, binary: true })
   const send = (channel: number, bytes: Buffer | string): void =>
     socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(bytes)]))
   const end = (): void => command.kill()

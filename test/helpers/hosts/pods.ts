@@ -1,6 +1,7 @@
 /*
- * A STAND-IN for a container runtime. It runs a pod's real command on a test host, whose directories serve as the volumes.
- * Pod N is host zk(N+1). There is no image: the entry point only executes its arguments. The names of absent pods resolve.
+ * A STAND-IN for a container runtime. It runs a pod's real command with files/container on a test host, whose directories
+ * serve as the volumes. Pod N is host zk(N+1). There is no image: the entry point only executes its arguments.
+ * The names of absent pods resolve.
  */
 
 import { quoted } from '../../../src/support/shell-words.ts'
@@ -9,7 +10,7 @@ import { PATH } from './namespace.ts'
 import type { Network } from './network.ts'
 import { installZooKeeper } from './server.ts'
 
-export interface Container {
+interface Container {
   readonly command: readonly string[]
   readonly args: readonly string[]
   readonly env: readonly {
@@ -19,6 +20,11 @@ export interface Container {
   }[]
   readonly readinessProbe: { readonly exec: { readonly command: readonly string[] } }
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
+}
+
+export interface PodSpec {
+  readonly containers: readonly [Container]
+  readonly shareProcessNamespace?: boolean
 }
 
 export type ConfigMaps = ReadonlyMap<string, Readonly<Record<string, string>>>
@@ -50,7 +56,7 @@ export async function bootPodHost(
   await installZooKeeper(host, release)
   await resolvePods(host)
   await host.write('/docker-entrypoint.sh', '#!/bin/sh\nexec "$@"\n')
-  await host.must(`chmod 755 /docker-entrypoint.sh && mkdir -p /zkops ${volumes} && chown zookeeper: ${volumes}`)
+  await host.must(`chmod 755 /docker-entrypoint.sh && mkdir /zkops && container create /home/zookeeper ${volumes}`)
   return host
 }
 
@@ -58,7 +64,7 @@ export async function bootPodHost(
 export async function startContainer(
   host: Host,
   ordinal: number,
-  container: Container,
+  { containers: [container], shareProcessNamespace }: PodSpec,
   configMaps: ConfigMaps,
   more: Readonly<Record<string, string>> = {},
 ): Promise<StartedContainer> {
@@ -72,5 +78,8 @@ export async function startContainer(
   })
   const env = { ...IMAGE_ENV, ...Object.fromEntries(variables), ...more }
   const command = [...container.command, ...container.args].map(quoted).join(' ')
-  return { process: host.spawn(`exec ${command}`, { user: 'zookeeper', env }), env }
+  return { process: host.spawn(`exec container run ${shareProcessNamespace ? '--init' : ''} ${command}`, { env }), env }
 }
+
+/** The command line that runs these words in the host's container. */
+export const inContainer = (words: readonly string[]): string => `exec container exec ${words.map(quoted).join(' ')}`

@@ -6,15 +6,14 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { quoted } from '../../../src/support/shell-words.ts'
 import type { Host, Running } from './host.ts'
 import type { Network } from './network.ts'
-import { bootPodHost, type Container, NAME, startContainer } from './pods.ts'
+import { bootPodHost, inContainer, NAME, type PodSpec, startContainer } from './pods.ts'
 import { modeOf } from './server.ts'
 import { until } from './until.ts'
 
 interface Template {
-  readonly spec: { readonly containers: readonly [Container] }
+  readonly spec: PodSpec
 }
 
 interface Pod {
@@ -77,13 +76,13 @@ export class StatefulSetStandIn {
   /** Waits until a pod is ready, and returns null. Returns the reason if it has exited, or serves but stays unready. */
   async settled(ordinal: number): Promise<string | null> {
     const [pod, host] = [this.#pods.get(ordinal)!, this.#hosts[ordinal]!]
-    const probe = pod.template.spec.containers[0].readinessProbe.exec.command.map(quoted).join(' ')
+    const probe = inContainer(pod.template.spec.containers[0].readinessProbe.exec.command)
     return until(
       async () => `pod ${ordinal} is ready:\n${this.log(ordinal).slice(-3000)}`,
       async () => {
         if (pod.exited) return `exited: ${this.log(ordinal).slice(-3000)}`
         if ((await modeOf(host)) === undefined) return false
-        const { exitCode, stdout } = await host.run(probe, { user: 'zookeeper' })
+        const { exitCode, stdout } = await host.run(probe)
         return exitCode === 0 ? null : stdout !== '' && `not ready: ${stdout}`
       },
     )
@@ -129,7 +128,7 @@ export class StatefulSetStandIn {
     const template = this.#template!
     const [container] = template.spec.containers
     const host = (this.#hosts[ordinal] ??= await bootPodHost(this.#network, ordinal, container, this.#release))
-    const { process } = await startContainer(host, ordinal, container, this.#configMaps, this.env)
+    const { process } = await startContainer(host, ordinal, template.spec, this.#configMaps, this.env)
     const pod = { template, process, exited: false }
     void pod.process.result.then(() => (pod.exited = true))
     this.#pods.set(ordinal, pod)

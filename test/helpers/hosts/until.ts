@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Long enough for a loaded machine. Only a failing test waits this long. */
-const PATIENCE_MS = 180_000
+const TIMEOUT_MS = 180_000
 
 type Probe<T> = () => T | undefined | false | Promise<T | undefined | false>
 
@@ -19,7 +19,7 @@ export async function within<T>(timeoutMs: number, probe: Probe<T>): Promise<T |
 
 /** Like `within`, but throws an error that names the awaited state. */
 export async function until<T>(state: string | (() => Promise<string>), probe: Probe<T>): Promise<T> {
-  const value = await within(PATIENCE_MS, probe)
+  const value = await within(TIMEOUT_MS, probe)
   if (value !== undefined) return value
   throw new Error(`timed out waiting until ${typeof state === 'string' ? state : await state()}`)
 }

@@ -127,7 +127,8 @@ describe('compose', () => {
     expect(validate(compose), JSON.stringify(validate.errors)).toBe(true)
     expect(validate({ ...compose, service: {} })).toBe(false)
     expect(Object.keys(compose.services)).toEqual(['orders-1', 'orders-2', 'orders-3'])
-    const { image, volumes, networks, healthcheck } = compose.services['orders-2']
+    const { image, volumes, networks, healthcheck, init } = compose.services['orders-2']
+    expect(init).toBe(true)
     expect(image).toBe(`zookeeper:${zookeeper}`)
     expect(networks.default.aliases).toEqual(['zk2'])
     expect(healthcheck.test).toEqual(['CMD', '/bin/bash', '/zkops/probe.sh', 'ready'])
@@ -181,6 +182,7 @@ describe('kubernetes', () => {
     const [headless, clients] = parseAllDocuments(read('kubernetes/services.yaml')).map((one) => one.toJS())
     const { data } = yaml('kubernetes/configmap.yaml')
     expect(spec.replicas).toBe(3)
+    expect(spec.template.spec.shareProcessNamespace).toBe(true)
     expect(container.env.find(({ name }: { name: string }) => name === 'POD_IDS').value).toBe('2 5 7')
     expect(headless.metadata.name).toBe(spec.serviceName)
     expect(headless.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true })

@@ -71,7 +71,7 @@ async function podOf(id: number, running: Record<number, string> = {}) {
       const file = /^dynamicConfigFile=(.*)$/m.exec(readFileSync(join(confDir, 'zoo.cfg'), 'utf8'))![1]!
       const words = readFileSync(file, 'utf8').trim().split('\n')
       const used = words.map((line) => line.replace(/^server\.(\d)=.*?(:observer|:participant).*/, '$1$2')).join()
-      const { stdout } = await run('bash', ['-c', probe, 'probe.sh', 'ready'])
+      const { stdout } = await run('bash', ['-c', `PATH=; ${probe}`, 'probe.sh', 'ready'])
       return used.replaceAll(':participant', '') + (stdout.includes('keeps its previous') ? ', not ready' : '')
     },
   }

@@ -18,7 +18,8 @@ mkdir -p var/lib/zookeeper-log
 mount -t proc proc proc
 for directory in dev run root home opt usr/local var/log var/lib/zookeeper-log; do mount -t tmpfs -o mode=755 tmpfs "$directory"; done
 mount -t tmpfs tmpfs tmp
-mkdir -p dev/pts dev/shm run/sshd usr/local/bin
+mkdir -p dev/pts dev/shm run/sshd run/container usr/local/bin
+echo $((1000000 + pid)) >run/container/uid
 for device in null zero random urandom tty; do
   : >"dev/$device"
   mount --bind "/dev/$device" "dev/$device"
@@ -34,7 +35,7 @@ while [ $# -gt 0 ]; do
   mount --bind -o ro "$1" ".$2"
   shift 2
 done
-install -m 755 "$files/systemctl" "$files/journalctl" "$files/java" usr/local/bin
+install -m 755 "$files/systemctl" "$files/journalctl" "$files/java" "$files/container" usr/local/bin
 ln -s /opt/node/bin/node usr/local/bin
 mkdir opt/zookeeper
 cp -r opt/packages/bin opt/zookeeper
@@ -87,6 +88,6 @@ RULES
 
 echo "$pid"
 echo ready
-# While the shell waits, it also reaps the orphans of the host.
+# While the shell waits, it reaps the orphans of the host, as systemd does. A container has its own process 1.
 cat <&0 >/dev/null &
 wait $!
