@@ -8,7 +8,7 @@ import { hex64 } from '../../src/support/hex.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { liveTree } from '../../src/znodes/live/source.ts'
 import { hex32, uuid } from '../helpers/builders/app-trees.ts'
-import { zkops } from '../helpers/cli/run.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const CLOSED = [{ perms: 31, scheme: 'digest', id: 'app:x' }]
@@ -36,7 +36,7 @@ async function inspect(server: TestEnsemble, chroot: string, ...args: string[]) 
   const member = `{id: 1, host: 127.0.0.1, ports: {client: ${clientPort}, admin: ${adminPort}}}`
   writeFileSync(inventory, `ensembles:\n  test:\n    connect: ${server.connect}${chroot}\n    servers: [${member}]\n`)
   const target = ['--inventory', inventory, '--ensemble', 'test']
-  const { exitCode, stdout } = await zkops(['inspect', ...args, ...target, '--timeout', '30s', '--json'])
+  const { exitCode, stdout } = await zkopsInProcess(['inspect', ...args, ...target, '--timeout', '30s', '--json'])
   return { exitCode, ...JSON.parse(stdout) }
 }
 

@@ -1,7 +1,7 @@
 /* ClickHouse Keeper as a mock (see helpers/mocks/keeper.ts). No test runs a real one. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli/run.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { type KeeperState, keeperMock } from '../helpers/mocks/keeper.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 import { scratch } from '../helpers/servers/secured-ensemble.ts'
@@ -31,7 +31,7 @@ async function cluster(...changes: readonly Partial<KeeperState>[]) {
     ports: { client: port, quorum: 9231 + i, election: 9241 + i, admin: null },
   }))
   files.write('zkops.yaml', JSON.stringify({ ensembles: { keeper: { servers, timeout: '30s' } } }))
-  const run = (command: string) => zkops(command.split(' '), { cwd: files.path, env: { XDG_STATE_HOME: files.path } })
+  const run = (command: string) => zkopsInProcess(command.split(' '), files.path, { XDG_STATE_HOME: files.path })
   const json = async (command: string) => {
     const { exitCode, stdout } = await run(`${command} --json`)
     return { exitCode, ...JSON.parse(stdout) }

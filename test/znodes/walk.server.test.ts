@@ -1,7 +1,7 @@
 /* Bulk reads of live trees: what they return, and what they ask of the server. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type MultiOp, withSession } from '../../src/net/client/session.ts'
-import { zkops } from '../helpers/cli/run.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { wireProxy } from '../helpers/mocks/wire-proxy.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
@@ -20,7 +20,7 @@ const lines = (paths: readonly string[]): string => paths.map((path) => `${path}
 describe.each(['3.5.10', '3.9.7'])('%s', (zookeeper) => {
   let server: TestEnsemble
   const znode = (connect: string, ...args: string[]) =>
-    zkops(['znode', ...args, '--timeout', '60s', '--connect', connect])
+    zkopsInProcess(['znode', ...args, '--timeout', '60s', '--connect', connect])
   beforeAll(async () => {
     server = await startEnsemble({ zookeeper, members: 0 })
     await withSession({ connect: server.connect, timeoutMs: 60_000 }, async (session) => {

@@ -13,6 +13,7 @@ import type { EnsembleWatches } from '../../../src/operations/ensemble/clients/w
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { createCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { BIN, zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
@@ -27,7 +28,7 @@ interface Results {
 }
 
 async function ask<W extends keyof Results>(what: W, args: readonly string[]) {
-  const { exitCode, stdout, stderr } = await zkops(['ensemble', what, ...args, '--timeout', '20s', '--json'])
+  const { exitCode, stdout, stderr } = await zkopsInProcess(['ensemble', what, ...args, '--timeout', '20s', '--json'])
   expect(stdout, stderr).toMatch(/^\{/)
   const result = JSON.parse(stdout) as Results[W]
   if (!('error' in result)) await expectValid(`ensemble-${what}`, result)

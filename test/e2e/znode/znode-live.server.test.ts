@@ -8,6 +8,7 @@ import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { withSession } from '../../../src/net/client/session.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { createCertificates, type TestCertificates, tlsProperties } from '../../helpers/certificates/client-tls.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { BIN, type CliResult, zkops } from '../../helpers/cli/run.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
@@ -40,7 +41,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-const znode = (...args: string[]): Promise<CliResult> => zkops(['znode', ...args, '--connect', ensemble.connect])
+const znode = (...args: string[]): Promise<CliResult> =>
+  zkopsInProcess(['znode', ...args, '--connect', ensemble.connect])
 const json = async (...args: string[]) => {
   const { exitCode, stdout, stderr } = await znode(...args, '--json')
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' })

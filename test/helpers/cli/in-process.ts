@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { packageRoot } from '../../../src/support/package-root.ts'
-import type { CliResult } from './run.ts'
+import type { CliOptions, CliResult } from './run.ts'
 
 const EVENTS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'exit'] as const
 let captured: Record<number, Buffer[]> = {}
@@ -21,18 +21,19 @@ replace(fs, 'writeSync', (fd: number, ...rest: [Uint8Array, number, number]) => 
 })
 
 /** Calls run one at a time, because they share the working directory, the output and the exit code. */
-export function zkopsInProcess(args: readonly string[], cwd?: string): Promise<CliResult> {
-  const result = queue.then(() => runCommand(args, cwd))
+export function zkopsInProcess(args: readonly string[], cwd?: string, env?: CliOptions['env']): Promise<CliResult> {
+  const result = queue.then(() => runCommand(args, cwd, env))
   queue = result.catch(() => {})
   return result
 }
 
-async function runCommand(args: readonly string[], cwd = process.cwd()): Promise<CliResult> {
+async function runCommand(args: readonly string[], cwd = process.cwd(), env?: CliOptions['env']): Promise<CliResult> {
   const { main } = await import(join(packageRoot(), 'dist/cli/main.js'))
   const previousCwd = process.cwd()
   process.chdir(cwd)
   captured = { 1: [], 2: [] }
   const undo = [
+    ...(env === undefined ? [] : [replace(process, 'env', { ...process.env, ...env })]),
     replace(process, 'stdin', Readable.from([])),
     replace(process.stderr, 'write', (text: string) => captured[2]!.push(Buffer.from(text)) > 0),
     replace(process, 'exit', (code?: number) => (process.exitCode = code ?? process.exitCode)),

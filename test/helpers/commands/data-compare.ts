@@ -1,20 +1,27 @@
 /* Real members with different data, and the comparison of running members. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Ajv2020 } from 'ajv/dist/2020.js'
 import { expect } from 'vitest'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
 import type { Divergence } from '../../../src/operations/ensemble/divergence.ts'
-import { SCHEMAS } from '../../../src/schemas/index.ts'
+import { expectValid } from '../assertions/schema.ts'
+import { zkopsInProcess } from '../cli/in-process.ts'
 import { zkops } from '../cli/run.ts'
 import { slowAdler32 } from '../oracles/adler32.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 
 export async function divergence(connect: string, ...args: string[]) {
-  const { exitCode, stdout, stderr } = await zkops(['ensemble', 'divergence', '--connect', connect, '--json', ...args])
+  const { exitCode, stdout, stderr } = await zkopsInProcess([
+    'ensemble',
+    'divergence',
+    '--connect',
+    connect,
+    '--json',
+    ...args,
+  ])
+  expect(stdout, stderr).toMatch(/^\{/)
   const result = JSON.parse(stdout) as Divergence
-  const validate = new Ajv2020({ allowUnionTypes: true }).compile(await SCHEMAS['ensemble-divergence']!())
-  expect(validate(result), `${JSON.stringify(validate.errors)} ${stdout} ${stderr}`).toBe(true)
+  await expectValid('ensemble-divergence', result)
   const codes = result.findings.map(({ code, member }) => `${code} ${member ?? ''}`.trim())
   return { exitCode, verdict: result.verdict, codes, result, stdout }
 }

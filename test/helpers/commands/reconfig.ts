@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { expectValid } from '../assertions/schema.ts'
+import { zkopsInProcess } from '../cli/in-process.ts'
 import { zkops } from '../cli/run.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 import { type RealServer, startServer } from '../servers/server.ts'
@@ -96,7 +97,7 @@ export async function createReconfigRunner(
       return outcome
     },
     async members() {
-      const { stdout } = await zkops(['reconfig', 'show', '--connect', ensemble.connect, '--json'])
+      const { stdout } = await zkopsInProcess(['reconfig', 'show', '--connect', ensemble.connect, '--json'])
       const { servers } = JSON.parse(stdout) as { servers: { id: number; role: string }[] }
       return servers.map(({ id, role }) => (role === 'observer' ? `${id}o` : String(id))).join(' ')
     },

@@ -4,6 +4,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import type { ZnodeChangeResult } from '../../../src/cli/znode-change-command.ts'
 import type { ChangeResult } from '../../../src/support/change.ts'
+import { zkopsInProcess } from '../cli/in-process.ts'
 import { type CliOptions, zkops } from '../cli/run.ts'
 import { digestId, type JavaClient, OPEN_ACL } from '../clients/java-client.ts'
 
@@ -12,13 +13,15 @@ export type Outcome = ZnodeChangeResult & ChangeResult & { exitCode: number | nu
 /** The user app, whose password is in the environment of `znodeCli`. */
 export const AS_APP = ['--auth-user', 'app']
 
+/** A command with options gets a process of its own. The others run in the test's process, which is much faster. */
 export function znodeCli(directory: string, address: string) {
-  const text = (args: readonly string[], options: CliOptions = {}) =>
-    zkops(['znode', ...args, ...(args.includes('--connect') ? [] : ['--connect', address]), '--timeout', '30s'], {
-      ...options,
-      cwd: directory,
-      env: { XDG_STATE_HOME: join(directory, 'state'), ZKOPS_PASSWORD: 'pw', ...options.env },
-    })
+  const text = (args: readonly string[], options?: CliOptions) => {
+    const words = ['znode', ...args, ...(args.includes('--connect') ? [] : ['--connect', address]), '--timeout', '30s']
+    const env = { XDG_STATE_HOME: join(directory, 'state'), ZKOPS_PASSWORD: 'pw', ...options?.env }
+    return options === undefined
+      ? zkopsInProcess(words, directory, env)
+      : zkops(words, { ...options, cwd: directory, env })
+  }
   const json = async (args: readonly string[], options?: CliOptions): Promise<Outcome> => {
     const { exitCode, stdout } = await text([...args, '--json'], options)
     return { exitCode, ...(stdout === '' ? {} : JSON.parse(stdout)) }
