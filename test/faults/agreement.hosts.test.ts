@@ -12,8 +12,11 @@ const SAMPLE: AgreementPlan = {
   states: ['expired certificates in all members'],
 }
 
+/** This state needs neither TLS nor a timeout. */
+const CHEAPEST: AgreementPlan = { ...SAMPLE, quorumTls: false, states: ['zoo.cfg with an invalid value'] }
+
 describeOnHosts('the agreement test', () => {
-  test.runIf(FULL).each([SAMPLE, agreementPlanOf(3)])('the commands agree on seed $seed', async (plan) => {
+  test.each(FULL ? [SAMPLE, agreementPlanOf(3)] : [CHEAPEST])('the commands agree on seed $seed', async (plan) => {
     const { violations, transcript } = await runAgreement(plan)
     expect(violations, transcript).toEqual([])
   })

@@ -11,7 +11,7 @@ const SEEDS = [
 ] as const
 
 describeOnHosts('the fault campaign', () => {
-  // A run mostly waits for timeouts, so both run at once. paths.hosts.test.ts has the second case in the gate.
+  // A run mostly waits for timeouts, so both run at once.
   test.concurrent.for(FULL ? SEEDS : SEEDS.slice(0, 1))(
     'seed %i loses no write and finds no false claim (%i episodes): %s',
     async ([seed, length], { expect }) => {

@@ -58,7 +58,7 @@ describeOnHosts('diagnose --collect', () => {
   })
 
   // The recorded pairs of test/operations/diagnose/pairs.test.ts cover all incidents in the gate.
-  const names = FULL ? (Object.keys(HOST_INCIDENTS) as IncidentName[]) : (['empty-epoch', 'owned-by-root'] as const)
+  const names = FULL ? (Object.keys(HOST_INCIDENTS) as IncidentName[]) : (['owned-by-root'] as const)
   test.each(names)('names the incident %s first', async (name) => {
     const { expected, repair } = await provoke(ensemble, name)
     try {

@@ -1,6 +1,7 @@
 /* The generated files and lint's advice on JVM flags, against the real zkServer.sh of Apache's archive and Debian's package. */
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
 import { type Network, PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands } from '../../helpers/hosts/printed.ts'
@@ -39,28 +40,31 @@ describeOnHosts('the launcher', () => {
     return stderr
   }
 
-  test.each(['/etc/zookeeper', '/etc/zookeeper/conf'])("of Debian's package uses the files in %s", async (confDir) => {
-    const host = await debianHost()
-    // Like the init script of zookeeperd, this unit runs the package's sample configuration.
-    await host.write(UNIT, PLAIN_UNIT)
-    await host.must('systemctl start zookeeper')
-    await serving([host])
-    const [install] = installCommands(await host.must(`${GENERATE} ${DEBIAN} --conf-dir ${confDir}`))
-    expect((await host.run(install!)).stderr).toContain('run: systemctl stop zookeeper.service')
-    await host.must('systemctl stop zookeeper.service')
+  test.each(FULL ? ['/etc/zookeeper', '/etc/zookeeper/conf'] : ['/etc/zookeeper'])(
+    "of Debian's package uses the files in %s",
+    async (confDir) => {
+      const host = await debianHost()
+      // Like the init script of zookeeperd, this unit runs the package's sample configuration.
+      await host.write(UNIT, PLAIN_UNIT)
+      await host.must('systemctl start zookeeper')
+      await serving([host])
+      const [install] = installCommands(await host.must(`${GENERATE} ${DEBIAN} --conf-dir ${confDir}`))
+      expect((await host.run(install!)).stderr).toContain('run: systemctl stop zookeeper.service')
+      await host.must('systemctl stop zookeeper.service')
 
-    expect(await host.must(install!)).toContain('Verified')
-    await serving([host])
-    expect(await modeOf(host)).toBe('leader')
-    expect(await host.must('ps -ww -o args= -C java')).toMatch(/ -Xmx\d+m .*-Dzookeeper\.db\.autocreate=false /)
-    expect(await logOf(host)).toContain('LEADING')
-    expect(host.has('/var/lib/zookeeper/version-2/currentEpoch')).toBe(true)
-    expect((await lint(host, confDir)).filter(({ code }) => /jvm|heap|autocreate/.test(code))).toEqual([])
-    await host.must('cat /usr/share/zookeeper/bin/zkEnv.sh', { user: 'admin' })
-    // A package upgrade restores this link.
-    expect(await host.must('test -L /var/lib/zookeeper/myid && cat /var/lib/zookeeper/myid')).toBe('1\n')
-    await network.destroy(host)
-  })
+      expect(await host.must(install!)).toContain('Verified')
+      await serving([host])
+      expect(await modeOf(host)).toBe('leader')
+      expect(await host.must('ps -ww -o args= -C java')).toMatch(/ -Xmx\d+m .*-Dzookeeper\.db\.autocreate=false /)
+      expect(await logOf(host)).toContain('LEADING')
+      expect(host.has('/var/lib/zookeeper/version-2/currentEpoch')).toBe(true)
+      expect((await lint(host, confDir)).filter(({ code }) => /jvm|heap|autocreate/.test(code))).toEqual([])
+      await host.must('cat /usr/share/zookeeper/bin/zkEnv.sh', { user: 'admin' })
+      // A package upgrade restores this link.
+      expect(await host.must('test -L /var/lib/zookeeper/myid && cat /var/lib/zookeeper/myid')).toBe('1\n')
+      await network.destroy(host)
+    },
+  )
 
   test('is checked by install.sh, which stops with the reason', async () => {
     const debian = await debianHost()

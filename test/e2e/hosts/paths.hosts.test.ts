@@ -156,7 +156,7 @@ describeOnHosts('changes and checks under network faults', () => {
     await run('roll abort', 0)
   })
 
-  test('a joiner that the followers block is refused, and added once they let it in', async () => {
+  test.runIf(FULL)('a joiner that the followers block is refused, and added once they let it in', async () => {
     await ensemble.serving()
     expect(await run(`reconfig enable ${LOGIN} --settle 1ms --execute --verbose`, 0)).toContain('checked: 12 paths')
     await ensemble.startJoiner(4)
@@ -187,7 +187,7 @@ describeOnHosts('changes and checks under network faults', () => {
   })
 
   test('a real quorum loss suggests zkops recover', async () => {
-    await ensemble.stop(1, 2, 4)
+    await ensemble.stop(1, 2, ...(FULL ? [4] : []))
     await until('server 3 stops serving', async () => !['leader', 'follower'].includes(String(await ensemble.mode(3))))
     expect(await run('health check', 1)).toMatch(/quorum is lost.*zkops help recover/s)
   })

@@ -1,9 +1,10 @@
 /* Faults of a member's host that only matter to the next start or to a membership change. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
-import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 
-describeInFull('the preflight', () => {
+describeOnHosts('the preflight', () => {
   let ensemble: HostEnsemble
   beforeAll(async () => {
     ensemble = await deployEnsemble({ reconfig: true })
@@ -16,7 +17,7 @@ describeInFull('the preflight', () => {
     return `${stdout}${stderr}`
   }
 
-  test('a member whose data disk is full is not restarted', async () => {
+  test.runIf(FULL)('a member whose data disk is full is not restarted', async () => {
     const [host, data] = [ensemble.host(1), '/var/lib/zookeeper']
     await ensemble.stop(1)
     await host.must(`cp -a ${data} /tmp/data && mount -t tmpfs -o size=8m none ${data} && cp -a /tmp/data/. ${data}`)
@@ -43,7 +44,7 @@ describeInFull('the preflight', () => {
     await ensemble.host(2).must('rm /conf/zoo.cfg /conf/env.sh')
   })
 
-  test('a membership that a member cannot store is refused, and otherwise verified on disk', async () => {
+  test.runIf(FULL)('a membership that a member cannot store is refused, and otherwise verified on disk', async () => {
     await ensemble.startJoiner(4)
     await ensemble.serving(4)
     await ensemble.host(1).must('chmod a-w /etc/zookeeper')

@@ -7,7 +7,7 @@ import type { HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 
 describeOnHosts('probes', () => {
-  describe.runIf(FULL)('with quorum TLS and an observer master', () => {
+  describe('with quorum TLS and an observer master', () => {
     let ensemble: HostEnsemble
     let authority: OpensslCa
     beforeAll(async () => {
@@ -40,7 +40,7 @@ describeOnHosts('probes', () => {
       expect(await run('diagnose logs', 0)).not.toMatch(/^\W*(warning|error) /m)
     })
 
-    test('the observer needs the observer master port, and no quorum port', async () => {
+    test.runIf(FULL)('the observer needs the observer master port, and no quorum port', async () => {
       const block = (port: number) =>
         Promise.all([1, 2, 3].map((id) => ensemble.host(id).block({ from: ensemble.host(4), ports: [port] })))
       await block(2888)
@@ -50,7 +50,7 @@ describeOnHosts('probes', () => {
       expect(await run('health network', 1)).toContain('server 4 cannot reach the observer-master port zk1:2191')
     })
 
-    test('a member relays the handshake if the operator cannot reach the election ports', async () => {
+    test.runIf(FULL)('a member relays the handshake if the operator cannot reach the election ports', async () => {
       for (const id of ensemble.ids) await ensemble.host(id).block({ from: ensemble.operator, ports: [2888, 3888] })
       await loadCertificate(ensemble.host(3), authority, 'no serverAuth')
       expect(await run('roll restart --servers 1 --dry-run', 5)).toContain(
