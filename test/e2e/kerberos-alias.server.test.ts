@@ -6,7 +6,6 @@ import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { BIN } from '../helpers/cli/run.ts'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { keytabLogin, startKdc } from '../helpers/programs/kdc.ts'
 import { shouldTestWith } from '../helpers/programs/required.ts'
 import { reservePorts } from '../helpers/servers/ports.ts'
@@ -15,7 +14,7 @@ import { scratch, startSecured } from '../helpers/servers/secured-ensemble.ts'
 const WAIT = { timeout: 90_000, interval: 100 }
 const HOSTS =
   '127.0.0.1 localhost\n127.0.0.11 zk1.example.test zk.example.test\n127.0.0.12 zk2.example.test zk.example.test\n'
-const canRun = FULL && shouldTestWith('kinit') && spawnSync('unshare', ['-rm', 'true']).status === 0
+const canRun = shouldTestWith('kinit') && spawnSync('unshare', ['-rm', 'true']).status === 0
 
 /** Makes a server reachable at `host`. Returns the function that takes it away. */
 async function forward(host: string, port: number, target: string): Promise<() => void> {

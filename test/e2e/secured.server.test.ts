@@ -8,6 +8,7 @@ import type { CliResult } from '../helpers/cli/run.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { keytabLogin, REALM, startKdc } from '../helpers/programs/kdc.ts'
 import { testWith } from '../helpers/programs/required.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { type Scratch, type SecuredEnsemble, scratch, startSecured } from '../helpers/servers/secured-ensemble.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
@@ -217,7 +218,8 @@ test.runIf(FULL)('DIGEST-MD5 inside TLS, without a client certificate', async ()
   await operate(files, ensemble, ['--client-config', config, '--jaas', jaas], '3.8.6')
 })
 
-testWith('kinit').each(['3.9.7', ...(FULL ? ['3.4.14'] : [])])('Kerberos on %s', async (version) => {
+// Outside the full tier, kerberos-alias.server.test.ts logs in with Kerberos.
+testWith('kinit').each(scenarioReleases(['3.4.14', '3.9.7'], []))('Kerberos on %s', async (version) => {
   const files = scratch()
   await using kdc = await startKdc(join(files.path, 'kdc'))
   const server = keytabLogin('Server', 'zookeeper/localhost', kdc.keytab('zookeeper/localhost', 'zookeeper.keytab'))
@@ -246,7 +248,7 @@ testWith('kinit').each(['3.9.7', ...(FULL ? ['3.4.14'] : [])])('Kerberos on %s',
   await operate(files, ensemble, ['--jaas', files.write('ops.jaas', keytabLogin('Client', 'ops', keytab))], version)
 })
 
-test('an AdminServer with HTTPS beside a plaintext client port without SASL', async () => {
+test.runIf(FULL)('an AdminServer with HTTPS beside a plaintext client port without SASL', async () => {
   const files = scratch()
   const { ca, otherCa, server } = await createCertificates(files.path)
   await using ensemble = await startSecured(files, {

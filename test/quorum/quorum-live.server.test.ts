@@ -6,13 +6,13 @@ import { checkPlan } from '../../src/quorum/check-plan.ts'
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
 import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
 import type { SandboxStatus } from '../../src/sandbox/observe.ts'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT = { timeout: 60_000, interval: 200 }
 
 /** What planner and checker say, against what servers do. */
-describe.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
+describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
   'an ensemble of %s',
   (zookeeper) => {
     let ensemble: TestEnsemble

@@ -3,9 +3,10 @@ import { withSession } from '../../src/net/client/session.ts'
 import { parseMembership } from '../../src/quorum/membership.ts'
 import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import { randomChange, tryChange } from '../helpers/oracles/live-reconfig.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
-const RELEASES = FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7']
+const RELEASES = scenarioReleases(['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7'])
 const ROUNDS = FULL ? 12 : 1
 
 test.each(RELEASES)(

@@ -13,30 +13,38 @@ import {
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
-import { SCHEMAS } from '../../src/schemas/index.ts'
+import { locate } from '../../src/sandbox/locate.ts'
+import { noProgress } from '../../src/support/progress.ts'
+import { expectValid } from '../helpers/assertions/schema.ts'
 import { rowsOf, SCREEN_ROWS } from '../helpers/assertions/screen-rows.ts'
+import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { BIN, zkops } from '../helpers/cli/run.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { classArchiveFlags } from '../helpers/servers/class-archive.ts'
 
 let folder: string
-beforeAll(() => {
+/** The flags of `up` that make servers start faster. */
+let classArchive: readonly string[]
+beforeAll(async () => {
+  const flags = await classArchiveFlags(await locate({ version: '3.9', progress: noProgress }))
+  classArchive = flags.map((flag) => `--jvm-flag=${flag}`)
   folder = mkdtempSync(join(tmpdir(), 'zkops-sandbox-cli-'))
 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 afterEach(async () => {
-  for (const { name } of await list()) await sandbox('down', name)
+  const run = (...args: string[]) => zkopsInProcess(['sandbox', ...args], folder, env())
+  for (const { name } of JSON.parse((await run('ls', '--json')).stdout).sandboxes) await run('down', name)
 })
 
 const env = () => ({ XDG_STATE_HOME: join(folder, 'state') })
 const sandbox = (...args: string[]) => zkops(['sandbox', ...args], { env: env(), cwd: folder })
 
 async function json(...args: string[]): Promise<Record<string, unknown>> {
-  const { exitCode, stdout, stderr } = await sandbox(...args, '--json')
+  const { exitCode, stdout, stderr } = await sandbox(...args, ...(args[0] === 'up' ? classArchive : []), '--json')
   expect(exitCode, stderr).toBe(0)
   const result = JSON.parse(stdout) as Record<string, unknown>
-  const validate = new Ajv2020().compile(await SCHEMAS[`sandbox-${args[0]}`]!())
-  expect(validate(result), JSON.stringify(validate.errors)).toBe(true)
+  await expectValid(`sandbox-${args[0]}`, result)
   return result
 }
 
@@ -93,7 +101,9 @@ test('two concurrent sandboxes do not conflict', async () => {
   expect(new Set([a.name, b.name])).toEqual(new Set(['sandbox', 'sandbox-2']))
 })
 
-test.each([30, 120, 200, 350, 700])(
+const KILL_TIMES_MS = [30, 120, 200, 350, 700]
+
+test.each(FULL ? KILL_TIMES_MS : KILL_TIMES_MS.slice(-2))(
   'a zkops that is killed %i ms into `up` leaves nothing that `down` cannot clean',
   async (ms) => {
     const child = spawn(process.execPath, [BIN, 'sandbox', 'up', '--members', '3', '--name', 'killed'], {
@@ -233,20 +243,24 @@ test('versions lists what the cache and ZOOKEEPER_HOME hold, and a home can be r
   })
 })
 
-test('up --static refuses membership changes until the printed remedy has run', { timeout: 600_000 }, async () => {
-  const run = async (line: string, exitCode = 0) => {
-    const result = await zkops(line.split(' '), { env: env(), cwd: folder })
-    expect(result.exitCode, `${line}\n${result.stdout}${result.stderr}`).toBe(exitCode)
-    return result.stdout
-  }
-  await json('up', '--static', '--name', 'plain')
-  const refusal = await run('reconfig remove 1 --ensemble plain --accept two-voters --dry-run', 5)
-  expect(refusal).toMatch(/refused: .*reconfigEnabled is off.*no superuser login/)
-  const remedy = /"zkops (reconfig enable.*?)"/.exec(refusal)![1]
-  expect(await run(`${remedy} --settle 200ms --execute --verbose`)).toContain('verified: write access')
-  await json('join', 'plain')
-  expect(await run('reconfig add server.4 --ensemble plain --execute --verbose')).toContain('on 4 of 4 members')
-})
+test.runIf(FULL)(
+  'up --static refuses membership changes until the printed remedy has run',
+  { timeout: 600_000 },
+  async () => {
+    const run = async (line: string, exitCode = 0) => {
+      const result = await zkops(line.split(' '), { env: env(), cwd: folder })
+      expect(result.exitCode, `${line}\n${result.stdout}${result.stderr}`).toBe(exitCode)
+      return result.stdout
+    }
+    await json('up', '--static', '--name', 'plain')
+    const refusal = await run('reconfig remove 1 --ensemble plain --accept two-voters --dry-run', 5)
+    expect(refusal).toMatch(/refused: .*reconfigEnabled is off.*no superuser login/)
+    const remedy = /"zkops (reconfig enable.*?)"/.exec(refusal)![1]
+    expect(await run(`${remedy} --settle 200ms --execute --verbose`)).toContain('verified: write access')
+    await json('join', 'plain')
+    expect(await run('reconfig add server.4 --ensemble plain --execute --verbose')).toContain('on 4 of 4 members')
+  },
+)
 
 test('a health check, a roll and a new member each fit one screen', { timeout: 600_000 }, async () => {
   const expectOneScreen = async (line: string, answer: RegExp): Promise<void> => {

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../src/net/admin/four-letter.ts'
 import { isRunning, processIdentity } from '../../src/sandbox/process.ts'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const ask = (port: number, word: string) => fourLetterCommand('127.0.0.1', port, word, { timeoutMs: 5000 })
@@ -26,7 +26,7 @@ describe.each(RELEASES)('%s', (version) => {
     expect(existsSync(ensemble.status.dir)).toBe(false)
   })
 
-  if (FULL || ['3.4.14', '3.9.7'].includes(version))
+  if (scenarioReleases(RELEASES, ['3.9.7']).includes(version))
     test('three members and an observer form an ensemble; each can be killed, stopped, paused and restored', async () => {
       await using ensemble = await startEnsemble({ zookeeper: version, members: 3, observers: 1 })
       const states = async () => (await ensemble.observe()).servers.map(({ state }) => state)

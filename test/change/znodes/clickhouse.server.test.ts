@@ -14,7 +14,7 @@ const WAIT = { timeout: 180_000, interval: 250 }
 const TABLES = ['undone', 'imported', 'restored', 'accepted'] as const
 const pathOf = (table: string): string => `/clickhouse/tables/${table}`
 
-test.runIf(FULL && (existsSync('/usr/sbin/clickhouse-server') || shouldTestWith('clickhouse-server')))(
+test.runIf(existsSync('/usr/sbin/clickhouse-server') || (FULL && shouldTestWith('clickhouse-server')))(
   'ClickHouse keeps its inserts after an undo, an import and a restore, but not without the counters',
   { timeout: 900_000 },
   async () => {

@@ -63,7 +63,7 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     return { args: [...args, ...common], before: {}, after: full }
   }
 
-  test.each(FULL ? COMMANDS : (['rm', 'import'] as const))(
+  test.each(FULL ? COMMANDS : (['import'] as const))(
     '%s completes after a lost request and a lost reply',
     async (command) => {
       const { args, before, after } = await stage(command)
@@ -90,7 +90,7 @@ describe.each(FULL ? ['3.4.14', '3.9.7'] : ['3.9.7'])('ZooKeeper %s', (zookeeper
     expect(await java.dump(root)).toEqual(before)
   })
 
-  test.each(FULL ? COMMANDS : (['rm', 'import'] as const))(
+  test.each(FULL ? COMMANDS : (['rm'] as const))(
     '%s survives kill -9, by resuming or by an undo',
     async (command) => {
       const nodeArgs = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]

@@ -9,12 +9,10 @@ import { modeOf, type RealServer, startServer, zkCli } from '../../helpers/serve
 
 type Step = readonly [from: string, to: string, layout: 'dynamic' | 'static' | 'as-is']
 
-const SAMPLE: readonly Step[] = [
-  ['3.4.14', '3.9.7', 'dynamic'],
-  ['3.9.7', '3.9.7', 'static'],
-]
+const SAMPLE: readonly Step[] = [['3.4.14', '3.9.7', 'dynamic']]
 const ALL: readonly Step[] = [
   ...SAMPLE,
+  ['3.9.7', '3.9.7', 'static'],
   ['3.4.14', '3.5.10', 'as-is'],
   ['3.4.14', '3.6.4', 'dynamic'],
   ['3.4.14', '3.7.2', 'as-is'],

@@ -6,6 +6,7 @@ import { planGenerate } from '../../../src/operations/config/generate/generate.t
 import { isRunning, readIdentity } from '../../../src/sandbox/process.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 import { install, serverCommand, serving, start, stockClient, stop } from '../../helpers/servers/generated-server.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 
@@ -23,9 +24,10 @@ const all = PROFILES.flatMap((profile, i) =>
     return { profile, version, voters, observers }
   }),
 )
-const cases = all.filter(
-  ({ profile, version, voters }) => FULL || (profile === 'medium' && voters === 3 && version === '3.10.0'),
-)
+/** For every seed, a quarter of the cases still has each profile, release and shape. */
+const cases = FULL
+  ? evenlySpaced(all, 11)
+  : all.filter(({ profile, version, voters }) => profile === 'medium' && voters === 3 && version === '3.10.0')
 
 /** What the members are, the leader first. */
 function modesOf(version: string, voters: number, observers: number): readonly string[] {

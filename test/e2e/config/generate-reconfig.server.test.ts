@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import {
   install,
   type StartedServer,
@@ -14,7 +14,7 @@ import {
 } from '../../helpers/servers/generated-server.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 
-test.for(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
+test.for(scenarioReleases(['3.5.10', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
   'only the superuser can reconfigure an ensemble generated with --reconfig on %s',
   { timeout: 240_000 },
   async (version, { onTestFinished }) => {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { InventoryEnsemble } from '../../../src/config/inventory/inventory.ts'
 import { readInventory } from '../../../src/ensemble/inventory/read.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 let stage: string
@@ -86,7 +86,7 @@ test('the default whitelist yields the members, and missing details are reported
   ])
 })
 
-test.each(FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6'] : ['3.4.14'])(
+test.each(scenarioReleases(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6'], ['3.4.14']))(
   'lists the members of %s if all addresses are given',
   async (version) => {
     await using ensemble = await startEnsemble({ zookeeper: version, members: 3 })

@@ -6,13 +6,14 @@ import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { type JoinerOptions, planJoiner } from '../../../src/operations/config/joiner/joiner.ts'
 import { createJoiners } from '../../helpers/commands/config-joiner.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 import { startServer, zkCli } from '../../helpers/servers/server.ts'
 
 const conf = (port: number) => fourLetterCommand('127.0.0.1', port, 'conf', { timeoutMs: 5000 })
 const membersBy = async (port: number) => (await conf(port)).match(/^server\.\d+/gm)
 
-test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
+test.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
   'a participant joins a running ensemble of %s and is added to it',
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-joiner-'))

@@ -6,8 +6,11 @@ import { zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 import { shouldTestWith } from '../../helpers/programs/required.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 
-test.runIf(FULL && shouldTestWith('micromamba'))(
+const PROFILES = ['dev', 'small', 'medium', 'large', 'observer', 'cross-dc']
+
+test.runIf(shouldTestWith('micromamba'))(
   'a real API server accepts the generated manifests',
   async () => {
     const cwd = mkdtempSync(join(tmpdir(), 'zkops-kubernetes-'))
@@ -30,7 +33,7 @@ test.runIf(FULL && shouldTestWith('micromamba'))(
       return `${name}/kubernetes`
     }
     await succeed('label', 'namespace', 'default', 'pod-security.kubernetes.io/warn=restricted')
-    for (const profile of ['dev', 'small', 'medium', 'large', 'observer', 'cross-dc']) {
+    for (const profile of FULL ? PROFILES : evenlySpaced(PROFILES, 1)) {
       const applied = await succeed(
         'apply',
         '--dry-run=server',

@@ -5,12 +5,12 @@ import { expect, test } from 'vitest'
 import type { DiffResult } from '../../../src/operations/config/diff.ts'
 import type { LintResult } from '../../../src/operations/config/lint.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const LIVE = ['config.live-differs', 'config.live-not-seen']
 
-test.each(FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.4.14', '3.9.7'])(
+test.each(scenarioReleases(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))(
   'files are compared with running members of %s',
   async (version) => {
     const stage = mkdtempSync(join(tmpdir(), 'zkops-running-'))

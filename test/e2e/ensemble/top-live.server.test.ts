@@ -4,10 +4,10 @@ import type { TopSample } from '../../../src/operations/ensemble/top/watch.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkopsInPty } from '../../helpers/cli/pty.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
-const RELEASES = FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.4.14', '3.9.7']
+const RELEASES = scenarioReleases(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7'])
 
 /** Writes one after the other until told to stop; says how many. */
 function load(connect: string) {

@@ -3,11 +3,12 @@ import { withSession } from '../../../src/net/client/session.ts'
 import { allSessions, treeOf } from '../../helpers/clients/ensemble-state.ts'
 import { canary, STEPS, startCanary, stopCanary, until } from '../../helpers/commands/health-canary.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* Canaries on real ensembles: what they see, and that they leave nothing. */
 
-const RELEASES = FULL ? ['3.4', '3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.4', '3.9']
+const RELEASES = scenarioReleases(['3.4', '3.5', '3.6', '3.7', '3.8', '3.9', '3.10'], ['3.4', '3.9'])
 
 describe.each(RELEASES)('%s', (zookeeper) => {
   const all = FULL || zookeeper === '3.9'

@@ -5,9 +5,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { CertsResult } from '../../../src/operations/health/certs/check.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { createKeytoolCa, type KeytoolCa, STORE_PASSWORD } from '../../helpers/certificates/keytool.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* Real ensembles that speak TLS with each other and with clients. */
@@ -57,7 +59,7 @@ interface Look {
 }
 
 async function certs(...args: readonly string[]): Promise<Look> {
-  const { exitCode, stdout, stderr } = await zkops(['health', 'certs', ...args, '--json'])
+  const { exitCode, stdout, stderr } = await zkopsInProcess(['health', 'certs', ...args, '--json'])
   expect(stdout, stderr).toMatch(/^\{/)
   expect(stdout).not.toContain(STORE_PASSWORD)
   const result = JSON.parse(stdout) as CertsResult
@@ -65,15 +67,16 @@ async function certs(...args: readonly string[]): Promise<Look> {
   return { exitCode, result, codes: result.findings.map(({ code, member }) => `${code}${member ? ` ${member}` : ''}`) }
 }
 
-const SAMPLES = [
-  ['3.9', 'p12'],
+/** The default seed selects each kind of store once. */
+const SAMPLES = scenarioReleases([
   ['3.5', 'jks'],
-  ['3.8', 'pem'],
   ['3.6', 'p12'],
   ['3.7', 'jks'],
-] as const
+  ['3.8', 'pem'],
+  ['3.9', 'p12'],
+] as const)
 
-describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zookeeper, kind) => {
+describe.each(SAMPLES)('%s with stores of %s', (zookeeper, kind) => {
   test('checks ports and stores before and after a file is replaced, without disturbing the ensemble', async () => {
     const own = join(folder, `own-${zookeeper}.${kind}`)
     copyFileSync(long[kind], own)
@@ -116,7 +119,7 @@ describe.each(FULL ? SAMPLES : SAMPLES.slice(0, 2))('%s with stores of %s', (zoo
     expect((await certs(config)).codes).toEqual(['certs.host 1'])
     copyFileSync(long[kind], own)
 
-    for (let i = 0; i < 10; i++) expect((await certs('--config', config)).exitCode).toBe(0)
+    for (let i = 0; i < (FULL ? 10 : 2); i++) expect((await certs('--config', config)).exitCode).toBe(0)
     const after = await health(['--config', config, ...SKIP_LOAD_RULES])
     expect(after).toMatchObject({ status: 'ok', codes: [] })
     // Whichever interface answers first is the source, so only the states are compared.
@@ -155,7 +158,7 @@ test.each(FULL ? JOINS : [])(
   },
 )
 
-test('the quorum and election ports of a plaintext ensemble are not contacted', async () => {
+test.runIf(FULL)('the quorum and election ports of a plaintext ensemble are not contacted', async () => {
   await using ensemble = await startEnsemble({ zookeeper: '3.9', members: 3, adminServer: true })
   const config = ensemble.status.servers[0]!.config
   const { exitCode, result, codes } = await certs('--config', config)

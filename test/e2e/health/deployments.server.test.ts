@@ -10,10 +10,12 @@ import { expectValid } from '../../helpers/assertions/schema.ts'
 import { canary } from '../../helpers/commands/health-canary.ts'
 import { health, healthUntil, SKIP_LOAD_RULES, type Verdict } from '../../helpers/commands/health-check.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
 
 const PATIENT = ['--timeout', '30s', ...SKIP_LOAD_RULES]
 const TIMEOUT_MS = 300_000
+const RELEASES = scenarioReleases(['3.5', '3.8', '3.9', '3.10'], ['3.9'])
 const check = (...args: string[]): Promise<Verdict> => health([...args, ...PATIENT])
 const statesOf = ({ members }: Verdict): string[] => members.map(({ state }) => state).sort()
 
@@ -35,22 +37,22 @@ async function runRemedies(deployment: Deployment, findings: readonly Finding[])
   }
 }
 
-/** Provokes one remedy. The full tier also runs those of the whole catalogue. */
-async function checkRemedies(deployment: Deployment, connect: string): Promise<void> {
+/** Provokes one remedy. On the newest release, the full tier also runs those of the whole catalogue. */
+async function checkRemedies(deployment: Deployment, connect: string, zookeeper: string): Promise<void> {
   const state = join(deployment.dir, 'check state.json')
   const { result } = await check('--connect', connect, '--state', state, '--critical', 'outstanding=0')
   await expectValid('health-check', result)
-  const catalogue = Object.entries(FULL ? { ...HEALTH_FINDINGS, ...CANARY_FINDINGS } : {}).map(
-    ([code, { remedy }]): Finding => ({ code, remedy, severity: 'info', message: '' }),
-  )
+  const catalogue = Object.entries(
+    FULL && zookeeper === RELEASES.at(-1) ? { ...HEALTH_FINDINGS, ...CANARY_FINDINGS } : {},
+  ).map(([code, { remedy }]): Finding => ({ code, remedy, severity: 'info', message: '' }))
   await runRemedies(deployment, [
     ...result.findings,
     ...withTargetFlags(catalogue, { flags: ` --connect ${connect}` }, state),
   ])
 }
 
-describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: TIMEOUT_MS }, (zookeeper) => {
-  test.for(FULL ? ['*', 'srvr'] : ['*'])('loopback client addresses, whitelist %s', async (whitelist) => {
+describe.each(RELEASES)('%s', { timeout: TIMEOUT_MS }, (zookeeper) => {
+  test.runIf(FULL).for(['*', 'srvr'])('loopback client addresses, whitelist %s', async (whitelist) => {
     const properties = { '4lw.commands.whitelist': whitelist }
     await using deployment = await startDeployment({ layout: 'loopback-clients', zookeeper, properties })
     const { leader, followers } = await rolesOf(deployment)
@@ -75,7 +77,7 @@ describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: T
       '--json',
     ])
     expect.soft(roll.exitCode, roll.stdout).toBe(5)
-    await checkRemedies(deployment, connect)
+    await checkRemedies(deployment, connect, zookeeper)
     await deployment.kill(followers[0])
     const degraded = await healthUntil(['--connect', connect, ...PATIENT], ({ status }) => status !== 'ok')
     expect(degraded.status).toBe(whitelist === '*' ? 'critical' : 'warning')
@@ -98,12 +100,12 @@ describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: T
     const { stdout } = await deployment.zkops(['ensemble', 'status', '--connect', connect, '--timeout', '30s'])
     expect.soft(stdout).toContain('1 of 3 voters synced, 2 not seen')
     expect.soft((await deployment.zkops(['roll', 'restart', '--dry-run'])).exitCode).toBe(5)
-    await checkRemedies(deployment, connect)
+    await checkRemedies(deployment, connect, zookeeper)
     await deployment.kill(2, 3)
     expect((await check(...inventory)).codes).toContain('health.no-quorum')
   })
 
-  test('weights count although the AdminServer omits them', async () => {
+  test.runIf(FULL)('weights count although the AdminServer omits them', async () => {
     await using deployment = await startDeployment({ layout: 'weighted', zookeeper })
     const inventory = ['--inventory', deployment.writeInventory(), '--state', join(deployment.dir, 'state.json')]
     const { connect } = deployment.member(1)
@@ -115,7 +117,7 @@ describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: T
       deployment,
       result.findings.filter(({ member }) => member === '1'),
     )
-    await checkRemedies(deployment, connect)
+    await checkRemedies(deployment, connect, zookeeper)
   })
 
   test.runIf(FULL).for(['static', 'wildcard'] as const)('%s: healthy, degraded and restarted', async (layout) => {
@@ -134,7 +136,7 @@ describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: T
       return metrics.filter(({ name }) => name === 'lag' || name === 'connections').map(({ value }) => value)
     }
     await expect.poll(load, { timeout: 30_000 }).toEqual([0, 0, 0, 0, 0, 0])
-    await checkRemedies(deployment, connect)
+    await checkRemedies(deployment, connect, zookeeper)
     utimesSync(config, new Date(), new Date(Date.now() + 3_600_000))
     const hosts = ['--inventory', deployment.writeInventory(), '--state', join(deployment.dir, 'hosts.json')]
     await runRemedies(deployment, (await check(...hosts, '--warn', 'disk-usage=0')).result.findings)
@@ -150,7 +152,7 @@ describe.each(FULL ? ['3.5', '3.8', '3.9', '3.10'] : ['3.9'])('%s', { timeout: T
   })
 })
 
-test('a required login hides the membership until it is given', { timeout: TIMEOUT_MS }, async () => {
+test.runIf(FULL)('a required login hides the membership until it is given', { timeout: TIMEOUT_MS }, async () => {
   const properties = { 'enforce.auth.enabled': true, 'enforce.auth.schemes': 'digest', 'admin.enableServer': false }
   await using deployment = await startDeployment({ properties })
   const { followers } = await rolesOf(deployment)

@@ -5,11 +5,11 @@ import { describe, expect, test } from 'vitest'
 import type { NetworkCheck } from '../../../src/operations/health/network/check.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { run, zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { inventoryOf, serverLog } from '../../helpers/servers/ensemble-files.ts'
 
-const RELEASES = FULL ? ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.4.14', '3.9.7']
+const RELEASES = scenarioReleases(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7'])
 
 async function network(args: readonly string[]): Promise<{ exitCode: number | null; result: NetworkCheck }> {
   const { exitCode, stdout, stderr } = await zkops(['health', 'network', ...args, '--json'])

@@ -7,12 +7,12 @@ import type { ForecastResult } from '../../../src/operations/health/forecast/for
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /* What rules need beyond mntr, on real servers. */
 
-const LINES = FULL ? ['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.9']
+const LINES = scenarioReleases(['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'], ['3.9'])
 
 describe.each(LINES)('%s', (zookeeper) => {
   test('heap, clients, the configuration file, and a forecast from the state', async () => {

@@ -7,8 +7,8 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { health, healthUntil, SKIP_LOAD_RULES } from '../../helpers/commands/health-check.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { fakeMember } from '../../helpers/mocks/fake-member.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 
@@ -72,7 +72,7 @@ function pointAt(ensemble: TestEnsemble, id: number, other: number, which: 'quor
   writeFileSync(file, readFileSync(file, 'utf8').replace(line, `$1${port}`))
 }
 
-describe.each(FULL ? ['3.5', '3.6', '3.7', '3.8', '3.9', '3.10'] : ['3.10'])('%s', (zookeeper) => {
+describe.each(scenarioReleases(['3.5', '3.6', '3.7', '3.8', '3.9', '3.10']))('%s', (zookeeper) => {
   test('a follower is killed, is still syncing, and is then synced with a different configuration', async () => {
     await using ensemble = await startEnsemble({ zookeeper, members: 3 })
     await write(ensemble.connect, '/a', 20)

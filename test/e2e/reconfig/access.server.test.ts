@@ -86,7 +86,7 @@ test.runIf(FULL).each(['no', 'a loopback'])(
   },
 )
 
-test.runIf(FULL)('the write of the verification is not checked if an ACL forbids the lock and its parent', async () => {
+test('the write of the verification is not checked if an ACL forbids the lock and its parent', async () => {
   await using ensemble = await startEnsemble({ members: 3, observers: 1 })
   const { connect } = ensemble
   const auth = { scheme: 'digest', credentials: `super:${(await ensemble.password()).trim()}` }

@@ -6,13 +6,15 @@ import { withSession } from '../../../src/net/client/session.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { lostWrites, startWriter } from '../../helpers/clients/writer.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { guideRunner, LOGIN } from '../../helpers/servers/add-member-guide.ts'
 import { startDeployment } from '../../helpers/servers/deployment.ts'
 
 vi.setConfig({ testTimeout: 600_000 })
 
-const FOR_ENSEMBLE = FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7']
-const FOR_STANDALONE = FULL ? ['3.8.6', '3.9.7'] : ['3.9.7']
+// Outside the full tier, first-ensemble.hosts.test.ts follows the guide from three members to four.
+const FOR_ENSEMBLE = scenarioReleases(['3.5.10', '3.9.7', '3.10.0'], [])
+const FOR_STANDALONE = scenarioReleases(['3.8.6', '3.9.7'], [])
 
 test.each(FOR_ENSEMBLE)('the guide takes a static ensemble of %s to four members', async (zookeeper) => {
   await using deployment = await startDeployment({ zookeeper })
@@ -60,7 +62,7 @@ test.each(FOR_ENSEMBLE)('the guide takes a static ensemble of %s to four members
   await undo(added)
   await deployment.serving(4)
   await run(`ZKOPS_PASSWORD=$(cat super.password) ${/Add it: (.*)/.exec(next)![1]} --dry-run`)
-  if (!FULL) return void (await undo(enabled, '--dry-run'))
+  await undo(enabled, '--dry-run')
   await deployment.kill(4)
   await undo(enabled, '--settle 200ms --execute')
   expect(await run('zkops reconfig add server.4', 5)).toContain('refused.reconfig-disabled')
@@ -110,7 +112,7 @@ test.runIf(FULL)('the manual steps enable reconfig', async () => {
   expect(await run(/zkops .*/.exec(steps.at(-1)!.instruction)![0])).toContain('Nothing to do')
 })
 
-test.runIf(FULL)('a superuser that is only on the command line is kept', async () => {
+test('a superuser that is only on the command line is kept', async () => {
   await using deployment = await startDeployment({ members: 0, properties: { 'admin.enableServer': false } })
   const { run, enable } = guideRunner(deployment)
   const flag = `SERVER_JVMFLAGS=-Dzookeeper.${SUPER_DIGEST_KEY}=${superDigest('super', 'existing')}\n`
@@ -175,7 +177,7 @@ test.runIf(FULL)('server lists that differ in their client addresses are refused
   expect([1, 2, 3].map(deployment.starts)).toEqual([1, 1, 1])
 })
 
-test('undo commands for files, and resume and abort after a stopped removal, work as printed', async () => {
+test.runIf(FULL)('undo commands for files, and resume and abort after a stopped removal, work as printed', async () => {
   await using deployment = await startDeployment()
   const { run, guide, enable, undo, voters } = guideRunner(deployment)
   await undo(await run(`${guide('zkops config inventory init')} --execute`), '')

@@ -51,9 +51,21 @@ async function finish(out: boolean, title: string): Promise<void> {
   expect((await user.reconfig(['status'])).exitCode, title).toBe(0)
 }
 
-test('killed at file changes and around write requests', async () => {
-  const faulty = (out: boolean, env: Record<string, string>) =>
-    zkops(args(out), { env: { ...user.env, ZKOPS_FAULT_CLIENT: '1', ...env }, nodeArgs: ['--import', FAULTS] })
+const faulty = (out: boolean, env: Record<string, string>) =>
+  zkops(args(out), { env: { ...user.env, ZKOPS_FAULT_CLIENT: '1', ...env }, nodeArgs: ['--import', FAULTS] })
+
+/** Every membership change has more file changes, write requests and replies than this. */
+const MIN_STEPS = 30
+
+test('an addition that is killed early is completed', async () => {
+  const at = MIN_STEPS * 0.8
+  const { signal, stdout, stderr } = await faulty(true, { ZKOPS_FAULT: 'KILL', ZKOPS_FAULT_AT: String(at) })
+  expect(signal, stderr + stdout).toBe('SIGKILL')
+  await finish(true, `adding, killed at ${at}`)
+})
+
+test.runIf(FULL)('killed at file changes and around write requests', async () => {
+  if ((await user.members()) === '1 2 3 4') await user.done(...command(false).slice(1))
   const stepsOf = async (out: boolean) => {
     const counted = join(folder, 'count')
     await joiner.reach('follower')
@@ -62,10 +74,10 @@ test('killed at file changes and around write requests', async () => {
     return Number(readFileSync(counted, 'utf8'))
   }
   const steps = { adding: await stepsOf(true), removing: await stepsOf(false) }
-  expect(Math.min(steps.adding, steps.removing)).toBeGreaterThan(30)
+  expect(Math.min(steps.adding, steps.removing)).toBeGreaterThan(MIN_STEPS)
   const places = (count: number) => {
     const all = Array.from({ length: count }, (_, i) => count - i)
-    return FULL ? [...evenlySpaced(all, 12)] : [count, Math.floor(count / 2)]
+    return [...new Set([count, ...evenlySpaced(all, 12)])]
   }
   const left = { adding: places(steps.adding), removing: places(steps.removing) }
   for (let out = true; left.adding.length + left.removing.length > 0; out = !out) {
@@ -87,9 +99,9 @@ test('killed at file changes and around write requests', async () => {
   if ((await user.members()) === '1 2 3') await user.done(...command(true).slice(1))
 })
 
-test('killed at any time', async () => {
+test.runIf(FULL)('killed at any time', async () => {
   let out = (await user.members()) === '1 2 3'
-  const times = FULL ? Array.from({ length: 6 }, (_, i) => 500 + i * 240) : [900]
+  const times = Array.from({ length: 6 }, (_, i) => 500 + i * 240)
   for (const afterMs of times) {
     const child = spawn(process.execPath, [BIN, ...args(out)], { env: { ...process.env, ...user.env } })
     const timer = setTimeout(() => child.kill('SIGKILL'), afterMs)

@@ -8,6 +8,7 @@ import { divergence, loseTransactions, resync, session, underWrites } from '../.
 import { createReconfigRunner } from '../../helpers/commands/reconfig.ts'
 import { idOfState, pids, roll } from '../../helpers/commands/roll.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 import { startServer } from '../../helpers/servers/server.ts'
 
@@ -53,24 +54,26 @@ test.runIf(FULL)('a joiner with the tree of another ensemble', async () => {
   expect(await roll(ensemble, ['restart', '--dry-run'])).toMatchObject({ exitCode: 0, result: { refused: null } })
 })
 
-test.runIf(FULL).each([
-  ['3.4', {}],
-  ['3.9', { '4lw.commands.whitelist': 'srvr', 'admin.enableServer': 'false' }],
-])('%s with default settings: a roll is refused until the member is resynced', async (zookeeper, properties) => {
-  await using ensemble = await startEnsemble({ zookeeper, members: 3, properties })
-  const victim = await idOfState(ensemble, 'following')
-  await fill(ensemble.connect, '/app', 3)
-  await session(ensemble.connect, (client) => client.set('/app0', Buffer.from('NEW')))
-  await fill(ensemble.connect, '/later', 3)
-  await loseTransactions(ensemble, victim, 'setData /app0')
-  const access = ['--ensemble', ensemble.status.name]
-  const restart = (...args: string[]) => roll(ensemble, ['restart', '--settle', '0s', ...args], { access })
-  const before = await pids(ensemble)
-  expect(await restart('--execute')).toMatchObject(REFUSED)
-  expect(await pids(ensemble)).toEqual(before)
-  expect(await restart('--dry-run', '--accept', 'data-differs')).toMatchObject({ exitCode: 0 })
-  expect(await restart('--execute', '--servers', String(victim))).toMatchObject({ exitCode: 0 })
-  await resync(ensemble, victim)
-  const rolled = await underWrites(ensemble.connect, () => restart('--execute'))
-  expect(rolled, rolled.text).toMatchObject({ exitCode: 0, result: { outcome: 'done' } })
-})
+test.each(scenarioReleases(['3.4', '3.9']))(
+  '%s with default settings: a roll is refused until a resync',
+  async (zookeeper) => {
+    const properties = zookeeper === '3.4' ? {} : { '4lw.commands.whitelist': 'srvr' }
+    await using ensemble = await startEnsemble({ zookeeper, members: 3, properties })
+    const victim = await idOfState(ensemble, 'following')
+    await fill(ensemble.connect, '/app', 3)
+    await session(ensemble.connect, (client) => client.set('/app0', Buffer.from('NEW')))
+    await fill(ensemble.connect, '/later', 3)
+    await loseTransactions(ensemble, victim, 'setData /app0')
+    const access = ['--ensemble', ensemble.status.name]
+    const restart = (...args: string[]) => roll(ensemble, ['restart', '--settle', '0s', ...args], { access })
+    const before = await pids(ensemble)
+    expect(await restart('--execute')).toMatchObject(REFUSED)
+    expect(await pids(ensemble)).toEqual(before)
+    expect(await restart('--dry-run', '--accept', 'data-differs')).toMatchObject({ exitCode: 0 })
+    if (!FULL) return
+    expect(await restart('--execute', '--servers', String(victim))).toMatchObject({ exitCode: 0 })
+    await resync(ensemble, victim)
+    const rolled = await underWrites(ensemble.connect, () => restart('--execute'))
+    expect(rolled, rolled.text).toMatchObject({ exitCode: 0, result: { outcome: 'done' } })
+  },
+)

@@ -5,12 +5,13 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { lostWrites, reportDowntime, startWriter, type Writer } from '../../helpers/clients/writer.ts'
 import { createReconfigRunner, type ReconfigRunner } from '../../helpers/commands/reconfig.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 })
 
-describe.each(FULL ? ['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'])(
+describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.8.6', '3.9.7', '3.10.0']))(
   'members of %s change under load',
   (version) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-reconfig-'))

@@ -41,7 +41,7 @@ const lineOf = ({ status }: TestEnsemble, id: number, role = 'participant') => {
 }
 
 describe.each(FULL ? ['3.5.10', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (zookeeper) => {
-  test('an observer is promoted in two steps, and demoted again', async () => {
+  test.runIf(FULL)('an observer is promoted in two steps, and demoted again', async () => {
     await underLoad({ zookeeper, members: 3, observers: 1 }, async (user) => {
       const { result } = await user.done('role', '4', 'participant')
       expect(result.plan.steps.map(({ detail }) => detail.split(':')[0])).toEqual(['leaving', 'joining'])

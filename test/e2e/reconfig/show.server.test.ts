@@ -2,12 +2,13 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const show = async (...args: string[]) => {
-  const { exitCode, stdout, stderr } = await zkops(['reconfig', 'show', ...args, '--json'])
+  const { exitCode, stdout, stderr } = await zkopsInProcess(['reconfig', 'show', ...args, '--json'])
   expect(stderr).toBe('')
   const result = JSON.parse(stdout)
   await expectValid('reconfig-show', result)
@@ -16,7 +17,7 @@ const show = async (...args: string[]) => {
 const codes = ({ findings }: { findings: { code: string; member?: string }[] }) =>
   findings.map(({ code, member }) => (member === undefined ? code : `${code} ${member}`))
 
-describe.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.5.10'])(
+describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'], ['3.5.10']))(
   'members of %s',
   (zookeeper) => {
     let ensemble: TestEnsemble

@@ -9,19 +9,18 @@ import { expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 /** Of three members one is left, of five two that differ. */
 const CASES = [
   { zookeeper: '3.9.7', members: 5, raised: true },
-  { zookeeper: '3.4.14', members: 3, raised: true },
   ...(FULL
     ? [
         { zookeeper: '3.5.10', members: 5, raised: true },
-        { zookeeper: '3.8.6', members: 5, raised: true },
         // why the epoch has to be raised
         { zookeeper: '3.9.7', members: 5, raised: false },
-        ...['3.5.10', '3.8.6', '3.9.7', '3.10.0'].map((zookeeper) => ({
+        ...scenarioReleases(['3.4.14', '3.5.10', '3.8.6', '3.9.7', '3.10.0']).map((zookeeper) => ({
           zookeeper,
           members: 3,
           raised: true,

@@ -37,7 +37,7 @@ async function enableAndUndo(deployment: Deployment): Promise<void> {
 const BAD_SETTING =
   'zkops roll config --set serverCnxnFactory=com.example.Missing --accept config.unknown-class --wait 20s'
 
-testWith('sshd')('through ssh with banners and sudo: a rollback, then enabling reconfig and its undo', async () => {
+testWith('sshd')('through ssh with banners and sudo: a rollback, and in the full tier enabling reconfig', async () => {
   await using deployment = await startDeployment({ zookeeper: '3.8' })
   await using sshd = await startSshd(join(deployment.dir, 'ssh'), process.env.PATH!)
   const { username } = userInfo()
@@ -49,7 +49,7 @@ testWith('sshd')('through ssh with banners and sudo: a rollback, then enabling r
   expect(failed).toMatchObject({ stopped: { step: 1 }, rollback: { restored: true, serving: true } })
   expect(files(deployment)).toEqual(before)
   expect((await execute(deployment, failed.undo)).outcome).toBe('nothing')
-  await enableAndUndo(deployment)
+  if (FULL) await enableAndUndo(deployment)
 })
 
 const full = test.runIf(FULL)

@@ -4,9 +4,11 @@ import { join } from 'node:path'
 import { afterAll, expect, vi } from 'vitest'
 import { startLoad } from '../../helpers/clients/load.ts'
 import { pids, type RollRun, roll } from '../../helpers/commands/roll.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { serviceManagers } from '../../helpers/mocks/service-managers.ts'
 import { testWith } from '../../helpers/programs/required.ts'
 import { startSshd } from '../../helpers/programs/sshd.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
@@ -60,11 +62,12 @@ testWith('sshd')('files and restarts by a real ssh, by docker and by kubectl, in
 
   // what the managers themselves refuse is told with their words
   const unknown = ways.map(([exec, restart]): Way => [exec, restart.replace(/\{(id|ordinal)\}/, '9{id}')])
-  for (const [id, words] of [
+  const refusals = [
     ['1', 'Unit zookeeper@91.service not found'],
     ['2', 'No such container: zk92'],
     ['3', 'pods \\"zookeeper-93\\" not found'],
-  ] as const) {
+  ] as const
+  for (const [id, words] of FULL ? refusals : evenlySpaced(refusals, 1)) {
     const failed = await run(unknown, 'restart', '--servers', id, '--accept', 'unverified-executor')
     expect([failed.exitCode, failed.result.stopped?.code], failed.text).toEqual([6, 'stopped.command'])
     expect(failed.text).toContain(words)

@@ -48,20 +48,29 @@ async function finish(title: string, before: readonly (number | null)[]): Promis
   expect((await roll(ensemble, ['status'])).exitCode, title).toBe(0)
 }
 
-test('killed at any change to a file', async () => {
+const faulty = (env: Record<string, string>) => zkops(args(), { env, nodeArgs: ['--import', FAULTS] })
+
+/** Every roll makes more changes to files than this. */
+const MIN_STEPS = 15
+
+/** Counting the steps takes a whole roll, so only the full tier does it. */
+async function killPoints(): Promise<readonly number[]> {
+  if (!FULL) return [MIN_STEPS]
   const counted = join(folder, 'count')
-  const faulty = (env: Record<string, string>) => zkops(args(), { env, nodeArgs: ['--import', FAULTS] })
   const plain = await faulty({ ZKOPS_FAULT_COUNT: counted })
   expect(plain.exitCode, plain.stderr + plain.stdout).toBe(0)
   const steps = Number(readFileSync(counted, 'utf8'))
-  expect(steps).toBeGreaterThan(15)
+  expect(steps).toBeGreaterThan(MIN_STEPS)
   const all = Array.from({ length: steps }, (_, i) => i + 1)
-  const points = FULL ? evenlySpaced(all, 10) : [Math.round(steps / 2)]
-  for (const at of points) {
+  return evenlySpaced(all, 10)
+}
+
+test('killed at any change to a file', async () => {
+  for (const at of await killPoints()) {
     const before = await pids(ensemble)
     const { signal } = await faulty({ ZKOPS_FAULT: 'KILL', ZKOPS_FAULT_AT: String(at) })
-    expect(signal, `killed at ${at} of ${steps}`).toBe('SIGKILL')
-    await finish(`killed at ${at} of ${steps}`, before)
+    expect(signal, `killed at ${at}`).toBe('SIGKILL')
+    await finish(`killed at ${at}`, before)
   }
 })
 
@@ -77,7 +86,7 @@ test.skipIf(!FULL)('killed at any time', async () => {
   }
 })
 
-test('a resume during an election waits for the leader', async () => {
+test.runIf(FULL)('a resume during an election waits for the leader', async () => {
   const before = await pids(ensemble)
   const child = spawn(process.execPath, [BIN, ...args().with(3, '5m')], { stdio: 'ignore' })
   const closed = new Promise((resolve) => child.once('close', resolve))

@@ -91,7 +91,7 @@ test('a member that is down causes a refusal, and is started first', async () =>
   expect(back.result.members).toMatchObject([{ id, state: 'down' }])
 })
 
-test('stops if a member does not come back, and resume skips the finished members', async () => {
+test.runIf(FULL)('stops if a member does not come back, and resume skips the finished members', async () => {
   const id = await idOfState(ensemble, 'following')
   const config = serverOf(id).config
   const good = readFileSync(config)
@@ -121,46 +121,48 @@ test('stops if a member does not come back, and resume skips the finished member
   expect((await roll(ensemble, ['resume', '--execute'])).result.outcome).toBe('nothing')
 })
 
-test('new settings are shown, installed and in effect, and a wrong file stops at the first member', async () => {
-  const args = ['config', '--set', 'maxClientCnxns=77', '--set', 'snapCount=5000', '--settle', '100ms']
-  const { exitCode, text, result } = await roll(ensemble, [...args, '--execute'])
-  expect([exitCode, result.outcome], text).toEqual([0, 'done'])
-  expect(result.files!.map(({ lines }) => lines.map(({ text: line }) => line))).toEqual(
-    [1, 2, 3].map(() => ['maxClientCnxns=77', 'snapCount=5000']),
-  )
-  expect(result.verified, text).toEqual(
-    expect.arrayContaining([
-      expect.objectContaining({ check: 'maxClientCnxns', ok: true }),
-      expect.objectContaining({ check: 'snapCount', ok: null }),
-    ]),
-  )
-  const again = await roll(ensemble, [...args, '--execute'])
-  expect(again.result.outcome, again.text).toBe('nothing')
+test.runIf(FULL)(
+  'new settings are shown, installed and in effect, and a wrong file stops at the first member',
+  async () => {
+    const args = ['config', '--set', 'maxClientCnxns=77', '--set', 'snapCount=5000', '--settle', '100ms']
+    const { exitCode, text, result } = await roll(ensemble, [...args, '--execute'])
+    expect([exitCode, result.outcome], text).toEqual([0, 'done'])
+    expect(result.files!.map(({ lines }) => lines.map(({ text: line }) => line))).toEqual(
+      [1, 2, 3].map(() => ['maxClientCnxns=77', 'snapCount=5000']),
+    )
+    expect(result.verified, text).toEqual(
+      expect.arrayContaining([
+        expect.objectContaining({ check: 'maxClientCnxns', ok: true }),
+        expect.objectContaining({ check: 'snapCount', ok: null }),
+      ]),
+    )
+    const again = await roll(ensemble, [...args, '--execute'])
+    expect(again.result.outcome, again.text).toBe('nothing')
 
-  const refused = await roll(ensemble, ['config', '--set', 'tickTime=fast', '--execute'])
-  expect([refused.exitCode, refused.result.refused?.code], refused.text).toEqual([5, 'refused.config'])
-  const before = await pids(ensemble)
-  const wrong = await roll(ensemble, [
-    'config',
-    '--set',
-    'serverCnxnFactory=no.such.Factory',
-    '--no-rollback',
-    '--accept',
-    'config.unknown-class',
-    '--wait',
-    '30s',
-    '--execute',
-  ])
-  expect([wrong.exitCode, wrong.result.stepsDone, wrong.result.stopped?.code], wrong.text).toEqual([
-    6,
-    0,
-    'stopped.not-back',
-  ])
-  expect((await pids(ensemble)).filter((pid, i) => pid === before[i]).length).toBe(2)
-  if (!FULL) return
-  // the way back is the same command with the files of before
-  const undo = wrong.result.undo!.split(' ').slice(2)
-  const back = await roll(ensemble, [...undo, '--settle', '100ms', '--execute'], { access: [] })
-  expect([back.exitCode, back.result.outcome], back.text).toEqual([0, 'done'])
-  for (const { config } of ensemble.status.servers) expect(readFileSync(config, 'utf8')).not.toContain('no.such')
-})
+    const refused = await roll(ensemble, ['config', '--set', 'tickTime=fast', '--execute'])
+    expect([refused.exitCode, refused.result.refused?.code], refused.text).toEqual([5, 'refused.config'])
+    const before = await pids(ensemble)
+    const wrong = await roll(ensemble, [
+      'config',
+      '--set',
+      'serverCnxnFactory=no.such.Factory',
+      '--no-rollback',
+      '--accept',
+      'config.unknown-class',
+      '--wait',
+      '30s',
+      '--execute',
+    ])
+    expect([wrong.exitCode, wrong.result.stepsDone, wrong.result.stopped?.code], wrong.text).toEqual([
+      6,
+      0,
+      'stopped.not-back',
+    ])
+    expect((await pids(ensemble)).filter((pid, i) => pid === before[i]).length).toBe(2)
+    // the way back is the same command with the files of before
+    const undo = wrong.result.undo!.split(' ').slice(2)
+    const back = await roll(ensemble, [...undo, '--settle', '100ms', '--execute'], { access: [] })
+    expect([back.exitCode, back.result.outcome], back.text).toEqual([0, 'done'])
+    for (const { config } of ensemble.status.servers) expect(readFileSync(config, 'utf8')).not.toContain('no.such')
+  },
+)

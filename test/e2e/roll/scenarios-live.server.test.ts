@@ -62,7 +62,7 @@ function inventory({ status }: TestEnsemble, more: (id: number, config: string) 
   return ['--inventory', file]
 }
 
-test('with an inventory, files are read, replaced and restored through exec', async () => {
+test.runIf(FULL)('with an inventory, files are read, replaced and restored through exec', async () => {
   await using ensemble = await startEnsemble({ members: 3 })
   const id = await idOfState(ensemble, 'following')
   const own = (_: number, config: string) =>

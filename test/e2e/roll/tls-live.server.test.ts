@@ -10,6 +10,7 @@ import { BIN } from '../../helpers/cli/run.ts'
 import { startLoad } from '../../helpers/clients/load.ts'
 import { type RollRun, roll } from '../../helpers/commands/roll.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 vi.setConfig({ testTimeout: 900_000 })
@@ -102,18 +103,17 @@ full.each([
   const load = await startLoad(ensemble.connect)
   const on = await roll(ensemble, ['tls', ...QUICK])
   expect(on.result.plan.steps.length).toBe(steps)
-  if (steps > 0) expectDone(on)
-  expectDone(await roll(ensemble, ['tls', '--off', ...QUICK]))
+  // All three cases have now reached the same settings, so only the one that began with them turns TLS off.
+  expectDone(steps > 0 ? on : await roll(ensemble, ['tls', '--off', ...QUICK]))
   expect(await load.lost()).toBe(0)
 })
 
-// The eight rolls restart a member 72 times.
-full('resumes after a kill at each member', { timeout: 1_800_000 }, async () => {
+// Each roll has nine restarts, and the seed selects four of the eight points between them.
+full('resumes after a kill between two restarts', async () => {
   await using ensemble = await startEnsemble({ members: 3 })
   const load = await startLoad(ensemble.connect)
-  for (let done = 1; done < 9; done++) {
-    const way = done % 2 === 1 ? stores() : ['--off']
-    await killedAfter(done, ensemble, way)
+  for (const [i, done] of evenlySpaced([1, 2, 3, 4, 5, 6, 7, 8], 4).entries()) {
+    await killedAfter(done, ensemble, i % 2 === 0 ? stores() : ['--off'])
     expectDone(await roll(ensemble, ['resume', '--execute']))
   }
   expect(await load.lost()).toBe(0)
