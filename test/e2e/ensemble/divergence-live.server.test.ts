@@ -112,83 +112,82 @@ test('ACLs, which digests omit, are compared in a small tree, and named as not c
   expect(stdout).toMatch(/have the same data up to \w+, but ACLs were not compared/)
 })
 
-test.each(scenarioReleases(['3.4', '3.5', '3.9', '3.10'], []))(
-  '%s: --trees with default settings',
-  async (zookeeper) => {
-    const defaults: Record<string, string> =
-      zookeeper === '3.4' ? {} : { '4lw.commands.whitelist': 'srvr', 'admin.enableServer': 'false' }
-    await using ensemble = await startEnsemble({ zookeeper, members: 3, properties: { ...defaults, snapCount: 500 } })
-    const { connect } = ensemble
-    const trees = (...args: string[]) => divergence(connect, '--trees', ...args)
-    expect(await trees()).toMatchObject(SAME)
-    await session(connect, async (client) => {
-      for (const path of ['/busy', '/app', '/config', '/config/users', '/wide']) await client.create(path, null)
-      await Promise.all(Array.from({ length: 1500 }, (_, i) => client.create(`/wide/é${i}`, text(`${i}`))))
-    })
-    const quiet = await trees()
-    expect(quiet).toMatchObject({ ...SAME, result: { trees: { complete: true, znodes: 1508 } } })
-    const [victim, other] = quiet.result.members.flatMap(({ state }, i) => (state === 'following' ? [i + 1] : []))
-    const leader = quiet.result.members.findIndex(({ state }) => state === 'leading') + 1
+const TREE_RELEASES = scenarioReleases(['3.4', '3.5', '3.9', '3.10'], [])
 
-    // Restarts over fuzzy snapshots and a member that lags are not differences.
-    await underWrites(connect.split(',')[leader - 1]!, async () => {
-      for (let i = 0; i < 4; i++) expect(await trees()).toMatchObject(SAME)
-      await ensemble.kill(other!)
-      expect(await trees()).toMatchObject({ exitCode: 4, verdict: 'unknown' })
-      await ensemble.start(other!)
-      const stall = async () => {
-        for (let i = 0; i < 5; i++) {
-          await ensemble.pause(victim!)
-          await new Promise((resolve) => setTimeout(resolve, 300))
-          await ensemble.resume(victim!)
-          await new Promise((resolve) => setTimeout(resolve, 200))
-        }
+test.each(TREE_RELEASES)('%s: --trees with default settings', async (zookeeper) => {
+  const defaults: Record<string, string> =
+    zookeeper === '3.4' ? {} : { '4lw.commands.whitelist': 'srvr', 'admin.enableServer': 'false' }
+  await using ensemble = await startEnsemble({ zookeeper, members: 3, properties: { ...defaults, snapCount: 500 } })
+  const { connect } = ensemble
+  const trees = (...args: string[]) => divergence(connect, '--trees', ...args)
+  expect(await trees()).toMatchObject(SAME)
+  await session(connect, async (client) => {
+    for (const path of ['/busy', '/app', '/config', '/config/users', '/wide']) await client.create(path, null)
+    await Promise.all(Array.from({ length: 1500 }, (_, i) => client.create(`/wide/é${i}`, text(`${i}`))))
+  })
+  const quiet = await trees()
+  expect(quiet).toMatchObject({ ...SAME, result: { trees: { complete: true, znodes: 1508 } } })
+  const [victim, other] = quiet.result.members.flatMap(({ state }, i) => (state === 'following' ? [i + 1] : []))
+  const leader = quiet.result.members.findIndex(({ state }) => state === 'leading') + 1
+
+  // Restarts over fuzzy snapshots and a member that lags are not differences.
+  await underWrites(connect.split(',')[leader - 1]!, async () => {
+    for (let i = 0; i < 4; i++) expect(await trees()).toMatchObject(SAME)
+    await ensemble.kill(other!)
+    expect(await trees()).toMatchObject({ exitCode: 4, verdict: 'unknown' })
+    await ensemble.start(other!)
+    const stall = async () => {
+      for (let i = 0; i < 5; i++) {
+        await ensemble.pause(victim!)
+        await new Promise((resolve) => setTimeout(resolve, 300))
+        await ensemble.resume(victim!)
+        await new Promise((resolve) => setTimeout(resolve, 200))
       }
-      expect((await Promise.all([trees('--rate', '1000'), stall()]))[0]).toMatchObject(SAME)
-      for (let i = 0; i < 4; i++) expect(await trees()).toMatchObject(SAME)
-    })
-
-    // The lost transactions must be after the member's last snapshot, and a resync takes one.
-    await resync(ensemble, victim!)
-    const secret = (password: string) =>
-      text(JSON.stringify({ version: 1, config: { 'SCRAM-SHA-256': `salt=${password}` } }))
-    await session(connect, async (client) => {
-      await client.create('/config/users/ann', secret('hunter1'))
-      await client.set('/config/users/ann', secret('hunter2'))
-      await client.create('/app/kept', text('only here'))
-      await client.delete('/app/kept')
-      await client.create('/app/new', text('only there'))
-    })
-    await write(connect, 5)
-    await loseTransactions(ensemble, victim!, 'setData /config/users/ann', 'delete /app/kept', 'create /app/new')
-    const split = await underWrites(connect, () => trees())
-    expect(split).toMatchObject({ exitCode: 1, verdict: 'diverged' })
-    const paths = split.result.trees!.differences.map(({ path }) => path)
-    expect(paths).toEqual(['/app', '/app/kept', '/app/new', '/config/users/ann'])
-    const { stdout } = await zkops(['ensemble', 'divergence', '--trees', '--connect', connect])
-    expect(stdout).toMatch(/~ \/app\/kept {2}existence\n(.*\n)?.*"only here"/)
-    expect(stdout + split.stdout).not.toMatch(/hunter|resync/i)
-    const saved = []
-    for (const { remedy } of split.result.findings.filter(({ code }) => code === 'divergence.exclusive')) {
-      const args = remedy!.split(' zkops ')[1]!.split(' ')
-      expect((await zkops(args, { cwd: ensemble.status.dir })).exitCode).toBe(0)
-      saved.push(readFileSync(join(ensemble.status.dir, args[args.indexOf('--output') + 1]!), 'utf8'))
     }
-    expect(saved.map((file) => /only t?here/.exec(file)?.[0]).sort()).toEqual(['only here', 'only there'])
-    expect(await trees('--path', '/wide')).toMatchObject({ ...SAME, result: { trees: { znodes: 1501 } } })
-    const part = await divergence(`${connect}/config`, '--path', '/users')
-    expect(part).toMatchObject({ exitCode: 1, result: { trees: { path: '/config/users', differing: 1 } } })
-    expect(part.stdout).not.toMatch(/resync/i)
-    expect((await zkops(['ensemble', 'divergence', '--path', '/none', '--connect', connect])).exitCode).toBe(3)
+    expect((await Promise.all([trees('--rate', '1000'), stall()]))[0]).toMatchObject(SAME)
+    for (let i = 0; i < 4; i++) expect(await trees()).toMatchObject(SAME)
+  })
 
-    await resync(ensemble, victim!)
-    expect(await trees()).toMatchObject(SAME)
-    await session(connect, (client) => client.setAcl('/app', [{ perms: 31, scheme: 'ip', id: '192.0.2.1' }]))
-    const hidden = await trees()
-    expect(hidden).toMatchObject({
-      exitCode: 4,
-      codes: ['divergence.unreadable'],
-      result: { trees: { notCompared: 1 } },
-    })
-  },
-)
+  // The lost transactions must be after the member's last snapshot, and a resync takes one.
+  await resync(ensemble, victim!)
+  const secret = (password: string) =>
+    text(JSON.stringify({ version: 1, config: { 'SCRAM-SHA-256': `salt=${password}` } }))
+  await session(connect, async (client) => {
+    await client.create('/config/users/ann', secret('hunter1'))
+    await client.set('/config/users/ann', secret('hunter2'))
+    await client.create('/app/kept', text('only here'))
+    await client.delete('/app/kept')
+    await client.create('/app/new', text('only there'))
+  })
+  await write(connect, 5)
+  await loseTransactions(ensemble, victim!, 'setData /config/users/ann', 'delete /app/kept', 'create /app/new')
+  const split = await underWrites(connect, () => trees())
+  expect(split).toMatchObject({ exitCode: 1, verdict: 'diverged' })
+  const paths = split.result.trees!.differences.map(({ path }) => path)
+  expect(paths).toEqual(['/app', '/app/kept', '/app/new', '/config/users/ann'])
+  const { stdout } = await zkops(['ensemble', 'divergence', '--trees', '--connect', connect])
+  expect(stdout).toMatch(/~ \/app\/kept {2}existence\n(.*\n)?.*"only here"/)
+  expect(stdout + split.stdout).not.toMatch(/hunter|resync/i)
+  const saved = []
+  for (const { remedy } of split.result.findings.filter(({ code }) => code === 'divergence.exclusive')) {
+    const args = remedy!.split(' zkops ')[1]!.split(' ')
+    expect((await zkops(args, { cwd: ensemble.status.dir })).exitCode).toBe(0)
+    saved.push(readFileSync(join(ensemble.status.dir, args[args.indexOf('--output') + 1]!), 'utf8'))
+  }
+  expect(saved.map((file) => /only t?here/.exec(file)?.[0]).sort()).toEqual(['only here', 'only there'])
+  expect(await trees('--path', '/wide')).toMatchObject({ ...SAME, result: { trees: { znodes: 1501 } } })
+  const part = await divergence(`${connect}/config`, '--path', '/users')
+  expect(part).toMatchObject({ exitCode: 1, result: { trees: { path: '/config/users', differing: 1 } } })
+  expect(part.stdout).not.toMatch(/resync/i)
+  expect((await zkops(['ensemble', 'divergence', '--path', '/none', '--connect', connect])).exitCode).toBe(3)
+
+  await resync(ensemble, victim!)
+  expect(await trees()).toMatchObject(SAME)
+  await session(connect, (client) => client.setAcl('/app', [{ perms: 31, scheme: 'ip', id: '192.0.2.1' }]))
+  const hidden = await trees()
+  expect(hidden).toMatchObject({
+    exitCode: 4,
+    codes: ['divergence.unreadable'],
+    result: { trees: { notCompared: 1 } },
+  })
+})

@@ -201,112 +201,105 @@ test.runIf(FULL).each([
   },
 )
 
-test.runIf(FULL)(
-  'with default AdminServer ports and only srvr, an observer is found and reported when it is down',
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'zkops-usual-'))
-    {
-      await using ensemble = await startStatic(folder, ['127.0.5.1', '127.0.5.2'], ['standaloneEnabled=false'], 1)
-      const args = ['--connect', ensemble.places[0]!, ...SKIP_LOAD_RULES]
-      const isAdmin = ({ via }: { readonly via: string | null }) => via === 'admin'
-      // An AdminServer responds before its member has synced.
-      const healthy = await healthUntil(
-        args,
-        (verdict) => statesOf(verdict) === '1:leading 2:observing' && verdict.members.every(isAdmin),
-      )
-      expect([healthy.exitCode, healthy.codes, statesOf(healthy)]).toEqual([0, [], '1:leading 2:observing'])
-      await ensemble.stop(2)
-      expect(await health(args)).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.member-down 2'] })
-    }
-    rmSync(folder, { recursive: true })
-  },
-)
+test.runIf(FULL)('default AdminServer ports and srvr reveal an observer, and that it is down', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'zkops-usual-'))
+  {
+    await using ensemble = await startStatic(folder, ['127.0.5.1', '127.0.5.2'], ['standaloneEnabled=false'], 1)
+    const args = ['--connect', ensemble.places[0]!, ...SKIP_LOAD_RULES]
+    const isAdmin = ({ via }: { readonly via: string | null }) => via === 'admin'
+    // An AdminServer responds before its member has synced.
+    const healthy = await healthUntil(
+      args,
+      (verdict) => statesOf(verdict) === '1:leading 2:observing' && verdict.members.every(isAdmin),
+    )
+    expect([healthy.exitCode, healthy.codes, statesOf(healthy)]).toEqual([0, [], '1:leading 2:observing'])
+    await ensemble.stop(2)
+    expect(await health(args)).toMatchObject({ exitCode: 1, status: 'warning', codes: ['health.member-down 2'] })
+  }
+  rmSync(folder, { recursive: true })
+})
 
-test.runIf(FULL)(
-  'TLS: four-letter commands on the secure port work with a client certificate and fail without',
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'zkops-tls-'))
-    const pem = join(folder, 'both.pem')
-    const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1']
-    const made = ['-keyout', join(folder, 'key.pem'), '-out', join(folder, 'cert.pem')]
-    await run('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '400', ...subject, ...made])
-    writeFileSync(pem, ['key.pem', 'cert.pem'].map((name) => readFileSync(join(folder, name), 'utf8')).join(''))
-    const [port] = await reservePorts(1)
-    await using server = await startEnsemble({
-      members: 0,
-      adminServer: true,
-      properties: {
-        secureClientPort: port!,
-        serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
-        'ssl.keyStore.location': pem,
-        'ssl.trustStore.location': join(folder, 'cert.pem'),
-        'ssl.quorum.keyStore.location': pem,
-        'ssl.quorum.trustStore.location': join(folder, 'cert.pem'),
-        'admin.forceHttps': 'true',
-        'admin.needClientAuth': 'true',
-      },
-    })
-    expect(server.status.servers).toHaveLength(1)
-    const secure = `127.0.0.1:${port}`
-    const files = ['--tls-ca', join(folder, 'cert.pem')]
-    const own = ['--tls-cert', join(folder, 'cert.pem'), '--tls-key', join(folder, 'key.pem')]
-    const diff = ['config', 'diff', server.status.servers[0]!.config, '--live', secure]
-    expect(await zkops([...diff, '--connect', secure, ...files, ...own])).toMatchObject({ exitCode: 0 })
-    expect(await zkops([...diff, ...files])).toMatchObject({ exitCode: 2 })
-    expect(await health(['--connect', secure, ...files, ...own, '--skip', 'slow-answer'])).toMatchObject({
-      exitCode: 0,
-      status: 'ok',
-    })
-    const { adminPort } = server.status.servers[0]!
-    const ports = `{secure: ${port}, client: null, admin: ${adminPort}}`
-    const tls = '{ca: cert.pem, cert: cert.pem, key: key.pem}'
-    const yaml = `ensembles:\n  one:\n    tls: ${tls}\n    servers:\n      - {id: 0, host: 127.0.0.1, ports: ${ports}}\n`
-    writeFileSync(join(folder, 'zkops.yaml'), yaml)
-    const inventory = ['--inventory', join(folder, 'zkops.yaml'), '--state', join(folder, 'state.json')]
-    const admin = await health([...inventory, '--skip', 'slow-answer', '--timeout', '30s'])
-    expect(admin).toMatchObject({ exitCode: 0, members: [{ id: 0, state: 'standalone', via: 'admin' }] })
-    const mistakes: readonly (readonly [string, readonly string[], string])[] = [
-      [secure, files, 'requires a TLS client certificate'],
-      [secure, [], 'requires TLS'],
-      [secure, own, 'is not trusted'],
-      [secure, [...files, ...own, '--tls-servername', 'other.example'], 'is not valid for other.example'],
-      [server.connect, files, 'does not use TLS'],
-    ]
-    for (const [address, args, cause] of mistakes) {
-      const refused = await health(['--connect', address, ...args, '--timeout', '6s'])
-      expect
-        .soft(refused, cause)
-        .toMatchObject({ exitCode: 4, status: 'unknown', codes: [`health.tls-mismatch ${address}`] })
-      expect.soft(refused.result.members).toMatchObject([{ state: 'unknown', reason: expect.stringContaining(cause) }])
-    }
-    for (const command of [
-      ['health', 'canary'],
-      ['ensemble', 'status'],
-      ['znode', 'get', '/'],
-    ]) {
-      const { exitCode, stdout, stderr } = await zkops([...command, '--connect', secure, '--timeout', '6s'])
-      expect.soft([exitCode, stdout + stderr]).toEqual([4, expect.stringContaining('is up but requires TLS')])
-      expect(stdout).not.toContain('CRITICAL')
-    }
-    // where srvr is all that may be asked, a session through the same TLS tells who it is
-    await server.down()
-    const [second] = await reservePorts(1)
-    await using silent = await startEnsemble({
-      members: 1,
-      properties: {
-        secureClientPort: second!,
-        '4lw.commands.whitelist': 'srvr',
-        'admin.enableServer': 'false',
-        serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
-        'ssl.keyStore.location': pem,
-        'ssl.trustStore.location': join(folder, 'cert.pem'),
-      },
-    })
-    expect(silent.status.servers).toHaveLength(1)
-    const patient = ['--timeout', '10s', '--skip', 'slow-answer']
-    const session = await health(['--connect', `127.0.0.1:${second}`, ...files, ...own, ...patient])
-    expect(session).toMatchObject({ exitCode: 0, status: 'ok', members: [{ id: 1, state: 'leading', via: '4lw' }] })
-    rmSync(folder, { recursive: true })
-  },
-  240_000,
-)
+test.runIf(FULL)('TLS: four-letter commands on the secure port need a client certificate', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'zkops-tls-'))
+  const pem = join(folder, 'both.pem')
+  const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1']
+  const made = ['-keyout', join(folder, 'key.pem'), '-out', join(folder, 'cert.pem')]
+  await run('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '400', ...subject, ...made])
+  writeFileSync(pem, ['key.pem', 'cert.pem'].map((name) => readFileSync(join(folder, name), 'utf8')).join(''))
+  const [port] = await reservePorts(1)
+  await using server = await startEnsemble({
+    members: 0,
+    adminServer: true,
+    properties: {
+      secureClientPort: port!,
+      serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
+      'ssl.keyStore.location': pem,
+      'ssl.trustStore.location': join(folder, 'cert.pem'),
+      'ssl.quorum.keyStore.location': pem,
+      'ssl.quorum.trustStore.location': join(folder, 'cert.pem'),
+      'admin.forceHttps': 'true',
+      'admin.needClientAuth': 'true',
+    },
+  })
+  expect(server.status.servers).toHaveLength(1)
+  const secure = `127.0.0.1:${port}`
+  const files = ['--tls-ca', join(folder, 'cert.pem')]
+  const own = ['--tls-cert', join(folder, 'cert.pem'), '--tls-key', join(folder, 'key.pem')]
+  const diff = ['config', 'diff', server.status.servers[0]!.config, '--live', secure]
+  expect(await zkops([...diff, '--connect', secure, ...files, ...own])).toMatchObject({ exitCode: 0 })
+  expect(await zkops([...diff, ...files])).toMatchObject({ exitCode: 2 })
+  expect(await health(['--connect', secure, ...files, ...own, '--skip', 'slow-answer'])).toMatchObject({
+    exitCode: 0,
+    status: 'ok',
+  })
+  const { adminPort } = server.status.servers[0]!
+  const ports = `{secure: ${port}, client: null, admin: ${adminPort}}`
+  const tls = '{ca: cert.pem, cert: cert.pem, key: key.pem}'
+  const yaml = `ensembles:\n  one:\n    tls: ${tls}\n    servers:\n      - {id: 0, host: 127.0.0.1, ports: ${ports}}\n`
+  writeFileSync(join(folder, 'zkops.yaml'), yaml)
+  const inventory = ['--inventory', join(folder, 'zkops.yaml'), '--state', join(folder, 'state.json')]
+  const admin = await health([...inventory, '--skip', 'slow-answer', '--timeout', '30s'])
+  expect(admin).toMatchObject({ exitCode: 0, members: [{ id: 0, state: 'standalone', via: 'admin' }] })
+  const mistakes: readonly (readonly [string, readonly string[], string])[] = [
+    [secure, files, 'requires a TLS client certificate'],
+    [secure, [], 'requires TLS'],
+    [secure, own, 'is not trusted'],
+    [secure, [...files, ...own, '--tls-servername', 'other.example'], 'is not valid for other.example'],
+    [server.connect, files, 'does not use TLS'],
+  ]
+  for (const [address, args, cause] of mistakes) {
+    const refused = await health(['--connect', address, ...args, '--timeout', '6s'])
+    expect
+      .soft(refused, cause)
+      .toMatchObject({ exitCode: 4, status: 'unknown', codes: [`health.tls-mismatch ${address}`] })
+    expect.soft(refused.result.members).toMatchObject([{ state: 'unknown', reason: expect.stringContaining(cause) }])
+  }
+  for (const command of [
+    ['health', 'canary'],
+    ['ensemble', 'status'],
+    ['znode', 'get', '/'],
+  ]) {
+    const { exitCode, stdout, stderr } = await zkops([...command, '--connect', secure, '--timeout', '6s'])
+    expect.soft([exitCode, stdout + stderr]).toEqual([4, expect.stringContaining('is up but requires TLS')])
+    expect(stdout).not.toContain('CRITICAL')
+  }
+  // where srvr is all that may be asked, a session through the same TLS tells who it is
+  await server.down()
+  const [second] = await reservePorts(1)
+  await using silent = await startEnsemble({
+    members: 1,
+    properties: {
+      secureClientPort: second!,
+      '4lw.commands.whitelist': 'srvr',
+      'admin.enableServer': 'false',
+      serverCnxnFactory: 'org.apache.zookeeper.server.NettyServerCnxnFactory',
+      'ssl.keyStore.location': pem,
+      'ssl.trustStore.location': join(folder, 'cert.pem'),
+    },
+  })
+  expect(silent.status.servers).toHaveLength(1)
+  const patient = ['--timeout', '10s', '--skip', 'slow-answer']
+  const session = await health(['--connect', `127.0.0.1:${second}`, ...files, ...own, ...patient])
+  expect(session).toMatchObject({ exitCode: 0, status: 'ok', members: [{ id: 1, state: 'leading', via: '4lw' }] })
+  rmSync(folder, { recursive: true })
+})

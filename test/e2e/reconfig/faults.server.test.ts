@@ -36,7 +36,7 @@ afterAll(async () => {
 const command = (out: boolean) => ['reconfig', ...(out ? ['add', joiner.line] : ['remove', '4'])]
 const args = (out: boolean) => [...command(out), ...user.access, '--execute']
 
-/** Killed somewhere, it is gone on with, and ends where it was to end. */
+/** Resumes or repeats a killed change, which must then reach the intended membership. */
 async function finish(out: boolean, title: string): Promise<void> {
   const status = await user.reconfig(['status'])
   const begun = status.exitCode === 1
@@ -88,10 +88,10 @@ test.runIf(FULL)('killed at file changes and around write requests', async () =>
       continue
     }
     const title = `${way}, killed at ${at} of ${steps[way]}`
-    // who was just taken out may be looking for the leader
+    // A server that was just removed may still be looking for the leader.
     await joiner.reach('follower')
     const { signal, exitCode, stdout, stderr } = await faulty(out, { ZKOPS_FAULT: 'KILL', ZKOPS_FAULT_AT: String(at) })
-    // how often it looks again depends on the servers, so the last steps may not come
+    // The number of polls depends on the servers, so a run may end before the last steps.
     if (at < steps[way] * 0.8) expect(signal, `${title}: ${stderr}${stdout}`).toBe('SIGKILL')
     else if (signal !== 'SIGKILL') expect(exitCode, `${title}: ${stderr}${stdout}`).toBe(0)
     await finish(out, title)
@@ -122,5 +122,5 @@ test('an abort keeps the completed steps and prints the undo', async () => {
 test('no acknowledged write was lost', async () => {
   await writer.stop()
   expect(await lostWrites(ensemble.connect, writer)).toEqual([])
-  reportDowntime('killed and gone on with', writer)
+  reportDowntime('killed and resumed', writer)
 })

@@ -2,13 +2,12 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
-import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const show = async (...args: string[]) => {
-  const { exitCode, stdout, stderr } = await zkopsInProcess(['reconfig', 'show', ...args, '--json'])
+  const { exitCode, stdout, stderr } = await zkops(['reconfig', 'show', ...args, '--json'])
   expect(stderr).toBe('')
   const result = JSON.parse(stdout)
   await expectValid('reconfig-show', result)

@@ -29,7 +29,7 @@ afterAll(async () => {
 
 const args = () => ['roll', 'restart', '--settle', '50ms', '--execute', '--connect', ensemble.connect]
 
-/** Killed somewhere, it is gone on with: whoever was done keeps its process, everybody ends with another one. */
+/** Resumes a killed roll. Finished members keep their process, and every member ends with a new one. */
 async function finish(title: string, before: readonly (number | null)[]): Promise<void> {
   const status = await roll(ensemble, ['status'])
   const begun = status.exitCode === 1
@@ -41,7 +41,7 @@ async function finish(title: string, before: readonly (number | null)[]): Promis
   expect(again.result.outcome, title).toBe(begun ? 'done' : 'nothing')
   const after = await pids(ensemble)
   const fresh = after.filter((pid, i) => pid !== null && pid !== before[i]).length
-  // nothing was begun, or it was over already
+  // Without a journal, the roll had either not begun or already ended.
   expect(begun ? [3] : [0, 3], `${title}: ${again.text}`).toContain(fresh)
   const kept = after.filter((pid, i) => pid === between[i] && pid !== before[i]).length
   if (begun) expect(kept, title).toBeGreaterThanOrEqual(done)

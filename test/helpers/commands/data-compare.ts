@@ -5,20 +5,12 @@ import { expect } from 'vitest'
 import { type Session, withSession } from '../../../src/net/client/session.ts'
 import type { Divergence } from '../../../src/operations/ensemble/divergence.ts'
 import { expectValid } from '../assertions/schema.ts'
-import { zkopsInProcess } from '../cli/in-process.ts'
 import { zkops } from '../cli/run.ts'
 import { slowAdler32 } from '../oracles/adler32.ts'
 import type { TestEnsemble } from '../servers/ensemble.ts'
 
 export async function divergence(connect: string, ...args: string[]) {
-  const { exitCode, stdout, stderr } = await zkopsInProcess([
-    'ensemble',
-    'divergence',
-    '--connect',
-    connect,
-    '--json',
-    ...args,
-  ])
+  const { exitCode, stdout, stderr } = await zkops(['ensemble', 'divergence', '--connect', connect, '--json', ...args])
   expect(stdout, stderr).toMatch(/^\{/)
   const result = JSON.parse(stdout) as Divergence
   await expectValid('ensemble-divergence', result)

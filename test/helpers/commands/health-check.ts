@@ -1,6 +1,5 @@
 import { expect } from 'vitest'
 import type { HealthResult } from '../../../src/operations/health/check.ts'
-import { zkopsInProcess } from '../cli/in-process.ts'
 import { type CliOptions, zkops } from '../cli/run.ts'
 
 export interface Verdict {
@@ -18,11 +17,8 @@ export const SKIP_LOAD_RULES = [
 ]
 
 /** Runs `health check --json`. `codes` omits findings of severity `info`. */
-export async function health(args: readonly string[], options?: CliOptions): Promise<Verdict> {
-  const words = ['health', 'check', ...args, '--json']
-  // The `exec` of an inventory can start relays, which end only with the process.
-  const needsProcess = options !== undefined || args.includes('--inventory')
-  const { exitCode, stdout, stderr } = await (needsProcess ? zkops(words, options) : zkopsInProcess(words))
+export async function health(args: readonly string[], options: CliOptions = {}): Promise<Verdict> {
+  const { exitCode, stdout, stderr } = await zkops(['health', 'check', ...args, '--json'], options)
   expect(stdout, stderr).toMatch(/^\{/)
   const result = JSON.parse(stdout) as HealthResult
   expect(result, stdout).toHaveProperty('findings')
@@ -46,7 +42,7 @@ export async function healthUntil(
   for (;;) {
     const verdict = await health(args)
     if (matches(verdict) || performance.now() > deadline) return verdict
-    await new Promise((resolve) => setTimeout(resolve, 250))
+    await new Promise((resolve) => setTimeout(resolve, 500))
   }
 }
 

@@ -13,12 +13,15 @@ export type Outcome = ZnodeChangeResult & ChangeResult & { exitCode: number | nu
 /** The user app, whose password is in the environment of `znodeCli`. */
 export const AS_APP = ['--auth-user', 'app']
 
-/** A command with options gets a process of its own. The others run in the test's process, which is much faster. */
+/**
+ * On a single server, a command without options runs in the test's process, which is much faster. In an ensemble, it
+ * could then read from a follower that has not yet applied the test's last write.
+ */
 export function znodeCli(directory: string, address: string) {
   const text = (args: readonly string[], options?: CliOptions) => {
     const words = ['znode', ...args, ...(args.includes('--connect') ? [] : ['--connect', address]), '--timeout', '30s']
     const env = { XDG_STATE_HOME: join(directory, 'state'), ZKOPS_PASSWORD: 'pw', ...options?.env }
-    return options === undefined
+    return options === undefined && !address.includes(',')
       ? zkopsInProcess(words, directory, env)
       : zkops(words, { ...options, cwd: directory, env })
   }
