@@ -17,7 +17,8 @@ export type Sections = readonly Pick<Section, 'kind' | 'detail'>[]
 export const isPlainHost = (host: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._:-]{0,254}$/.test(unbracketed(host))
 
 const NOT_INSTALLED = 126
-const TERMINATED = 143
+/** The exit statuses after SIGKILL and SIGTERM. */
+const TERMINATED = [137, 143]
 
 /**
  * Defines `limited COMMAND…`, for use in a subshell. It replaces `timeout`, whose BusyBox version leaves an orphan at
@@ -82,7 +83,7 @@ function reachOf(status: number, message: string): Reach {
   if (status === 0) return { outcome: 'open', ms: null, detail: null }
   const known = MESSAGES.find(([pattern]) => pattern.test(message))?.[1]
   // A probe that reaches its limit is terminated.
-  const outcome = known ?? (status === TERMINATED ? 'timeout' : 'failed')
+  const outcome = known ?? (TERMINATED.includes(status) ? 'timeout' : 'failed')
   return { outcome, ms: null, detail: message.trim() === '' ? null : message.trim() }
 }
 

@@ -228,7 +228,7 @@ describe('the probe script', () => {
     ['1', 'nc: connect to h port 1 (tcp) timed out: Operation now in progress', { outcome: 'timeout' }],
     ['1', 'bash: connect: Connection timed out', { outcome: 'timeout' }],
     ['1', "nc: invalid option -- 'z' Usage: nc [-wN] -w SEC Connect timeout", { outcome: 'failed' }],
-    ['124', '', { outcome: 'timeout' }],
+    ['143', '', { outcome: 'timeout' }],
     ['137', '', { outcome: 'timeout' }],
     ['127', 'sh: t: not found', { outcome: 'failed', detail: 'sh: t: not found' }],
   ])('exit status %s, %j', (status, said, expected) => {
