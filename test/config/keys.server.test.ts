@@ -22,7 +22,7 @@ const OTHER_USE = new Set([
   'commitLogCount',
 ])
 
-describe.each((FULL ? RELEASES : (['3.4.14', '3.9.7', '3.10.0'] as const)).map((release) => [release] as const))(
+describe.each((FULL ? RELEASES : (['3.9.7', '3.10.0'] as const)).map((release) => [release] as const))(
   '%s',
   (release) => {
     test('has exactly the keys in the table', async () => {

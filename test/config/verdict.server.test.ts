@@ -6,12 +6,10 @@ import { diskView } from '../../src/config/files/server-view.ts'
 import { releaseOf } from '../../src/config/release.ts'
 import { predictVerdict } from '../../src/config/verdict/verdict.ts'
 import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
-import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { ORACLE_RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
 import { type Case, CORPUS, randomCases } from './verdict-corpus.ts'
 
 const CASES: readonly Case[] = [...CORPUS, ...randomCases(seeded(11), FULL ? 2000 : 100)]
-/** The newest and the oldest parser always; every one in the full run. */
-const ASKED = FULL ? RELEASES : (['3.4.14', '3.6.4', '3.9.7', '3.10.0'] as const)
 
 let stage: string
 let paths: readonly string[]
@@ -29,7 +27,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(stage, { recursive: true }))
 
-describe.each(ASKED.map((release) => [release] as const))('%s', (release) => {
+describe.each(ORACLE_RELEASES)('%s', (release) => {
   test(`agrees with the model on ${CASES.length} configurations`, async () => {
     const output = await runJava(release, 'ConfigOracle', [], `${paths.join('\n')}\n`)
     const theirs = output.trim().split('\n')

@@ -1,6 +1,6 @@
 /*
  * Every command in a block of the README and of docs/ is run as it stands there, page by page, in a folder as a user has
- * it, with one real ensemble for all pages; in the sample the README and the guides. In pages
+ * it, with one real ensemble for all pages; in the gate the README and a third of the guides. In pages
  *
  *   /var/lib/zookeeper, /etc/zookeeper, /srv/…   are places in that folder;
  *   zk1:2181, and the ensemble prod              are the real ensemble.
@@ -18,9 +18,10 @@ import { contentTokens, markdownTokens } from '../../src/render/markdown/tokens.
 import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/example-directory.ts'
 import { ROOT, run } from '../helpers/cli/run.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
+import { sampled } from '../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
-const PAGES = ['README.md', ...pagesIn('docs/guides'), ...(FULL ? pagesIn('docs') : [])]
+const PAGES = ['README.md', ...sampled(pagesIn('docs/guides'), 3), ...(FULL ? pagesIn('docs') : [])]
 /** Commands that go on until somebody ends them. */
 const ENDLESS = /log tail .*(-f|--follow)|znode watch|ensemble top|--watch/
 const FINE = [0, 1]

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { manifestCommands } from '../helpers/cli/manifest.ts'
 import { BIN, run } from '../helpers/cli/run.ts'
-import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL } from '../helpers/fixtures/fixtures.ts'
+import { evenlySpaced } from '../helpers/runner/sample.ts'
 
 let stage: string
 beforeAll(() => {
@@ -61,6 +62,12 @@ const ORDER = [
   'demo',
 ]
 
+/** These need nothing that an earlier command creates, apart from the sandbox. */
+const INDEPENDENT = ORDER.filter((name) =>
+  /^(ensemble|health|reconfig|inspect|znode (ls|get|stat|tree|du|find|watch))/.test(name),
+)
+const SAMPLE = FULL ? ORDER : ['sandbox up', ...evenlySpaced(INDEPENDENT, 6), 'sandbox down']
+
 interface Sandbox {
   readonly passwordFile: string
   readonly servers: readonly {
@@ -93,8 +100,8 @@ test('the examples of the live commands run in sequence against a sandbox', asyn
   expect(commands.map(({ words }) => words.join(' ')).sort()).toEqual([...ORDER].sort())
   expect((await shell('zkops sandbox up --standalone --name other')).exitCode).toBe(0)
   let first = ''
-  for (const name of ORDER) {
-    if (name === 'ensemble status') first = await writeInventory()
+  for (const name of SAMPLE) {
+    if (first === '' && !name.startsWith('sandbox')) first = await writeInventory()
     if (name === 'znode export') cpSync(join(FIXTURES, 'examples'), join(stage, 'zk-data'), { recursive: true })
     if (name === 'recover verify') {
       for (const part of ['data', 'datalog']) {

@@ -8,8 +8,8 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { runningServer } from '../../src/datadir/running-server.ts'
 import { creates, log } from '../helpers/builders/log.ts'
 import { zkops } from '../helpers/cli/run.ts'
-import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { RELEASES } from '../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 let folder: string
@@ -161,27 +161,33 @@ describe('ports of a zoo.cfg that names the directory', () => {
   })
 })
 
-test.each(FULL ? RELEASES : ['3.9.7'])('detects a running server of %s without writing anything', async (zookeeper) => {
-  await using ensemble = await startEnsemble({ zookeeper, members: 0 })
-  const { dataDir, logDir } = ensemble.status.servers[0]!
-  expect(await runningServer(dataDir)).toBeDefined()
-  mkdirSync(join(dataDir, 'version-2'), { recursive: true })
-  const output = join(dataDir, 'salvaged')
-  const input = join(folder, 'damaged/log.1')
-  mkdirSync(join(folder, 'damaged'))
-  writeFileSync(input, readFileSync(join(data, 'version-2/log.1')).fill(7, 100, 120))
-  const salvage = () => zkops(['log', 'salvage', input, '--output', output, '--execute', '--json'])
-  const refused = await salvage()
-  expect(refused.exitCode, refused.stdout + refused.stderr).toBe(5)
-  expect(JSON.parse(refused.stdout)).toMatchObject({
-    outcome: 'refused',
-    refused: { code: 'refused.running-server' },
-  })
-  // another member's port in a zoo.cfg of ours, as after a port was taken by somebody else's server
-  mkdirSync(join(folder, 'conf'))
-  writeFileSync(join(folder, 'conf/zoo.cfg'), `dataDir=${data}\nclientPort=${ensemble.status.servers[0]!.clientPort}\n`)
-  expect(await runningServer(data)).toBeUndefined()
-  await ensemble.kill()
-  expect([await runningServer(dataDir), await runningServer(logDir)]).toEqual([undefined, undefined])
-  expect((await salvage()).exitCode).toBe(0)
-})
+test.each(scenarioReleases(RELEASES, ['3.9.7']))(
+  'detects a running server of %s without writing anything',
+  async (zookeeper) => {
+    await using ensemble = await startEnsemble({ zookeeper, members: 0 })
+    const { dataDir, logDir } = ensemble.status.servers[0]!
+    expect(await runningServer(dataDir)).toBeDefined()
+    mkdirSync(join(dataDir, 'version-2'), { recursive: true })
+    const output = join(dataDir, 'salvaged')
+    const input = join(folder, 'damaged/log.1')
+    mkdirSync(join(folder, 'damaged'))
+    writeFileSync(input, readFileSync(join(data, 'version-2/log.1')).fill(7, 100, 120))
+    const salvage = () => zkops(['log', 'salvage', input, '--output', output, '--execute', '--json'])
+    const refused = await salvage()
+    expect(refused.exitCode, refused.stdout + refused.stderr).toBe(5)
+    expect(JSON.parse(refused.stdout)).toMatchObject({
+      outcome: 'refused',
+      refused: { code: 'refused.running-server' },
+    })
+    // another member's port in a zoo.cfg of ours, as after a port was taken by somebody else's server
+    mkdirSync(join(folder, 'conf'))
+    writeFileSync(
+      join(folder, 'conf/zoo.cfg'),
+      `dataDir=${data}\nclientPort=${ensemble.status.servers[0]!.clientPort}\n`,
+    )
+    expect(await runningServer(data)).toBeUndefined()
+    await ensemble.kill()
+    expect([await runningServer(dataDir), await runningServer(logDir)]).toEqual([undefined, undefined])
+    expect((await salvage()).exitCode).toBe(0)
+  },
+)

@@ -12,7 +12,7 @@ import {
   startsOf,
   zxidsOf,
 } from '../helpers/oracles/tree.ts'
-import { RELEASES } from '../helpers/oracles/zookeeper.ts'
+import { ORACLE_RELEASES } from '../helpers/oracles/zookeeper.ts'
 
 /** Every directory of a real server under test/fixtures. */
 function placesOf(version: string): readonly string[] {
@@ -43,7 +43,7 @@ async function casesOf(place: string): Promise<readonly RestoreCase[]> {
 
 const minorOf = (version: string): number => Number(version.split('.')[1])
 
-describe.each(RELEASES)('%s', (version) => {
+describe.each(ORACLE_RELEASES)('%s', (version) => {
   const rules = rulesOf(version)
   const places = placesOf(version)
 

@@ -18,10 +18,11 @@ import { build } from '../helpers/commands/snapshot-build.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startsOf } from '../helpers/oracles/tree.ts'
 import { RELEASES, runJava } from '../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../helpers/runner/sample.ts'
 import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
-const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
-const LOOKS = FULL ? 25 : 8
+const VERSIONS = scenarioReleases(RELEASES, ['3.9.7'])
+const LOOKS = FULL ? 25 : 6
 const { signal } = new AbortController()
 
 /** A line as RandomWorkload prints it, of every znode that it reads. */

@@ -68,7 +68,7 @@ test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
       zookeeper: '3.8.6',
       jvmFlags: [`-Dfile.encoding=${charset}`],
     })
-    await runJava('3.8.6', 'Workload', [ensemble.connect, '3.8.6', 'all'])
+    await runJava('3.8.6', 'Workload', [ensemble.connect, '3.8.6', 'all', 'nowait'])
     await ensemble.kill()
     const { dataDir, logDir } = ensemble.status.servers[0]!
     const one = { name: charset, snapshots: join(dataDir, 'version-2'), logs: join(logDir, 'version-2'), from: 0n }
@@ -93,7 +93,7 @@ test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
 
 test('explains the digests of a server that lost its TTL nodes at a start without extended types', async () => {
   await using ensemble = await startEnsemble({ ...STANDALONE, zookeeper: '3.9.7' })
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all'])
+  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all', 'nowait'])
   await ensemble.kill()
   const { dataDir, logDir, config } = ensemble.status.servers[0]!
   writeFileSync(config, readFileSync(config, 'utf8').replace('extendedTypesEnabled=true', 'extendedTypesEnabled=false'))
@@ -116,7 +116,7 @@ test('explains the digests of a server that lost its TTL nodes at a start withou
 
 test('explains the digests of a server that removed the ephemerals of dead sessions at its start', async () => {
   await using ensemble = await startEnsemble({ ...STANDALONE, zookeeper: '3.9.7' })
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all'])
+  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all', 'nowait'])
   await ensemble.kill()
   await ensemble.start()
   await ensemble.kill()

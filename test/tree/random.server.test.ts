@@ -17,7 +17,7 @@ import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 /** A digest lets the comparison wait until a fuzzy snapshot is caught up with; many points are inside such a range. */
-const POINTS = FULL ? 25 : 12
+const POINTS = FULL ? 25 : 6
 
 /** Without what a restore that starts later cannot know: ids of access lists, and the lists that only history left. */
 function withoutAclIds({ lines }: TreeDump): readonly string[] {
@@ -69,8 +69,21 @@ test.each(VERSIONS)(
       const last = later[Math.floor(later.length * random() ** 4)] ?? zxids.at(-1)!
       return { name: `from ${from.toString(16)} to ${last.toString(16)}`, snapshots, logs, from, last }
     })
-    const cases = [...starts.map(whole), ...points]
     expect(starts.length).toBeGreaterThan(3)
+
+    // With the rules of zkops, every snapshot leads to the same tree as the whole history.
+    const exact = withoutAclIds(dump(await restoreWithZkops(whole(starts[0]!), { rules: FAITHFUL_RULES })))
+    const fuzzy: bigint[] = []
+    for (const from of starts.slice(1)) {
+      const restored = await restoreWithZkops(whole(from), { rules: FAITHFUL_RULES })
+      expect({ from, wrong: restored.proof.firstMismatch }).toEqual({ from, wrong: null })
+      const again = dump(restored)
+      expect({ from, lines: withoutAclIds(again) }).toEqual({ from, lines: exact })
+      if (restored.proof.ignored.noNode + restored.proof.ignored.nodeExists > 0) fuzzy.push(from)
+    }
+
+    // The gate takes the newest fuzzy snapshots, which were written during the random requests.
+    const cases = [...(FULL ? starts : fuzzy.slice(-6)).map(whole), ...points]
     const theirs = await restoreWithServer(version, cases)
     let ignored = 0
     for (const [i, one] of cases.entries()) {
@@ -105,15 +118,6 @@ test.each(VERSIONS)(
       expect({ ...plain.proof, name: one.name }).toEqual({ ...ours.proof, name: one.name })
     }
     expect(ignored).toBeGreaterThan(0)
-
-    // with our own rules every fuzzy snapshot leads to the tree that the whole history leads to
-    const exact = withoutAclIds(dump(await restoreWithZkops(whole(starts[0]!), { rules: FAITHFUL_RULES })))
-    for (const from of starts.slice(1)) {
-      const restored = await restoreWithZkops(whole(from), { rules: FAITHFUL_RULES })
-      expect({ from, wrong: restored.proof.firstMismatch }).toEqual({ from, wrong: null })
-      const again = dump(restored)
-      expect({ from, lines: withoutAclIds(again) }).toEqual({ from, lines: exact })
-    }
   },
   900_000,
 )

@@ -15,7 +15,7 @@ test('verifies the snapshots of a start that deletes TTL znodes and of the next,
   // The server takes a snapshot after a random 36 to 70 transactions, so never at the last of the workload's 71.
   const properties = { extendedTypesEnabled: 'true', snapCount: 70 }
   await using ensemble = await startEnsemble({ members: 0, zookeeper: '3.9.7', properties })
-  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all'])
+  await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'all', 'nowait'])
   await ensemble.kill()
   const { dataDir, logDir, config } = ensemble.status.servers[0]!
   writeFileSync(config, readFileSync(config, 'utf8').replace('extendedTypesEnabled=true', 'extendedTypesEnabled=false'))

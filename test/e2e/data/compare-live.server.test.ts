@@ -10,10 +10,13 @@ import { showEpochs } from '../../../src/operations/data/epoch/inspect.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
-import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const common = { juteMaxbuffer: 1_048_575, signal: new AbortController().signal, progress: noProgress }
+
+const VERSIONS = scenarioReleases(RELEASES.slice(1), ['3.9.7'])
 
 /** What a member has on disk, put aside. */
 interface Kept {
@@ -22,7 +25,7 @@ interface Kept {
   readonly logs: string
 }
 
-test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
+test.each(VERSIONS)(
   'compares members of %s that were killed at different times',
   async (version) => {
     const shelf = mkdtempSync(join(tmpdir(), 'zkops-members-'))
@@ -57,12 +60,12 @@ test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.
     expect(tails.map(({ directory }) => idOf(torn, directory))).toEqual([leader])
     expect(second.findings.map(({ code }) => code)).toContain('compare.tail')
     expect(idOf(torn, second.wouldWin!)).toBe(leader)
-    await electionsOf(ensemble, torn)
+    await electionsOf(ensemble, torn, FULL ? torn : [torn.find(({ id }) => id !== leader)!])
   },
   600_000,
 )
 
-test.each(FULL ? ['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
+test.runIf(FULL).each(VERSIONS)(
   'a partitioned leader of %s that rejoins with an uncommitted proposal, and an observer',
   async (version) => {
     const shelf = mkdtempSync(join(tmpdir(), 'zkops-members-'))
@@ -157,8 +160,8 @@ function idOf(members: readonly Kept[], directory: string): number {
 }
 
 /** Two of three elect one of them at once, whoever starts first: it is the one that would win. */
-async function electionsOf(ensemble: TestEnsemble, members: readonly Kept[]): Promise<void> {
-  for (const left of members) {
+async function electionsOf(ensemble: TestEnsemble, members: readonly Kept[], leftOut = members): Promise<void> {
+  for (const left of leftOut) {
     const pair = members.filter((one) => one !== left)
     const { wouldWin } = await compared(pair)
     restore(ensemble, members)

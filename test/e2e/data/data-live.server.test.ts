@@ -1,14 +1,21 @@
 /* Running servers: nothing is changed under them. */
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { runJava } from '../../helpers/oracles/zookeeper.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
+/** Every test leaves all of its members serving. */
+let shared: TestEnsemble
+beforeAll(async () => {
+  shared = await startEnsemble({ zookeeper: '3.9' })
+})
+afterAll(() => shared?.down())
+
 test('running members have consistent epochs and logs, and cannot be repaired', async () => {
-  await using ensemble = await startEnsemble({ zookeeper: '3.8' })
+  const ensemble = shared
   const { servers } = ensemble.status
   const directories = servers.map(({ dataDir }) => dataDir)
   const logs = servers.flatMap(({ logDir }) => ['--log-dir', logDir])
@@ -57,7 +64,8 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
     // the client of 3.4 does not connect under Java 14 and later
     const client = line === '3.4' ? '3.5.10' : release
     await using ensemble = await startEnsemble({ zookeeper: line })
-    await using another = await startEnsemble({ zookeeper: line })
+    await using older = line === '3.9' ? null : await startEnsemble({ zookeeper: line })
+    const another = older ?? shared
     for (const { connect } of [ensemble, another, another])
       await runJava(client, 'Workload', [connect, release, 'some', '40'])
     const { follower, logs } = await damagedFollower(ensemble)
@@ -112,7 +120,7 @@ test.each([['3.9', '3.9.7'] as const, ...(FULL ? [['3.4', '3.4.14'] as const] : 
 )
 
 test('a damaged member resyncs fully after the command that the doctor prints', async () => {
-  await using ensemble = await startEnsemble({ zookeeper: '3.9' })
+  const ensemble = shared
   await runJava('3.9.7', 'Workload', [ensemble.connect, '3.9.7', 'some', '40'])
   const { follower, logs } = await damagedFollower(ensemble)
   const place = [follower.dataDir, '--log-dir', follower.logDir, '--server', '3.9']

@@ -11,6 +11,7 @@ import { ROOT, zkops } from '../../helpers/cli/run.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { copyMerged } from '../../helpers/oracles/server-start.ts'
+import { faultSteps } from '../../helpers/runner/sample.ts'
 
 const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const root = mkdtempSync(join(tmpdir(), 'zkops-repair-faults-'))
@@ -103,7 +104,8 @@ function flipFirst(dir: string): void {
 
 const SAMPLE = ['data repair: mend', 'data undo']
 /** In the full tier, every step gets a kill and one of the five other faults. */
-const strideOf = (fault: string) => (FULL && fault === 'KILL' ? 1 : 5)
+const stepsOf = (steps: number, kind: number) =>
+  faultSteps(steps, 3).filter((at) => !FULL || kind === 0 || at % 5 === kind % 5)
 
 describe.each(Object.entries(CASES).filter(([name]) => FULL || SAMPLE.includes(name)))('%s', (name, one) => {
   const base = join(root, name.replaceAll(/[: ]+/g, '-'))
@@ -172,8 +174,7 @@ describe.each(Object.entries(CASES).filter(([name]) => FULL || SAMPLE.includes(n
 
   const kinds = ['KILL', ...(FULL ? ['ENOSPC', 'EIO', 'EACCES', 'EROFS', 'SIGINT'] : ['ENOSPC'])]
   test.each(kinds.map((fault, i) => [fault, i]))('%s at any step', { timeout: 1_800_000 }, async (fault, i) => {
-    const stride = strideOf(fault)
-    for (let at = steps - (i % stride); at > 0; at -= stride) {
+    for (const [turn, at] of stepsOf(steps, i).entries()) {
       const title = `${fault} at step ${at} of ${steps}`
       const dir = await make()
       old = fileStates(dir)
@@ -183,7 +184,7 @@ describe.each(Object.entries(CASES).filter(([name]) => FULL || SAMPLE.includes(n
       check(dir, title)
       const names = existsSync(join(dir, 'zkops-undo')) ? readdirSync(join(dir, 'zkops-undo')) : []
       const back = one.oneWay === undefined && names.some((entry) => !entry.startsWith('.'))
-      if (back && at % 2 === 0) await takeBack(dir, title, old)
+      if (back && turn % 2 === 0) await takeBack(dir, title, old)
       else await finish(dir, title)
       rmSync(dir, { recursive: true })
     }

@@ -18,6 +18,7 @@ import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
 import { FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
 import { copyMerged, type Outcome, predict, type StartCase, startAll } from '../../helpers/oracles/server-start.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 
 let root: string
 let path: string
@@ -47,7 +48,10 @@ const WITH_PEER: readonly Kind[] = [...ENTRIES, ...MEMBER_ENTRIES]
   .filter(({ id, what }) => ['T3', 'T10', 'T11', 'T15'].includes(id) && !what.includes('newest'))
   .map((entry) => ({ ...entry, peer: true }))
 
-const all: readonly Kind[] = [...ENTRIES, ...MEMBER_ENTRIES, ...WITH_PEER]
+/** In the gate, these faults lead to each remedy that the test requires. */
+const isInGate = ({ id, role }: Kind) =>
+  ['T1', 'T3', 'T4', 'T6', 'T9', 'S6', 'E2'].includes(id) || (id === 'T15' && role === 'quorum')
+const all: readonly Kind[] = [...ENTRIES, ...MEMBER_ENTRIES, ...WITH_PEER].filter((kind) => FULL || isInGate(kind))
 
 /** The full tier repairs every entry on the default release. Elsewhere, each remedy runs once. */
 const isSampled = (version: string) => !FULL || version !== '3.9.7'
@@ -122,7 +126,9 @@ function told({ serves, lastZxid, nodes, digest }: Outcome) {
   return { serves, lastZxid, nodes, digest }
 }
 
-describe.each(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.10.0'])('%s', (version) => {
+const VERSIONS = new Set([...scenarioReleases(['3.5.10', '3.8.6', '3.9.7', '3.10.0'], []), '3.9.7'])
+
+describe.each([...VERSIONS])('%s', (version) => {
   test('a real server starts with the predicted tree after the first remedy, and undo reverts it', {
     timeout: 1_200_000,
   }, async () => {

@@ -15,11 +15,8 @@ import { startServer } from '../../helpers/servers/server.ts'
 
 const SAMPLE: readonly string[] = [
   'official image, standalone, no snapshot',
-  'Confluent, standalone, healthy',
   'Bitnami, quorum, wrong epoch',
-  'Pravega, quorum, empty last log',
   'Kafka, standalone, torn log',
-  'Pulsar, standalone, damaged snapshot',
 ]
 const VERSIONS: readonly string[] = FULL ? ['3.8.6', '3.9.7', '3.6.4'] : ['3.8.6']
 const NAMES: readonly string[] = Array.from({ length: 50 }, (_, i) => `n${100 + i}`)

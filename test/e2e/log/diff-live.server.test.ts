@@ -5,8 +5,8 @@ import type { CompareLogsResult } from '../../../src/operations/log/diff/compare
 import type { SandboxServer } from '../../../src/sandbox/observe.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { follow } from '../../helpers/commands/log-tail.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 type Diff = Omit<CompareLogsResult, 'common'> & { readonly exitCode: number | null }
@@ -48,7 +48,7 @@ async function leaderOf(ensemble: TestEnsemble): Promise<number> {
   }
 }
 
-describe.each(FULL ? RELEASES : (['3.6.4'] as const))('%s', (version) => {
+describe.each(scenarioReleases(RELEASES, ['3.6.4']))('%s', (version) => {
   // the client of 3.4 does not connect under Java 14 and later
   const client = version.startsWith('3.4') ? '3.5.10' : version
   const write = (connect: string, ...what: string[]) => runJava(client, 'Workload', [connect, version, ...what])

@@ -19,6 +19,7 @@ import { creates, log } from '../../helpers/builders/log.ts'
 import { ROOT, zkops } from '../../helpers/cli/run.ts'
 import { verify } from '../../helpers/commands/log-dump.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { faultSteps } from '../../helpers/runner/sample.ts'
 
 const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const folder = mkdtempSync(join(tmpdir(), 'zkops-faults-'))
@@ -63,7 +64,6 @@ function contents(place: string): readonly (readonly [string, string])[] {
 }
 
 const commands = Object.entries(COMMANDS).filter(([name]) => FULL || name === 'salvage')
-const stride = FULL ? 1 : 3
 
 describe.each(commands)('%s', (_name, args) => {
   let steps: number
@@ -98,7 +98,7 @@ describe.each(commands)('%s', (_name, args) => {
   })
 
   test('killed before each step', async () => {
-    for (let at = steps; at > 0; at -= stride) {
+    for (const at of faultSteps(steps, 2)) {
       expect((await faulty('KILL', at)).signal, `step ${at}`).toBe('SIGKILL')
       // only the sync of the parent comes behind the rename
       expect(await check(`step ${at}`, true)).toBe(at === steps)
@@ -106,7 +106,7 @@ describe.each(commands)('%s', (_name, args) => {
   })
 
   test.each(FULL ? ['ENOSPC', 'EIO', 'EACCES', 'EROFS'] : ['ENOSPC'])('%s at each step', async (code) => {
-    for (let at = steps; at > 0; at -= stride) {
+    for (const at of faultSteps(steps, 2)) {
       const { exitCode, stderr } = await faulty(code, at)
       expect(exitCode, `step ${at}: ${stderr}`).toBe(6)
       expect(stderr, `step ${at}`).toMatch(/error: .*out put ü/)
@@ -117,7 +117,7 @@ describe.each(commands)('%s', (_name, args) => {
   })
 
   test('interrupted at each step', async () => {
-    for (let at = steps; at > 0; at -= stride) {
+    for (const at of faultSteps(steps, 2)) {
       const { exitCode, stderr } = await faulty('SIGINT', at)
       const finished = await check(`step ${at}`, false)
       expect(exitCode, `step ${at}: ${stderr}`).toBe(finished ? 0 : 130)

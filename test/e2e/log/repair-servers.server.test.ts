@@ -140,7 +140,7 @@ beforeAll(async () => {
   await startOn('3.5.10', [join(folder, 'empty')])
 })
 
-const VERSIONS = FULL ? RELEASES : (['3.4.14', '3.7.2'] as const)
+const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 
 test.each(VERSIONS)('a %s server starts with the predicted tree', { timeout: 600_000 }, async (version) => {
   const random = seeded(RELEASES.indexOf(version))

@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-e2e-repair-'))
@@ -31,9 +31,7 @@ function treeAfter(lines: readonly Line[]): string[] {
   return [...tree].map(([path, value]) => `${path}\t${value}`).sort()
 }
 
-const releases = RELEASES.filter((version) => FULL || version === '3.9.7')
-
-describe.each(releases)('repaired logs of %s', (version) => {
+describe.each(scenarioReleases(RELEASES, ['3.9.7']))('repaired logs of %s', (version) => {
   let ensemble: TestEnsemble
   let saved: string
   let logDir: string

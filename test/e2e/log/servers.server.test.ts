@@ -1,6 +1,6 @@
 /*
  * What `log verify` says that servers of each release do, held against these servers: crafted directories, each started
- * on the data of all six lines (their own start-up code, see LoadOracle).
+ * on the data of every line (their own start-up code, see LoadOracle).
  */
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,6 +12,7 @@ import { refusedByOlder, SERVERS, type ServerCase } from '../../../src/formats/t
 import type { Finding } from '../../../src/support/finding.ts'
 import { create, creates, log, record, text, txn, writeOldFile } from '../../helpers/builders/log.ts'
 import { verify } from '../../helpers/commands/log-dump.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { covers, RELEASES, type ServerStart, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-servers-'))
@@ -326,12 +327,15 @@ function directory(one: Case, release: string): string {
   return place
 }
 
+/** In the gate, 3.5 and 3.8 are on either side of the changes in 3.6, and 3.9.7 has those of 3.9.4. */
+const STARTED = FULL ? RELEASES : ['3.5.10', '3.8.6', '3.9.7']
+
 const starts = new Map<string, readonly ServerStart[]>()
 
 beforeAll(async () => {
   mkdirSync(join(folder, 'empty/version-2'), { recursive: true })
   await startOn('3.5.10', [join(folder, 'empty')])
-  for (const release of RELEASES) {
+  for (const release of STARTED) {
     starts.set(
       release,
       await startOn(
@@ -349,7 +353,7 @@ describe('verify predicts the behaviour of real servers', () => {
     expect(found, JSON.stringify(findings.map(({ code }) => code))).toBeDefined()
     const servers = one.older ? refusedByOlder(SERVERS[one.entry]) : SERVERS[one.entry]
     expect(found.evidence?.servers).toEqual(servers)
-    for (const release of RELEASES) {
+    for (const release of STARTED) {
       const start = starts.get(release)![i]!
       const said = Object.entries(servers).filter(([releases]) => covers(releases, release))
       expect(said, release).toHaveLength(1)

@@ -3,13 +3,13 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { zkops } from '../../helpers/cli/run.ts'
 import { follow, zxidsOf } from '../../helpers/commands/log-tail.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const dumped = async (dir: string) => zxidsOf((await zkops(['log', 'dump', '--format', 'jsonl', dir])).stdout)
 
-describe.each(FULL ? RELEASES : (['3.8.6'] as const))('%s', (version) => {
+describe.each(scenarioReleases(RELEASES, ['3.8.6']))('%s', (version) => {
   test('nothing is lost or repeated over ten rolls while a writer runs', async () => {
     await using ensemble = await startEnsemble({ zookeeper: version, members: 0, properties: { snapCount: 60 } })
     const dir = ensemble.status.servers[0]!.logDir

@@ -4,9 +4,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
 import { zkops } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
-test.each(['3.4.14', '3.9.7'])(
+// In the gate, build.server.test.ts starts the default release on a built snapshot.
+test.each(FULL ? ['3.4.14', '3.9.7'] : ['3.4.14'])(
   '%s serves an emptied queue and an unlocked subtree',
   async (zookeeper) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-edits-'))

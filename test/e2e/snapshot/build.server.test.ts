@@ -8,14 +8,14 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { fourLetterCommand } from '../../../src/net/admin/four-letter.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { scenarioReleases } from '../../helpers/runner/sample.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-e2e-build-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const VERSIONS = FULL ? RELEASES : (['3.4.14', '3.6.4'] as const)
+const VERSIONS = scenarioReleases(RELEASES, ['3.9.7'])
 
 const report = (port: number, word: string) => fourLetterCommand('127.0.0.1', port, word, { timeoutMs: 10_000 })
 

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ROOT, zkops } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { faultSteps } from '../../helpers/runner/sample.ts'
 
 const FAULTS = ['--import', join(ROOT, 'test/helpers/cli/inject-faults.mjs')]
 const folder = mkdtempSync(join(tmpdir(), 'zkops-salvage-faults-'))
@@ -71,7 +72,7 @@ describe('faults', () => {
     '%s',
     { timeout: 300_000 },
     async (fault) => {
-      for (let at = steps; at > 0; at -= FULL ? 1 : 5) {
+      for (const at of faultSteps(steps, 3)) {
         const { exitCode, signal, stderr } = await faulty(fault, at)
         const finished = check(`${fault} at ${at}: ${stderr}`, fault === 'KILL' ? 1 : 0)
         if (fault === 'KILL') expect([at, signal]).toEqual([at, 'SIGKILL'])

@@ -3,12 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { lineOf, resolveRelease } from '../../../src/sandbox/releases.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { parseCsv } from '../../helpers/assertions/csv.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FIXTURES, FULL, fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
-import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { FIXTURES, fixtureSnapshots, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { ORACLE_RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const EXAMPLE = join(FIXTURES, 'examples/snapshot.184')
 const ajv = new Ajv2020({ strict: false })
@@ -23,9 +25,9 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-async function lines(args: readonly string[], nodeArgs: readonly string[] = []): Promise<readonly Line[]> {
-  const { exitCode, stdout, stderr } = await zkops(['snapshot', 'dump', '--format', 'jsonl', ...args], { nodeArgs })
-  expect([exitCode, stderr.replace(/^Warning.*expose_wasm.*\n/, '')]).toEqual([0, ''])
+async function lines(args: readonly string[]): Promise<readonly Line[]> {
+  const { exitCode, stdout, stderr } = await zkops(['snapshot', 'dump', '--format', 'jsonl', ...args])
+  expect([exitCode, stderr]).toEqual([0, ''])
   const all = stdout
     .split('\n')
     .slice(0, -1)
@@ -49,11 +51,14 @@ describe('snapshot dump', () => {
     expect(found).toEqual(expected.map((line) => JSON.stringify(JSON.parse(line))).sort())
   })
 
-  const sample = fixtureSnapshots().filter((_, i) => FULL || i % 9 === 0)
+  const sample = sampled(
+    fixtureSnapshots().filter(({ version }) => ORACLE_RELEASES.map(recorded).includes(version)),
+    5,
+  )
   test.each(sample.map((one) => [one.name, one] as const))(
     '%s: the znodes match those of its server',
     async (_, one) => {
-      const servers = (await runJava(one.version, 'SnapshotOracle', ['nodes', one.file]))
+      const servers = (await runJava(resolveRelease(lineOf(one.version)), 'SnapshotOracle', ['nodes', one.file]))
         .trim()
         .split('\n')
         .map((line) => JSON.parse(line) as Line)

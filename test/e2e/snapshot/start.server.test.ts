@@ -11,7 +11,7 @@ import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
-const VERSIONS = FULL ? RELEASES : (['3.4.14', '3.9.7'] as const)
+const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 
 describe.each(VERSIONS)('%s', (version) => {
   test('serves the content of a snapshot written for its release', { timeout: 300_000 }, async () => {

@@ -15,7 +15,8 @@ import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
 import { fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { loadWithServer, ORACLE_RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {
@@ -71,7 +72,7 @@ async function rewritten(bytes: Buffer, kernel = KERNELS[0][1]): Promise<Buffer>
 }
 
 describe.each(KERNELS)('%s', (_name, kernel) => {
-  test.each(fixtureSnapshots().map(({ name, file }) => [name, file]))(
+  test.each(sampled(fixtureSnapshots(), 30).map(({ name, file }) => [name, file]))(
     '%s is written as it was read',
     async (_, file) => {
       const bytes = unpacked(file)
@@ -86,7 +87,7 @@ const BLOCKS: readonly (readonly [format: string, blocks: Partial<SnapshotBlocks
   ['3.9', {}],
 ]
 
-test.each(RELEASES)('%s servers load written snapshots of every kind that they support', async (version) => {
+test.each(ORACLE_RELEASES)('%s servers load written snapshots of every kind that they support', async (version) => {
   const nodes = [
     ...BASE,
     node('/a'),

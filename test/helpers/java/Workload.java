@@ -12,6 +12,7 @@ import org.apache.zookeeper.data.Stat;
  * Writes every kind of transaction that a release supports, with its own client:
  *
  *   java -cp JARS Workload.java CONNECT VERSION all      everything, once; sessions left open are killed with the JVM
+ *   java -cp JARS Workload.java CONNECT VERSION all nowait  the same, without waiting for the server to delete an emptied container
  *   java -cp JARS Workload.java CONNECT VERSION some N   N ordinary writes below /more
  *   java -cp JARS Workload.java CONNECT VERSION tree     reads: a line for each znode, path and data
  *   java -cp JARS Workload.java CONNECT VERSION reconfig PASSWORD JOINING LEAVING   as super ("-" for none)
@@ -25,7 +26,7 @@ public class Workload {
     public static void main(String[] args) throws Exception {
         minor = Integer.parseInt(args[1].split("\\.")[1]);
         zk = open(args[0], 30000);
-        if (args[2].equals("all")) all(args[0]);
+        if (args[2].equals("all")) all(args[0], args.length == 3);
         if (args[2].equals("some")) some(Integer.parseInt(args[3]));
         if (args[2].equals("tree")) tree("/");
         if (args[2].equals("reconfig")) reconfig(args[0], args[3], args[4], args[5]);
@@ -47,7 +48,7 @@ public class Workload {
         return client;
     }
 
-    static void all(String connect) throws Exception {
+    static void all(String connect, boolean awaitsContainer) throws Exception {
         plain("/app", utf8("root of the application"));
         for (String name : new String[] {"config", "queue", "locks", "members", "acl", "data", "multi"}) plain("/app/" + name, null);
 
@@ -139,7 +140,7 @@ public class Workload {
         silence(expiring);
         for (int i = 0; i < 300 && zk.exists("/app/members/expiring", false) != null; i++) Thread.sleep(100);
         if (zk.exists("/app/members/expiring", false) != null) throw new IllegalStateException("the session did not expire");
-        if (minor >= 5) for (int i = 0; i < 200 && zk.exists("/app/emptied", false) != null; i++) Thread.sleep(100);
+        if (minor >= 5 && awaitsContainer) for (int i = 0; i < 200 && zk.exists("/app/emptied", false) != null; i++) Thread.sleep(100);
         zk.delete("/app/queue/item-0000000001", -1);
     }
 

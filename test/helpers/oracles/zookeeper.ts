@@ -1,16 +1,21 @@
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { findJava } from '../../../src/sandbox/programs.ts'
+import { DEFAULT_RELEASE, resolveRelease } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { ROOT, run } from '../cli/run.ts'
+import { FULL } from '../fixtures/fixtures.ts'
 import { classArchiveFlags } from '../servers/class-archive.ts'
 
 const JAVA = join(ROOT, 'test/helpers/java')
 
 /** The release of each line that the tests run: the one that the sandbox installs for that line. */
 export const RELEASES = ['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] as const
+
+/** The releases whose classes check a format or a start rule: every line in the full tier, else the oldest and the default. */
+export const ORACLE_RELEASES = FULL ? RELEASES : (['3.4.14', '3.9.7'] as const)
 
 /** Runs a program of test/helpers/java with the jars of a release, which is installed if needed. Returns its output. */
 export async function runJava(
@@ -37,9 +42,12 @@ const COMPILED = join(ROOT, 'node_modules/.cache/zkops/java')
 
 /** Returns the directory with a program's classes. Compiling takes longer than most runs, so the classes are cached. */
 export async function compiled(program: string, version: string, classPath: readonly string[]): Promise<string> {
-  const source = join(JAVA, `${program}.java`)
-  const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 16)
-  const directory = join(COMPILED, `${program}-${version}-${hash}`)
+  // Most programs run with the default release, and starting the compiler costs more than compiling one.
+  const isDefault = version === resolveRelease(DEFAULT_RELEASE)
+  const names = isDefault ? readdirSync(JAVA).filter((name) => name.endsWith('.java')) : [`${program}.java`]
+  const sources = names.map((name) => join(JAVA, name))
+  const hash = createHash('sha256').update(Buffer.concat(sources.map((source) => readFileSync(source))))
+  const directory = join(COMPILED, `${isDefault ? 'all' : program}-${version}-${hash.digest('hex').slice(0, 16)}`)
   if (existsSync(directory)) return directory
   mkdirSync(COMPILED, { recursive: true })
   const temporary = mkdtempSync(join(COMPILED, 'new-'))
@@ -51,7 +59,7 @@ export async function compiled(program: string, version: string, classPath: read
     '-nowarn',
     '-d',
     temporary,
-    source,
+    ...sources,
   ])
   if (exitCode !== 0) throw new Error(`${program} does not compile with ${version}:\n${stderr}`)
   try {

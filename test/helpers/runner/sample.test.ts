@@ -24,6 +24,12 @@ test('in the full tier, consecutive seeds reach every release between the oldest
   expect(selected).toEqual(['3.7', '3.6', '3.5'].map((between) => ['3.4', between, '3.8']))
 })
 
+test('a sample of fault steps includes the last, and the full tier has all', async () => {
+  const steps = (await load(false)).faultSteps(31, 3)
+  expect([steps.length, steps.at(-1)]).toEqual([4, 31])
+  expect((await load(true)).faultSteps(4, 1)).toEqual([1, 2, 3, 4])
+})
+
 test.each([1, 2, 3])('the full tier runs each of %i releases once', async (count) => {
   const releases = RELEASES.slice(0, count)
   expect((await load(true)).scenarioReleases(releases)).toEqual(releases)

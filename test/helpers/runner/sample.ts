@@ -4,11 +4,11 @@ import { FULL, seeded } from '../fixtures/fixtures.ts'
 const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 
 /** Selects a few cases that together have every value of every dimension. The full tier runs all cases. */
-export function covering<T>(cases: readonly T[], dimensionsOf: (one: T) => readonly unknown[]): readonly T[] {
+export function covering<T>(cases: readonly T[], dimensionsOf: (item: T) => readonly unknown[]): readonly T[] {
   if (FULL) return cases
   const seen = new Set<string>()
-  const unseen = (one: T) =>
-    dimensionsOf(one)
+  const unseen = (item: T) =>
+    dimensionsOf(item)
       .map((value, dimension) => `${dimension} ${value}`)
       .filter((key) => !seen.has(key))
   const selected: T[] = []
@@ -25,6 +25,20 @@ export function evenlySpaced<T>(cases: readonly T[], count: number): readonly T[
   const stride = Math.ceil(cases.length / count)
   const offset = Math.floor(seeded(SEED)() * stride)
   return cases.filter((_, i) => i % stride === offset)
+}
+
+/** Like `evenlySpaced`, except that the full tier runs all cases. */
+export function sampled<T>(cases: readonly T[], count: number): readonly T[] {
+  return FULL ? cases : evenlySpaced(cases, count)
+}
+
+/**
+ * Selects the steps of a command, counted from 1, at which to inject a fault: about `count` evenly spaced ones, and the
+ * last, which alone finds the change complete. The full tier takes every step.
+ */
+export function faultSteps(steps: number, count: number): readonly number[] {
+  const earlier = Array.from({ length: steps - 1 }, (_, i) => i + 1)
+  return [...sampled(earlier, count), steps]
 }
 
 /**

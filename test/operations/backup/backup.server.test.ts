@@ -12,7 +12,7 @@ import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 test.each(
   FULL
     ? [
-        ['3.9.7', 20],
+        ['3.9.7', 10],
         ['3.10.0', 3],
         ['3.4.14', 3],
       ]

@@ -16,7 +16,7 @@ const WAIT = { timeout: 120_000, interval: 200 }
 const SMALL_FILES = { members: 0, properties: { snapCount: 20, preAllocSize: 16 } }
 const HARDWARE_KEY = 'age1tag1qt8lw0ual6avlwmwatk888yqnmdamm7xfd0wak53ut6elz5c4swx2yqdj4e'
 
-test.runIf(FULL && process.getuid?.() === 0)(
+test.runIf(process.getuid?.() === 0)(
   'an encrypted repository stays usable after writes by root and the loss of its files',
   async () => {
     const root = scratchDirectory()

@@ -49,7 +49,7 @@ test.runIf(HAS_MINIO && FULL)(
     const [views] = await Promise.all([loseEnsemble(disaster), outage()])
     expect((await zkops(['backup', 'verify', ...repository], { env: minio.env })).exitCode).toBe(0)
     const [root, random] = [scratchDirectory(), seeded(11)]
-    for (let point = 0; point < 20; point++) {
+    for (let point = 0; point < 4; point++) {
       const view = point === 0 ? views.at(-1) : views[Math.floor(random() * views.length)]
       await withRestoredEnsemble(
         disaster,

@@ -17,9 +17,10 @@ beforeAll(() => {
   mkdirSync(join(stage, 'log'))
   const run = (program: string, ...args: readonly string[]) =>
     execFileSync(program, args, { cwd: stage, stdio: ['ignore', 'ignore', 'pipe'] })
+  const keytool = (...args: readonly string[]) =>
+    run('keytool', '-J-XX:TieredStopAtLevel=1', '-J-XX:+UseSerialGC', ...args)
   const pair = (type: string, file: string, ...more: readonly string[]) =>
-    run(
-      'keytool',
+    keytool(
       ...['-genkeypair', '-alias', 'zk', '-keyalg', 'RSA', '-dname', 'CN=zk1.example.org', '-storetype', type],
       ...['-keystore', file, '-storepass', 'secret', '-keypass', 'secret', '-ext', 'san=dns:zk1.example.org', ...more],
     )
@@ -27,25 +28,12 @@ beforeAll(() => {
   pair('PKCS12', 'key.p12')
   pair('JKS', 'old.jks', '-startdate', '-100d', '-validity', '10')
   pair('JKS', 'soon.jks', '-validity', '10')
-  run(
-    'keytool',
-    '-exportcert',
-    '-rfc',
-    '-alias',
-    'zk',
-    '-keystore',
-    'key.jks',
-    '-storepass',
-    'secret',
-    '-file',
-    'c.pem',
-  )
+  keytool('-exportcert', '-rfc', '-alias', 'zk', '-keystore', 'key.jks', '-storepass', 'secret', '-file', 'c.pem')
   for (const [type, file] of [
     ['JKS', 'trust.jks'],
     ['PKCS12', 'trust.p12'],
   ] as const) {
-    run(
-      'keytool',
+    keytool(
       ...['-importcert', '-noprompt', '-alias', 'ca', '-file', 'c.pem', '-storetype', type],
       '-keystore',
       file,

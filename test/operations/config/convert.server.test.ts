@@ -217,7 +217,7 @@ describe('layout', () => {
   })
 })
 
-const ASKED = FULL ? RELEASES.filter((release) => release !== '3.4.14') : (['3.5.10', '3.9.7'] as const)
+const ASKED = FULL ? RELEASES.filter((release) => release !== '3.4.14') : (['3.9.7'] as const)
 
 test.each(ASKED)('the parser of %s accepts the converted files', async (release) => {
   const line = RELEASE_LINES.find((one) => release.startsWith(`${one}.`))!

@@ -26,7 +26,8 @@ import {
   startAll,
   UNPRIVILEGED,
 } from '../../helpers/oracles/server-start.ts'
-import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { ORACLE_RELEASES, RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { evenlySpaced, sampled } from '../../helpers/runner/sample.ts'
 
 let root: string
 beforeAll(() => {
@@ -40,9 +41,6 @@ afterAll(() => {
 })
 
 const TIMEOUT_MS = 900_000
-
-/** In a process each, which takes its time. */
-const SAMPLED: ReadonlySet<string> = new Set(['3.5.10', '3.9.7'])
 
 function cases(fixture: string, entries: readonly CatalogueEntry[], where: string): readonly DoctorCase[] {
   return entries.map((entry, i) => damagedCopy(fixture, entry, join(root, where, String(i))))
@@ -63,15 +61,17 @@ async function compare(version: string, all: readonly DoctorCase[], jvmFlags: re
   expect(wrong).toEqual([])
 }
 
-// 3.7 and 3.8 load data like their neighbours, and 3.8 gets the random damage below.
-describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(version)))('%s', (version) => {
+// In the gate, 3.8 gets the random damage below.
+describe.each(ORACLE_RELEASES)('%s', (version) => {
   // 3.4 refuses records of later releases, so it gets its own files
   const sources = FULL && isAtLeast(version, '3.5') ? FIXTURE_RELEASES.slice(1) : [recorded(version)]
-  // A release's own files get every entry, in the gate only those of the default release. The others get a fifth each.
-  const share = <T>(entries: readonly T[], source: string) =>
-    source === recorded(version) && (FULL || version === '3.9.7')
-      ? entries
-      : entries.filter((_, i) => i % 5 === RELEASES.indexOf(version) % 5)
+  // In the full tier, a release's own files get every entry, and those of other releases a fifth each.
+  const share = <T>(entries: readonly T[], source: string) => {
+    if (!FULL) return evenlySpaced(entries, 20)
+    const fifth = RELEASES.indexOf(version) % 5
+    return source === recorded(version) ? entries : entries.filter((_, i) => i % 5 === fifth)
+  }
+  const isDefault = version === '3.9.7'
 
   test.each(sources)(
     'predicts each catalogued fault on a standalone %s',
@@ -89,7 +89,7 @@ describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(
     TIMEOUT_MS,
   )
 
-  test.runIf(FULL || SAMPLED.has(version))(
+  test.runIf(FULL || isDefault)(
     'predicts the start with a jute.maxbuffer below the size of records and znodes',
     async () => {
       for (const flag of ['jute.maxbuffer=40', 'jute.maxbuffer=1100']) {
@@ -112,12 +112,17 @@ describe.each(RELEASES.filter((version) => FULL || !['3.7.2', '3.8.6'].includes(
     )
   })
 
-  test.skipIf(!FULL && !SAMPLED.has(version))(
+  test.runIf(FULL || isDefault)(
     'predicts the start with restricted permissions',
     async () => {
+      // Each of these cases needs a process.
       const all = [
-        ...cases(`${recorded(version)}/standalone`, PERMISSION_ENTRIES, `${version}-permissions`),
-        ...cases(`${recorded(version)}/${MEMBER}`, MEMBER_PERMISSION_ENTRIES, `${version}-member-permissions`),
+        ...cases(`${recorded(version)}/standalone`, sampled(PERMISSION_ENTRIES, 3), `${version}-permissions`),
+        ...cases(
+          `${recorded(version)}/${MEMBER}`,
+          sampled(MEMBER_PERMISSION_ENTRIES, 1),
+          `${version}-member-permissions`,
+        ),
       ]
       const ours: DoctorResult['prediction'][] = []
       for (const one of all) ours.push((await runDoctor(version, one)).prediction)
@@ -151,7 +156,7 @@ test.runIf(FULL).each(['3.4.6', '3.4.11', '3.5.5', '3.5.6', '3.5.7', '3.6.3', '3
 )
 
 describe('random damage', () => {
-  const count = FULL ? 200 : 25
+  const count = FULL ? 200 : 15
   const releases = FULL ? RELEASES : (['3.8.6'] as const)
   test.each(releases)(
     '%s',

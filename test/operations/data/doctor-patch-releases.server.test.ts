@@ -27,8 +27,8 @@ import { startServer } from '../../helpers/servers/server.ts'
 /** The first run installs the releases. */
 const TIMEOUT = { timeout: 600_000 }
 
-/** Each further release costs a download and a compilation. These two differ most from the rest of their lines. */
-const IN_GATE: ReadonlySet<string> = new Set([...RELEASES, '3.4.11', '3.5.6'])
+/** Each further release costs a download and a compilation. This one differs most from the rest of its line. */
+const IN_GATE: ReadonlySet<string> = new Set([...RELEASES, '3.4.11'])
 const runs = (version: string): boolean => FULL || IN_GATE.has(version)
 
 const CATALOGUE: readonly CatalogueEntry[] = [

@@ -15,8 +15,9 @@ import { planUndo } from '../../../src/operations/data/repair/undo.ts'
 import { jsonText } from '../../../src/render/common/json.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
-import { loadEpochs, RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { FIXTURES, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { loadEpochs, ORACLE_RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-epoch-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -81,7 +82,8 @@ const planFor = (places: readonly (readonly [string, string])[]) =>
 const epochsOf = ([data]: readonly [string, string]) =>
   ['currentEpoch', 'acceptedEpoch'].map((name) => readFileSync(join(data, 'version-2', name), 'utf8')).join(' ')
 
-describe.each(RELEASES)('members of %s', (release) => {
+// Only 3.4 has other rules for these files.
+describe.each(ORACLE_RELEASES)('members of %s', (release) => {
   test('predicts the real start for every state of the epoch files', async () => {
     const places = CASES.map(([name, files]) => stage(release, name, files))
     const predicted = []
@@ -102,11 +104,11 @@ describe.each(RELEASES)('members of %s', (release) => {
     expect(predicted).toEqual(real)
   })
 
-  // Only 3.4 has other rules for these files.
-  const sampled = test.runIf(FULL || ['3.4.14', '3.9.7'].includes(release))
-
-  sampled('what repair writes is what a member starts with', async () => {
-    const broken = CASES.filter(([, , verdict]) => verdict !== 'consistent')
+  test('what repair writes is what a member starts with', async () => {
+    const broken = sampled(
+      CASES.filter(([, , verdict]) => verdict !== 'consistent'),
+      5,
+    )
     const places = broken.map(([name, files]) => stage(release, name, files))
     for (const [i, place] of places.entries()) {
       const [name, , , repaired] = broken[i]!

@@ -116,7 +116,7 @@ test('resumes after an interruption at any step', async () => {
   expect(existsSync(join(data, 'myid'))).toBe(true)
 })
 
-test.each(FULL ? ['3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.7.2'])(
+test.each(FULL ? ['3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])(
   'with db.autocreate=false, a first member of %s may vote and a joining member may not',
   async (release) => {
     const cases = (['first', 'joiner'] as const).map((role) => ({ role, place: fresh() }))

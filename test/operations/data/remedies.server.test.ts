@@ -34,8 +34,8 @@ import { build } from '../../helpers/commands/snapshot-build.ts'
 import { ENTRIES, separateLogDir, trimNewest } from '../../helpers/damage/catalogue.ts'
 import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
 import { DamagedDirectory, DamagedFile } from '../../helpers/damage/damaged-directory.ts'
-import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { copyMerged, startAll } from '../../helpers/oracles/server-start.ts'
+import { sampled, scenarioReleases } from '../../helpers/runner/sample.ts'
 
 const root = mkdtempSync(join(tmpdir(), "zkops it's ünusual-"))
 afterAll(() => rmSync(root, { recursive: true }))
@@ -66,11 +66,12 @@ async function check(line: string): Promise<void> {
   await expect(parse([...rest], input as never), line).resolves.toBeTruthy()
 }
 
-describe.each(FULL ? ['3.5.10', '3.8.6', '3.9.7', '3.10.0'] : ['3.9.7'])('%s', (server) => {
+describe.each(scenarioReleases(['3.5.10', '3.8.6', '3.9.7', '3.10.0'], ['3.9.7']))('%s', (server) => {
   test('every remedy for every kind of damage', { timeout: 600_000 }, async () => {
     const lines = new Map<string, DoctorOptions>()
     const codes = new Set<string>()
-    for (const [n, { damage, role = 'standalone', flags, apart }] of [...ENTRIES, ...MEMBER_ENTRIES].entries()) {
+    const all = [...ENTRIES, ...MEMBER_ENTRIES]
+    for (const [n, { damage, role = 'standalone', flags, apart }] of sampled(all, 50).entries()) {
       const fixture = role === 'quorum' ? '3.8.6/ensemble/server.3' : '3.8.6/standalone'
       const dir = copyMerged(fixture, join(root, `${server} ${n}`))
       const victim = new DamagedDirectory(dir)

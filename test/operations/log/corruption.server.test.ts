@@ -8,7 +8,7 @@ import type { Finding } from '../../../src/support/finding.ts'
 import { usedBytes, writeOldFile } from '../../helpers/builders/log.ts'
 import { verify } from '../../helpers/commands/log-dump.ts'
 import { FULL, fixtureLogs, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
-import { covers, RELEASES, readWithServer } from '../../helpers/oracles/zookeeper.ts'
+import { covers, ORACLE_RELEASES, RELEASES, readWithServer } from '../../helpers/oracles/zookeeper.ts'
 
 let folder: string
 beforeAll(() => {
@@ -17,11 +17,11 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }))
 
 describe('damaged logs are read as far as the reader of each release line reads them', () => {
-  test.each(RELEASES)('%s', { timeout: 1_800_000 }, async (version) => {
+  test.each(ORACLE_RELEASES)('%s', { timeout: 1_800_000 }, async (version) => {
     const random = seeded(20261124 + RELEASES.indexOf(version))
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
     const sources = fixtureLogs().filter((log) => log.version === recorded(version))
-    const damages = Array.from({ length: FULL ? 10_000 : version === '3.9.7' ? 600 : 150 }, (_, i) => {
+    const damages = Array.from({ length: FULL ? 10_000 : 200 }, (_, i) => {
       const bytes = Buffer.from(readFileSync(pick(sources).file))
       const end = usedBytes(bytes)
       for (let n = 1 + Math.floor(random() * 3); n > 0; n--) damage(bytes, end, random)

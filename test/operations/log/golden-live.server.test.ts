@@ -5,7 +5,7 @@ import { dumpWithServer, RELEASES, runJava } from '../../helpers/oracles/zookeep
 import { startEnsemble } from '../../helpers/servers/ensemble.ts'
 
 // The recorded readings of every line are compared in golden.test.ts.
-describe.each(FULL ? RELEASES : ['3.4.14', '3.9.7', '3.10.0'])('%s, live', (version) => {
+describe.each(FULL ? RELEASES : ['3.9.7'])('%s, live', (version) => {
   // with the reader's default flags a digest without a path list reads differently
   const logs = fixtureLogs().filter(
     (log) => log.version === recorded(version) && !log.name.includes('close-session-off'),

@@ -21,7 +21,7 @@ function placesOf(version: string): readonly string[] {
   })
 }
 
-describe.each(FULL ? RELEASES : (['3.4.14', '3.8.6'] as const))('%s', (version) => {
+describe.each(FULL ? RELEASES : (['3.9.7'] as const))('%s', (version) => {
   test.each([false, true])('the built tree equals the restored tree (closeSession without paths: %s)', async (bare) => {
     const folder = mkdtempSync(join(tmpdir(), 'zkops-build-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))

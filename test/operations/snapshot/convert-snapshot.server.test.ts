@@ -15,7 +15,8 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
 import { FIXTURES, FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { loadWithServer, ORACLE_RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { evenlySpaced, sampled } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {
@@ -79,14 +80,14 @@ describe('servers load the output', () => {
   // whole and damaged in no way, one of each release and form
   const sample = fixtureSnapshots().filter(({ name }) => /(standalone|gzip|snappy|digest-off).*snapshot\.49/.test(name))
 
-  test.each(FULL ? RELEASES : ['3.4.14', '3.5.10', '3.9.7'])('%s, from every release and form', async (version) => {
+  test.each(ORACLE_RELEASES)('%s, from every release and form', async (version) => {
     const line = version.split('.').slice(0, 2).join('.')
     const minor = Number(line.slice(2))
     const old = minor < 6
     expect(sample.length).toBeGreaterThan(10)
     const files: string[] = []
     const expected: object[] = []
-    for (const { file } of sample) {
+    for (const { file } of sampled(sample, 5)) {
       const given = await verifyOne(file)
       for (const compression of old ? (['none'] as const) : FORMS) {
         // 3.4 would delete them
@@ -162,8 +163,8 @@ describe('znode selection', () => {
   })
 
   test('gives identical bytes if nothing changes', async () => {
-    for (const { file, name } of fixtureSnapshots()) {
-      if (!/standalone|ensemble|digest-off/.test(name)) continue
+    const uncompressed = fixtureSnapshots().filter(({ name }) => /standalone|ensemble|digest-off/.test(name))
+    for (const { file, name } of sampled(uncompressed, 15)) {
       expect([name, readFileSync(await convert(file)).equals(readFileSync(file))]).toEqual([name, true])
     }
   })
@@ -231,7 +232,7 @@ describe('refusals and errors', () => {
 
   test('reports damage with its location, and writes nothing', async () => {
     const random = seeded(11)
-    for (const { file } of fixtureSnapshots().filter((_, i) => i % 11 === 0)) {
+    for (const { file } of evenlySpaced(fixtureSnapshots(), FULL ? 12 : 4)) {
       const bytes = readFileSync(file)
       for (let i = 0; i < 10; i++) {
         const damaged = Buffer.from(bytes)

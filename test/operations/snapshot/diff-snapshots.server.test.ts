@@ -22,8 +22,9 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { BASE, COMPRESSIONS, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { run } from '../../helpers/cli/run.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
-import { FIXTURES, fixtureSnapshots, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL, fixtureSnapshots, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { evenlySpaced, sampled } from '../../helpers/runner/sample.ts'
 
 type Line = Record<string, unknown>
 
@@ -126,7 +127,7 @@ const pairs = all.flatMap((one, i) => {
 describe('snapshots of real servers', () => {
   test.each([false, true])('the differences match a comparison of the dumps (stat: %s)', async (stat) => {
     expect(pairs.length).toBeGreaterThan(50)
-    for (const [a, b] of pairs) {
+    for (const [a, b] of sampled(pairs, 25)) {
       const { result, lines } = await diff(a.file, b.file, stat)
       const wanted = await expected(a.file, b.file, stat)
       expect([a.name, b.name, lines]).toEqual([a.name, b.name, wanted])
@@ -163,7 +164,7 @@ describe('snapshots of real servers', () => {
   })
 
   test('no snapshot differs from itself', async () => {
-    for (const { file } of all) {
+    for (const { file } of sampled(all, 15)) {
       const { result, lines } = await diff(file, file, true)
       expect([result.added, result.removed, result.changed, lines]).toEqual([0, 0, 0, []])
     }
@@ -173,9 +174,9 @@ describe('snapshots of real servers', () => {
     const { classPath } = await locate({ version: '3.9.7', progress: noProgress })
     const sample = pairs.filter(([a]) => /3\.9\.5.(standalone|gzip|digest-off)/.test(a.name)).slice(0, 6)
     expect(sample.length).toBe(6)
-    for (const [a, b] of sample) {
+    for (const [a, b] of sampled(sample, 2)) {
       const { stdout, stderr } = await run(findJava(), [
-        ...['-cp', classPath.join(':'), 'org.apache.zookeeper.server.SnapshotComparer'],
+        ...['-XX:TieredStopAtLevel=1', '-cp', classPath.join(':'), 'org.apache.zookeeper.server.SnapshotComparer'],
         // everything is printed; nodes without a value are not with 0
         ...['-l', a.file, '-r', b.file, '-b', '-1', '-n', '-1'],
       ])
@@ -343,7 +344,7 @@ describe('generated snapshots', () => {
 
 test('damage on either side is an error with its location, never a wrong answer', async () => {
   const random = seeded(3)
-  for (const { file } of all.filter((_, i) => i % 7 === 0)) {
+  for (const { file } of evenlySpaced(all, FULL ? 18 : 3)) {
     const bytes = readFileSync(file)
     for (let i = 0; i < 12; i++) {
       const damaged = Buffer.from(bytes)

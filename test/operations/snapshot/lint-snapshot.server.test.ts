@@ -13,13 +13,15 @@ import { explain } from '../../../src/operations/meta/explain.ts'
 import { lintSnapshot } from '../../../src/operations/snapshot/lint/lint.ts'
 import { Quotas } from '../../../src/operations/snapshot/lint/quotas.ts'
 import { jsonText } from '../../../src/render/common/json.ts'
+import { lineOf, resolveRelease } from '../../../src/sandbox/releases.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import type { ZkopsError } from '../../../src/support/errors.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { zkops } from '../../helpers/cli/run.ts'
-import { FIXTURES, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
-import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { FIXTURES, FULL, fixtureSnapshots, recorded, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { ORACLE_RELEASES, runJava } from '../../helpers/oracles/zookeeper.ts'
+import { evenlySpaced } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {
@@ -175,7 +177,9 @@ describe('quotas', () => {
     ])
   })
 
-  const standalone = fixtureSnapshots().filter(({ name }) => /standalone|examples/.test(name))
+  const standalone = fixtureSnapshots().filter(
+    ({ name, version }) => /standalone|examples/.test(name) && ORACLE_RELEASES.map(recorded).includes(version),
+  )
   const last = [...new Map(standalone.map((one) => [one.name.split('/', 1)[0]!, one]))]
 
   test.each(last)('%s: usage is what the server counts when it loads the same snapshot', async (_, one) => {
@@ -186,7 +190,7 @@ describe('quotas', () => {
     for await (const part of readSnapshot(snapshotFile, options)) if (part.kind === 'nodes') quotas.find(part)
     for await (const part of readSnapshot(snapshotFile, options)) if (part.kind === 'nodes') quotas.use(part)
     // setupQuota writes them when the tree is loaded
-    const lines = (await runJava(version, 'SnapshotOracle', ['nodes', file])).trim().split('\n')
+    const lines = (await runJava(resolveRelease(lineOf(version)), 'SnapshotOracle', ['nodes', file])).trim().split('\n')
     const counted = lines
       .map((line) => JSON.parse(line) as { path: string; data: { value: string } })
       .filter(({ path }) => path.endsWith('/zookeeper_stats'))
@@ -242,7 +246,7 @@ test('exit 1 for warnings, 0 without, 3 for damage', async () => {
 
 test('damage is an error with its location', async () => {
   const random = seeded(5)
-  for (const { file } of fixtureSnapshots().filter((_, i) => i % 9 === 0)) {
+  for (const { file } of evenlySpaced(fixtureSnapshots(), FULL ? 14 : 4)) {
     const bytes = readFileSync(file)
     for (let i = 0; i < 10; i++) {
       const at = Math.floor(random() * bytes.length)

@@ -8,7 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
 import { FULL, fixtureSnapshots, seeded } from '../../helpers/fixtures/fixtures.ts'
-import { loadWithServer, RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { loadWithServer, ORACLE_RELEASES } from '../../helpers/oracles/zookeeper.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 let folder: string
 beforeAll(() => {
@@ -20,14 +21,17 @@ const snapshots = fixtureSnapshots()
 const formOf = (name: string) => (name.endsWith('.gz') ? 'gzip' : name.endsWith('.snappy') ? 'snappy' : 'none')
 
 describe('intact snapshots', () => {
-  test.each(snapshots.map((one) => [one.name, one] as const))('%s is valid, and a server loads it', async (_, one) => {
-    const result = await verifyOne(one.file)
-    expect(result).toMatchObject({ verdict: 'valid', serverAccepts: true, compression: formOf(one.name) })
-    expect(result.findings.filter(({ severity }) => severity !== 'info')).toEqual([])
-    expect(result.digest?.match).not.toBe(false)
-  })
+  test.each(sampled(snapshots, 40).map((one) => [one.name, one] as const))(
+    '%s is valid, and a server loads it',
+    async (_, one) => {
+      const result = await verifyOne(one.file)
+      expect(result).toMatchObject({ verdict: 'valid', serverAccepts: true, compression: formOf(one.name) })
+      expect(result.findings.filter(({ severity }) => severity !== 'info')).toEqual([])
+      expect(result.digest?.match).not.toBe(false)
+    },
+  )
 
-  test.each(RELEASES)('%s also loads them', async (version) => {
+  test.each(ORACLE_RELEASES)('%s also loads them', async (version) => {
     // 3.4 and 3.5 take names of two parts only
     const old = !isAtLeast(version, '3.6')
     const ours = snapshots.filter((one) => one.version <= version && !(old && formOf(one.name) !== 'none'))
@@ -79,7 +83,7 @@ describe('damaged snapshots', () => {
   const sources = snapshots.filter(
     ({ name }) => /snapshot\.(184|49|48|25|37)\b/.test(name) && (FULL || /3\.9\.5|3\.8\.6|examples/.test(name)),
   )
-  test.each(sources.map(({ name, file }) => [name, file] as const))(
+  test.each(sampled(sources, 3).map(({ name, file }) => [name, file] as const))(
     '%s: 3.9.7 agrees on what it loads',
     { timeout: 600_000 },
     async (name, file) => {

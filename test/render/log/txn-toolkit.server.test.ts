@@ -5,9 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
 import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
-import { zkops } from '../../helpers/cli/run.ts'
+import { type CliOptions, zkops } from '../../helpers/cli/run.ts'
 import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { runJava } from '../../helpers/oracles/zookeeper.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-toolkit-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -20,8 +21,8 @@ async function toolkit(logs: readonly string[], timeZone = 'UTC'): Promise<strin
   return outputs.map((file) => readFileSync(file, 'utf8'))
 }
 
-async function ours(file: string, timeZone = 'UTC', nodeArgs: readonly string[] = []): Promise<string> {
-  return (await zkops(['log', 'dump', '--format', 'toolkit', file], { env: { TZ: timeZone }, nodeArgs })).stdout
+async function ours(file: string, options: CliOptions = {}): Promise<string> {
+  return (await zkops(['log', 'dump', '--format', 'toolkit', file], options)).stdout
 }
 
 const written = (name: string, content: Uint8Array): string => {
@@ -90,7 +91,7 @@ describe('records that real servers rarely write', () => {
     expect(expected[i]).toContain('EOF reached')
     expect(await ours(file)).toBe(expected[i])
     // without SIMD
-    expect(await ours(file, 'UTC', ['--jitless'])).toBe(expected[i])
+    expect(await ours(file, { nodeArgs: ['--jitless'] })).toBe(expected[i])
   })
 })
 
@@ -134,12 +135,11 @@ describe('damage', () => {
   })
 })
 
-test.each(['America/New_York', 'Europe/Berlin', 'Asia/Tokyo', 'Asia/Kolkata', 'America/Sao_Paulo', 'Etc/GMT-3'])(
-  'the local time of %s',
-  async (timeZone) => {
-    // winter, summer, and both sides of noon and midnight
-    const times = [1_769_000_000_000n, 1_784_000_000_000n, 1_784_030_000_000n, 1_800_057_599_000n, 1_800_057_600_000n]
-    const file = written('times', log(times.map((timeMs, i) => create(BigInt(i + 1), '/a', 'x', { timeMs }))))
-    expect(await ours(file, timeZone)).toBe((await toolkit([file], timeZone))[0])
-  },
-)
+const TIME_ZONES = ['America/New_York', 'Europe/Berlin', 'Asia/Tokyo', 'Asia/Kolkata', 'America/Sao_Paulo', 'Etc/GMT-3']
+
+test.each(sampled(TIME_ZONES, 2))('the local time of %s', async (timeZone) => {
+  // winter, summer, and both sides of noon and midnight
+  const times = [1_769_000_000_000n, 1_784_000_000_000n, 1_784_030_000_000n, 1_800_057_599_000n, 1_800_057_600_000n]
+  const file = written('times', log(times.map((timeMs, i) => create(BigInt(i + 1), '/a', 'x', { timeMs }))))
+  expect(await ours(file, { env: { TZ: timeZone } })).toBe((await toolkit([file], timeZone))[0])
+})
