@@ -11,7 +11,7 @@ import { useFakeClock } from '../../helpers/runner/fake-clock.ts'
 const folder = mkdtempSync(join(tmpdir(), "zkops machine's "))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-test('a hung mount costs one timeout and is reported', async () => {
+test('hung mounts delay the check once, and are reported', async () => {
   const bin = join(folder, 'bin')
   const calls = join(folder, 'calls')
   mkdirSync(bin)
@@ -29,13 +29,13 @@ test('a hung mount costs one timeout and is reported', async () => {
   onTestFinished(() => void vi.unstubAllEnvs())
   useFakeClock()
   const looking = surveyHosts(members, target, { includeLocal: true, signal: new AbortController().signal })
-  // The clock stands still until all hosts hang. It then advances by one timeout and the grace period before SIGKILL.
+  // The clock stands still until all hosts hang. It then advances by their limit, which is twice the timeout.
   while (readFileSync(calls).length < members.length) await sleep(10)
-  await vi.advanceTimersByTimeAsync(110_000)
+  await vi.advanceTimersByTimeAsync(200_000)
   const look = await looking
   const failure = {
-    why: expect.stringMatching(/did not finish within 100 s/),
-    remedy: expect.stringContaining('Raise --timeout'),
+    why: expect.stringMatching(/did not finish within 200 s/),
+    timedOut: true,
   }
   expect([...look.unseen]).toMatchObject(['1', '2', '3'].map((key) => [key, failure]))
   expect(look.facts.size).toBe(0)
