@@ -131,7 +131,11 @@ async function send(
     const why = printed || `exit code ${outcome.exitCode}`
     return result(new ZkopsError('stopped.command', `${name} failed: ${why}`))
   }
-  if (reader.isOpen) return result(new ZkopsError('stopped.command', `${name} failed: its output was cut off`))
+  if (reader.isOpen) {
+    const hint = 'Retry. If this happens again, remove whatever filters the output of exec.'
+    const message = `${name} does not preserve the output of a command: it was cut off`
+    return result(new ZkopsError('refused.executor', message, { hint }))
+  }
   const hint = `For ssh, which splits its arguments again, use "exec: ssh {host}" or "${SUDO_EXEC}".`
   const message = `${name} does not preserve the quoting or the output of a command`
   return result(new ZkopsError('refused.executor', message, { hint }))

@@ -14,12 +14,11 @@ const IMAGES = {
   busybox: 'for applet in $(busybox --list); do ln -s "$(command -v busybox)" "$applet"; done',
 } as const
 
-export type Image = keyof typeof IMAGES
+type Image = keyof typeof IMAGES
 
 /** Selects the programs that `container exec` finds. */
-export async function useImage(host: Host, image: Image): Promise<void> {
+async function useImage(host: Host, image: Image): Promise<void> {
   const script = IMAGES[image]
-  await host.must('rm -rf /run/container/path /opt/image')
   if (script !== undefined)
     await host.must(`mkdir /opt/image && cd /opt/image && ${script} && pwd >/run/container/path`)
 }
