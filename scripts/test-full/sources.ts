@@ -9,8 +9,8 @@ const RELEASE = 'test/e2e/release.server.test.ts'
 const PACKAGING = [RELEASE, 'test/e2e/install.server.test.ts', 'test/e2e/package.server.test.ts']
 
 /**
- * The files and directories that only the listed test files read, directly or through a script. A test file is read
- * only by itself, and every other file counts as an input of all tests.
+ * The files and directories that only the listed test files read, directly or through a script. Any other file, except
+ * for a test file, counts as an input of all tests.
  */
 export const READERS: Readonly<Record<string, readonly string[]>> = {
   '.github/': [],
@@ -19,6 +19,13 @@ export const READERS: Readonly<Record<string, readonly string[]>> = {
   'README.md': [...PACKAGING, 'test/contract/documents.server.test.ts'],
   'SECURITY.md': [],
 }
+
+/** The tests that list or read other test files. */
+export const TEST_READERS = [
+  'test/contract/generated-scripts.test.ts',
+  'test/contract/tiers.test.ts',
+  'test/scripts/test-full.test.ts',
+]
 
 const TEST_FILE = /\.test\.\w+$/
 /** These select the generated cases, the middle release line and the build under test. */
@@ -32,7 +39,7 @@ export interface Sources {
 }
 
 function readersOf(path: string): readonly string[] | undefined {
-  if (TEST_FILE.test(path)) return [path]
+  if (TEST_FILE.test(path)) return [path, ...TEST_READERS]
   return Object.entries(READERS).find(([key]) => (key.endsWith('/') ? path.startsWith(key) : path === key))?.[1]
 }
 
@@ -63,10 +70,7 @@ export function currentSources(root = '.', env = process.env): Sources {
   const shared = [...variables]
   const byReader = new Map<string, string[]>()
   for (const entry of entries) {
-    const path = entry.slice(entry.indexOf('\t') + 1)
-    // Some tests check that other test files exist.
-    if (TEST_FILE.test(path)) shared.push(path)
-    const readers = readersOf(path)
+    const readers = readersOf(entry.slice(entry.indexOf('\t') + 1))
     if (readers === undefined) shared.push(entry)
     else for (const reader of readers) byReader.set(reader, [...(byReader.get(reader) ?? []), entry])
   }

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { filesOfShard, parseShard } from '../../scripts/test-full/shard.ts'
-import { currentSources, READERS } from '../../scripts/test-full/sources.ts'
+import { currentSources, READERS, TEST_READERS } from '../../scripts/test-full/sources.ts'
 import { ROOT } from '../helpers/cli/run.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 
@@ -77,15 +77,16 @@ describe('shards', () => {
 
 describe('the inputs of a test file', () => {
   const RELEASE = 'test/e2e/release.server.test.ts'
-  const ALL = ['a.test.mjs', 'b.test.mjs', RELEASE]
+  const TIERS = 'test/contract/tiers.test.ts'
+  const ALL = ['a.test.mjs', 'b.test.mjs', RELEASE, TIERS]
 
   test.each([
     ['CHANGELOG.md', [RELEASE]],
     ['CONTRIBUTING.md', []],
     ['.github/workflows/ci.yml', []],
     ['tmp/ignored', []],
-    ['a.test.mjs', ['a.test.mjs']],
-    ['new.test.mjs', ALL],
+    ['a.test.mjs', ['a.test.mjs', TIERS]],
+    ['new.test.mjs', [TIERS]],
     ['docs/CHANGELOG.md', ALL],
     ['src/new.ts', ALL],
     ['test/helpers/new.ts', ALL],
@@ -108,11 +109,7 @@ describe('the inputs of a test file', () => {
   })
 
   test('READERS lists existing tests, and all code that names one of its files', { tags: ['slow'] }, () => {
-    expect(
-      Object.values(READERS)
-        .flat()
-        .filter((file) => !existsSync(join(ROOT, file))),
-    ).toEqual([])
+    expect([...Object.values(READERS), TEST_READERS].flat().filter((file) => !existsSync(join(ROOT, file)))).toEqual([])
     const scope = ['src', 'scripts', 'test', ':!test/fixtures', ':!scripts/test-full', ':!test/scripts/test-full*']
     // These name the index in docs/, and the script that only the release test runs.
     const indirect = ['src/support/help-pages.ts', 'test/contract/help.test.ts', 'scripts/package/debian.ts']
