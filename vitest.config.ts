@@ -1,4 +1,5 @@
 import { availableParallelism } from 'node:os'
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
@@ -10,12 +11,18 @@ const SANDBOX_PORTS = fileURLToPath(new URL('test/helpers/runner/sandbox-ports.c
 const MAX_WORKERS = 8
 const workers = (perCore: number): number => Math.min(Math.ceil(perCore * availableParallelism()), MAX_WORKERS)
 
-/** Vitest starts with the largest files. These are small but run for minutes, and would otherwise end the tier alone. */
-const LONG_FILES = /\/(examples|sandbox-examples|documents|smoke|install|release|faults|roll-live|campaign)\.[\w.]+$/
+/** Vitest starts with the largest files. These are small but run for long, and would otherwise end their tier alone. */
+const LONG_NAMES = [
+  ...['smoke', 'hidden-evidence'],
+  ...['examples', 'model', 'histories', 'recorded', 'data-input'],
+  ...['sandbox-examples', 'documents', 'install', 'release', 'roll-live', 'add-a-member', 'secured', 'deployments'],
+  ...['faults', 'repair-faults', 'salvage-faults', 'doctor-catalogue', 'remedies', 'campaign'],
+]
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (LONG_FILES.test(moduleId) ? 0 : 1)
+    const rank = ({ moduleId }: TestSpecification): number =>
+      LONG_NAMES.includes(basename(moduleId).split('.')[0]!) ? 0 : 1
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
   }
 }
@@ -50,27 +57,30 @@ const unit = {
   env: { ...common.env, NODE_EXTRA_CA_CERTS: '' },
 }
 
+/** Returns a project that runs the tests of `files` whose tags match the filter. */
+function filteredProject(name: string, files: readonly UnitFile[], tagFilter: string) {
+  return { ...unit, name, include: files.map(({ path }) => path), tagsFilter: [tagFilter] }
+}
+
 /** Importing the sources takes as long as the quick tests, so a worker keeps its modules for the next file if it can. */
-function projectsOf(files: readonly UnitFile[], tagFilter: string): TestProjectInlineConfiguration[] {
-  const filtered = { ...unit, tagsFilter: [tagFilter] }
-  const include = (isolated: boolean): string[] =>
-    files.filter(({ needsIsolation }) => needsIsolation === isolated).map(({ path }) => path)
+function quickTier(): TestProjectInlineConfiguration[] {
+  const files = unitFiles()
+  const shared = files.filter(({ needsIsolation }) => !needsIsolation)
+  const isolated = files.filter(({ needsIsolation }) => needsIsolation)
   return [
-    { test: { ...filtered, name: 'unit', include: include(false), isolate: false } },
+    { test: { ...filteredProject('unit', shared, '!slow'), isolate: false } },
     // A worker is kept only while the next file is of its project, so these files come last in a shuffled run too.
-    { test: { ...filtered, name: 'isolated', include: include(true), sequence: { groupOrder: 1 } } },
+    { test: { ...filteredProject('isolated', isolated, '!slow'), sequence: { groupOrder: 1 } } },
   ]
 }
 
-const quickTier = (): TestProjectInlineConfiguration[] => projectsOf(unitFiles(), '!slow')
-
-const slowTier = (): TestProjectInlineConfiguration[] => [
-  { test: { ...unit, name: 'slow', include: ['test/**/*.slow.test.ts'] } },
-  ...projectsOf(
-    unitFiles().filter(({ hasTags }) => hasTags),
-    'slow',
-  ),
-]
+function slowTier(): TestProjectInlineConfiguration[] {
+  const tagged = unitFiles().filter(({ hasTags }) => hasTags)
+  return [
+    { test: { ...unit, name: 'slow', include: ['test/**/*.slow.test.ts'] } },
+    { test: filteredProject('tagged', tagged, 'slow') },
+  ]
+}
 
 const allTiers = (): TestProjectInlineConfiguration[] => [
   // Vitest ignores --exclude for a project that has its own exclude list.

@@ -82,7 +82,7 @@ describe('a table', () => {
       { ...mutation(20 * MINUTE), ...queued(2, 20 * MINUTE, 'mutate') },
       ['warning mutation-stalled'],
     ],
-  ])('that %s', async (_, changes, expected) => {
+  ])('that %s', { tags: ['slow'] }, async (_, changes, expected) => {
     const result = await read(table('/t', changes))
     expect(codes(result)).toEqual(expected)
     for (const { code, path } of result.findings) if (code.startsWith('clickhouse.')) expect(path).toBe('/t')

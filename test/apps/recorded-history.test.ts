@@ -83,7 +83,7 @@ test.each([
   ['hbase', 'hbase', 'region-server'],
   ['hdfs', 'hdfs', 'active'],
   ['yarn', 'yarn', 'active'],
-])('%s: the history of %s names each %s', async (application, command, role) => {
+])('%s: the history of %s names each %s', { tags: ['slow'] }, async (application, command, role) => {
   const events = (await eventsOf(application, command)).filter((event) => event.role === role)
   for (const { name, at, results } of RECORDINGS[application]!.moments) {
     const answers = Object.values(results[command]!).flat() as unknown as readonly Answer[]

@@ -68,7 +68,7 @@ function readError(file: string): unknown {
   }
 }
 
-test('no generated password appears in an error message', () => {
+test('no generated password appears in an error message', { tags: ['slow'] }, () => {
   const part = fc.string({ maxLength: 200 })
   fc.assert(
     fc.property(part, part, (start, end) => {

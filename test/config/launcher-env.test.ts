@@ -101,7 +101,7 @@ test('Debian passes JAVA_OPTS and does not read java.env', () => {
   expect(flagAssignment(env, '-Da=1')).toBe('JAVA_OPTS="$JAVA_OPTS -Da=1"; SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Da=1"')
 })
 
-test('random assignments give the same flags as bash', () => {
+test('random assignments give the same flags as bash', { tags: ['slow'] }, () => {
   const name = fc.constantFrom('SERVER_JVMFLAGS', 'JVMFLAGS', 'JAVA_OPTS')
   const flag = fc.constantFrom('-Xmx1g', '-Xmx2g', '-Da=1', '-Da=2', '-Db=x#y', '-Dc=\\$', '-server', '\\\n')
   const reference = name.chain((one) => fc.constantFrom(`$${one}`, `\${${one}:--Dd=1}`, `\${${one}+-De=1}`))

@@ -72,7 +72,7 @@ describe('command dispatch', () => {
     [['cron'], 'Run "zkops health check --quiet" from cron: see "zkops help monitoring".'],
     [['config', 'qqqqqqqq'], 'Did you mean zkops config?'],
     [['qqqqqq'], 'See zkops --help.'],
-  ])('unknown command %j', async (args, hint) => {
+  ])('unknown command %j', { tags: ['slow'] }, async (args, hint) => {
     const { exitCode, stdout, stderr } = await zkops(args)
     expect({ exitCode, stdout }).toEqual({ exitCode: 2, stdout: '' })
     expect(stderr).toContain(hint)
@@ -96,7 +96,7 @@ describe('command dispatch', () => {
     expect((await zkops(['log', '--help'])).exitCode).toBe(0)
   })
 
-  test('accepts colons instead of spaces in command names', async () => {
+  test('accepts colons instead of spaces in command names', { tags: ['slow'] }, async () => {
     expect((await zkops(['log:dump', '--help'])).stdout).toContain('EXAMPLES')
   })
 

@@ -5,6 +5,7 @@ import { createExampleDirectory, resetExampleDirectory } from '../helpers/cli/ex
 import { manifestCommands } from '../helpers/cli/manifest.ts'
 import { ROOT, run } from '../helpers/cli/run.ts'
 import { HAS_NATIVE_CLIENT } from '../helpers/clients/native-client.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 
 const offline = manifestCommands().filter(({ needsServers }) => !needsServers)
 const GUARD = join(ROOT, 'test/contract/offline-guard.mjs')
@@ -23,6 +24,8 @@ const shell = (line: string) =>
     env: { NODE_EXTRA_CA_CERTS: undefined, PATH: `${join(stage, 'bin')}:${process.env.PATH}` },
   })
 
+const canAddJson = (example: string): boolean => !example.includes('|') && !example.includes('--json')
+
 describe.each(offline.flatMap((command) => command.examples.map((example) => [example, command] as const)))(
   '%s',
   (example, command) => {
@@ -33,7 +36,8 @@ describe.each(offline.flatMap((command) => command.examples.map((example) => [ex
       expect(stdout).not.toBe('')
     })
 
-    if (command.takesJson && !example.includes('|') && !example.includes('--json'))
+    // Outside the full tier, one example of each command is repeated with --json.
+    if (command.takesJson && (FULL ? canAddJson(example) : example === command.examples.find(canAddJson)))
       test('prints exactly one JSON document with --json', async () => {
         const { exitCode, stdout, stderr } = await shell(`${example} --json`)
         expect([0, 1], stderr).toContain(exitCode)

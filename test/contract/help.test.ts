@@ -73,15 +73,19 @@ describe('pages', () => {
     expect(files).not.toContain('README.md')
   })
 
-  test.each(helpPages(ROOT).map(({ name }) => name))('%s fits in 80 columns, except for commands', async (name) => {
-    const { exitCode, stdout } = await zkops(['help', name])
-    expect(exitCode).toBe(0)
-    const text = stdout.split('\n').filter((line) => !line.startsWith('    '))
-    expect(text.filter((line) => line.length > 80 && line.trim().includes('  '))).toEqual([])
-    expect(stdout).not.toMatch(/\]\(|\x1b|<!--/)
-  })
+  test.each(helpPages(ROOT).map(({ name }) => name))(
+    '%s fits in 80 columns, except for commands',
+    { tags: ['slow'] },
+    async (name) => {
+      const { exitCode, stdout } = await zkops(['help', name])
+      expect(exitCode).toBe(0)
+      const text = stdout.split('\n').filter((line) => !line.startsWith('    '))
+      expect(text.filter((line) => line.length > 80 && line.trim().includes('  '))).toEqual([])
+      expect(stdout).not.toMatch(/\]\(|\x1b|<!--/)
+    },
+  )
 
-  test('follow the terminal width and the colour setting', async () => {
+  test('follow the terminal width and the colour setting', { tags: ['slow'] }, async () => {
     const env = { OCLIF_COLUMNS: '60', NO_COLOR: undefined, FORCE_COLOR: '1' }
     const { stdout } = await zkops(['help', 'restore'], { env })
     expect(stdout).toContain('\x1b[1mBACK UP AND RESTORE TO A POINT IN TIME\x1b[22m')
@@ -97,7 +101,7 @@ describe('pages', () => {
   })
 })
 
-test('every topic and help page has a manual page that groff accepts without warnings', () => {
+test('every topic and help page has a manual page that groff accepts without warnings', { tags: ['slow'] }, () => {
   const files = readdirSync(MAN)
   const topics = new Set(manifestCommands().map(({ words }) => (words.length > 1 ? `zkops-${words[0]}.1` : 'zkops.1')))
   expect(files).toEqual(expect.arrayContaining([...topics, 'zkops-restore.7', 'zkops.yaml.5']))

@@ -83,7 +83,7 @@ describe('undo bundles', () => {
     ['repair', 'data repair', 'log.74', ''],
     ['seed', 'data seed', 'snapshot.73', null],
     ['epoch', 'epoch repair', 'currentEpoch', '1'],
-  ])('the change in %s is undone', async (name, kind, file, original) => {
+  ])('the change in %s is undone', { tags: ['slow'] }, async (name, kind, file, original) => {
     const content = () => (existsSync(join(root, path)) ? read(path) : null)
     const path = `data/${name}/version-2/${file}`
     expect(content()).not.toBe(original)

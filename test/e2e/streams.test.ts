@@ -10,7 +10,7 @@ const LOG = join(ROOT, 'test/fixtures/examples/log.1')
 const MANY = Array.from({ length: 200 }, () => LOG)
 const dump = ['log', 'dump', '--format', 'jsonl', ...MANY]
 
-test('piping into head exits immediately with 0 and no message', async () => {
+test('piping into head exits immediately with 0 and no message', { tags: ['slow'] }, async () => {
   const line = `"${process.execPath}" "${BIN}" ${dump.join(' ')}; echo "exit $?" >&2`
   const { stdout, stderr } = await run('sh', ['-c', `{ ${line}; } | head -n 1`])
   expect(JSON.parse(stdout)).toMatchObject({ zxid: '0x1' })
@@ -40,7 +40,7 @@ test('a non-blocking pipe that is full (EAGAIN) loses nothing', { tags: ['slow']
   expect(lines).toBe(200 * 66)
 })
 
-test('SIGINT in the middle of a stream exits 130', async () => {
+test('SIGINT in the middle of a stream exits 130', { tags: ['slow'] }, async () => {
   const child = spawn(process.execPath, [BIN, ...dump], { stdio: ['ignore', 'pipe', 'pipe'] })
   let stderr = ''
   child.stderr.on('data', (chunk: Buffer) => {
@@ -64,7 +64,7 @@ test('slow input is printed as it arrives', async () => {
   await ended
 })
 
-test('writing the output to a full disk gives a short error and exit code 6', async () => {
+test('writing the output to a full disk gives a short error and exit code 6', { tags: ['slow'] }, async () => {
   const { stderr } = await run('sh', [
     '-c',
     `"${process.execPath}" "${BIN}" ${dump.join(' ')} > /dev/full; echo "exit $?" >&2`,

@@ -68,21 +68,25 @@ describe('key stores', () => {
     expect(JSON.stringify(await targetOf(location, 'ssl.keyStore.password=hunter2'))).not.toContain('hunter2')
   })
 
-  test.each(['pkcs8 -topk8', 'ec -aes256'])('a wrong password with valid padding is incorrect: %s', async (command) => {
-    const key = pem(command)()
-    // About one in 256 wrong passwords passes the padding check and then fails in the decoder.
-    const password = Array.from({ length: 10_000 }, (_, i) => `wrong${i}`).find((passphrase) => {
-      try {
-        return !createPrivateKey({ key, passphrase })
-      } catch (error) {
-        return !/decrypt/.test((error as Error).message)
-      }
-    })
-    expect(password).toBeDefined()
-    await expect(load(`ssl.keyStore.location=${write(key)}`, `ssl.keyStore.password=${password}`)).rejects.toThrow(
-      'the password is incorrect',
-    )
-  })
+  test.each(['pkcs8 -topk8', 'ec -aes256'])(
+    'a wrong password with valid padding is incorrect: %s',
+    { tags: ['slow'] },
+    async (command) => {
+      const key = pem(command)()
+      // About one in 256 wrong passwords passes the padding check and then fails in the decoder.
+      const password = Array.from({ length: 10_000 }, (_, i) => `wrong${i}`).find((passphrase) => {
+        try {
+          return !createPrivateKey({ key, passphrase })
+        } catch (error) {
+          return !/decrypt/.test((error as Error).message)
+        }
+      })
+      expect(password).toBeDefined()
+      await expect(load(`ssl.keyStore.location=${write(key)}`, `ssl.keyStore.password=${password}`)).rejects.toThrow(
+        'the password is incorrect',
+      )
+    },
+  )
 
   test.each([
     ['ssl.keyStore.location=ca.pem', 'contains no private key'],

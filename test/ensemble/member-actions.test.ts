@@ -40,7 +40,7 @@ async function restart(script: string) {
   return { calls: readFileSync(join(directory, 'calls'), 'utf8').trim().split('\n'), error }
 }
 
-test('a unit at its start limit is reset and started', async () => {
+test('a unit at its start limit is reset and started', { tags: ['slow'] }, async () => {
   expect(await restart('grep -q reset-failed calls')).toEqual({ calls: ['restart', 'reset-failed', 'restart'] })
 })
 
@@ -48,7 +48,7 @@ test.each([0, 5, 255])('nothing is reset after exit code %i', async (code) => {
   expect((await restart(`exit ${code}`)).calls).toEqual(['restart'])
 })
 
-test('a start that still fails is reported, and not repeated again', async () => {
+test('a start that still fails is reported, and not repeated again', { tags: ['slow'] }, async () => {
   const { calls, error } = await restart('[ "$1" = reset-failed ] || { echo Job failed; exit 1; }')
   expect(calls).toEqual(['restart', 'reset-failed', 'restart'])
   expect(error).toMatchObject({ code: 'stopped.command', hint: 'Job failed' })

@@ -40,7 +40,9 @@ test('an unfinished rollout is completed before the next one', () => {
   expect(judge('1,2,3', '1,2,3,4', { also: ['1,2,3,4'] })).toContain('start 4')
 })
 
-test('majority lists are safe exactly if no split of the members gives each a quorum, and a path always exists', () => {
+test('majority lists are safe exactly if no split of the members gives each a quorum, and a path always exists', {
+  tags: ['slow'],
+}, () => {
   const ids = [1, 2, 3, 4, 5, 6, 7]
   const canSplit = (a: readonly number[], b: readonly number[]) =>
     Array.from({ length: 128 }, (_, side) => side).some(

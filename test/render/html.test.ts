@@ -111,7 +111,7 @@ describe.each(Object.entries(PAGES))('%s', (name, page) => {
     expect([...text.matchAll(/\s(?:href|src)="([^"]*)"/g)].map(([, target]) => target)).toEqual(['data:,'])
   })
 
-  test('escapes untrusted names', async () => {
+  test('escapes untrusted names', { tags: ['slow'] }, async () => {
     const text = await page(spoiled)
     expect(tagsOf(text)).toEqual(tagsOf(await page((result) => result)))
     expect(text).toContain('&lt;script&gt;document.title=&#39;taken&#39;')

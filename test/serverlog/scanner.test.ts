@@ -94,7 +94,7 @@ test('arbitrary mixtures of messages, wrappers and bytes give valid events', { t
   )
 })
 
-test('repeats are merged without losing their count', async () => {
+test('repeats are merged without losing their count', { tags: ['slow'] }, async () => {
   const events = await scan(
     Array.from({ length: 20_000 }, (_, i) => line(i * 7, `Too many connections from /10.0.0.1 - max is 60`)).join(''),
   )

@@ -53,15 +53,19 @@ function walkOf(tree: Tree, rate?: number) {
   return { read, walk: sortedWalk({ reader, real: (path) => path, limiter: rateLimiter(rate) }, '/') }
 }
 
-test.each([1, 2, 3, 4])('every znode is read once and delivered in path order (seed %i)', async (seed) => {
-  const tree = randomTree(seed, seed === 4 ? 30_000 : 2000)
-  const { read, walk } = walkOf(tree)
-  const paths = (await collect(walk)).flat().map(({ path }) => path)
-  expect(paths.join('\n') === [...tree.keys()].sort().join('\n')).toBe(true)
-  expect(read).toHaveLength(tree.size)
-})
+test.each([1, 2, 3, 4])(
+  'every znode is read once and delivered in path order (seed %i)',
+  { tags: ['slow'] },
+  async (seed) => {
+    const tree = randomTree(seed, seed === 4 ? 30_000 : 2000)
+    const { read, walk } = walkOf(tree)
+    const paths = (await collect(walk)).flat().map(({ path }) => path)
+    expect(paths.join('\n') === [...tree.keys()].sort().join('\n')).toBe(true)
+    expect(read).toHaveLength(tree.size)
+  },
+)
 
-test('sizes number the znodes level by level, with sorted siblings', async () => {
+test('sizes number the znodes level by level, with sorted siblings', { tags: ['slow'] }, async () => {
   const tree = randomTree(5, 9000)
   const sizes = (await liveSizes(walkOf(tree).walk, '/')) as SubtreeSizes
   const expected = ['/']
@@ -85,7 +89,7 @@ test('a long child list is delivered completely, with the subtrees in between', 
   expect(visited.map(({ path }) => path)).toEqual(['/', ...paths].sort())
 })
 
-test('a deep branch does not make the walk buffer the rest of the tree', async () => {
+test('a deep branch does not make the walk buffer the rest of the tree', { tags: ['slow'] }, async () => {
   const deep = Array.from({ length: 300 }, (_, i) => '/a'.repeat(i + 1))
   const { read, walk } = walkOf(treeOf([...deep, ...Array.from({ length: 40_000 }, (_, i) => `/b${i}`)]))
   for await (const batch of walk) if (batch.some(({ path }) => path === deep.at(-1))) break

@@ -86,7 +86,7 @@ describe('lint', () => {
   test.each([
     ['no/such.cfg', 'no/such.cfg file is missing'],
     ['empty', 'empty (Is a directory)'],
-  ])('%s gets the same error as from a server', async (place, serverError) => {
+  ])('%s gets the same error as from a server', { tags: ['slow'] }, async (place, serverError) => {
     mkdirSync(join(stage, 'empty'))
     const { exitCode, result } = await json<LintResult>('lint', place)
     expect(exitCode).toBe(1)
@@ -95,7 +95,7 @@ describe('lint', () => {
     expect(result.findings.map(({ code }) => code)).toEqual(['config.rejected'])
   })
 
-  test('--fail-on and --ignore decide the exit code', async () => {
+  test('--fail-on and --ignore decide the exit code', { tags: ['slow'] }, async () => {
     write({ ...member(1), 'members/1/zoo.cfg': `${CLEAN}\nsnapcount=5\n` })
     expect((await config('lint', 'members', '--fail-on', 'high')).exitCode).toBe(0)
     expect(await json('lint', '--ignore', 'unknown-key,config.swap', 'members')).toMatchObject({
@@ -188,7 +188,7 @@ describe('lint', () => {
     expect(small.result.findings.map(({ code }) => code)).not.toContain('config.heap-too-large')
   })
 
-  test('standard input is one configuration', async () => {
+  test('standard input is one configuration', { tags: ['slow'] }, async () => {
     const { exitCode, stdout } = await zkops(['config', 'lint', '-', '--json', '--zookeeper', '3.8'], {
       input: STANDALONE,
     })

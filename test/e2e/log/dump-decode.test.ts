@@ -263,7 +263,9 @@ describe('--decode-with', () => {
     expect(stderr).toMatch(/^error: cannot run the decoder program: .*no-such-program.*not found\n→ .*--decode-with/)
   })
 
-  test('each record is shown as soon as it is decoded; SIGINT ends the program and exits 130', async () => {
+  test('each record is shown as soon as it is decoded; SIGINT ends the program and exits 130', {
+    tags: ['slow'],
+  }, async () => {
     const pidFile = join(folder, 'pid')
     const command = `test $ZKOPS_ZXID = 0x1 && exit; echo $$ > ${pidFile}; exec sleep 1000`
     const child = spawn(process.execPath, [BIN, 'log', 'dump', '--format', 'jsonl', '--decode-with', command, LOG])

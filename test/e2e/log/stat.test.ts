@@ -223,7 +223,7 @@ describe('CSV', () => {
     `)
   })
 
-  test('parses back correctly and agrees with --json', async () => {
+  test('parses back correctly and agrees with --json', { tags: ['slow'] }, async () => {
     const place = join(FIXTURES, '3.9.5/standalone/datalog')
     const { stdout } = await stat(['--format', 'csv', place])
     const rows = parseCsv(stdout)

@@ -24,6 +24,7 @@ test('a server uses the first IPv4 address of a name', () => {
 
 test.each(['sh -c', `sh -c 'printf Welcome; exec sh -c "$0"'`])(
   'a member probes its peers only if its own listener is visible (%s)',
+  { tags: ['slow'] },
   async (exec) => {
     await using own = await fakeMember({ kind: 'silent' })
     await using peer = await fakeMember({ kind: 'silent' })

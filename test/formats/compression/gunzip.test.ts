@@ -77,7 +77,7 @@ describe('damage', () => {
   const packed = readFileSync(join(FIXTURES, files.find((name) => name.includes('3.9.5'))!))
   const whole = gunzipSync(packed)
 
-  test('every truncation yields the data before it', () => {
+  test('every truncation yields the data before it', { tags: ['slow'] }, () => {
     for (let at = 0; at < packed.length; at += 7) {
       const { bytes, error } = unpack(packed.subarray(0, at))
       expect(error?.problem).toBe('short')

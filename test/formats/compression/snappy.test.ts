@@ -65,7 +65,7 @@ describe('bad input', () => {
       }
     }
   })
-  test('random blocks never exceed their declared size', () => {
+  test('random blocks never exceed their declared size', { tags: ['slow'] }, () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         try {

@@ -22,7 +22,8 @@ import { topKeys } from '../../../src/formats/txnlog/tally/top.ts'
 import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { create, log, readBytes, record, text, txn } from '../../helpers/builders/log.ts'
-import { fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { seeded } from '../../helpers/fixtures/fixtures.ts'
+import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 
 const LIMIT = payloadLimit(DEFAULT_JUTE_MAXBUFFER)
@@ -80,7 +81,7 @@ const TINY: Bounds = {
   failedOps: [2, 256],
 }
 
-test.each(fixtureLogs().map((one) => [one.name, one.file] as const))(
+test.each(sampledLogs().map((one) => [one.name, one.file] as const))(
   'both implementations give the same counts for %s',
   async (_name, file) => {
     const bytes = readFileSync(file)

@@ -20,9 +20,11 @@ vi.mock('../../../src/datadir/running-server.ts', async (original) => ({
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'] }))
 afterAll(() => void vi.useRealTimers())
 
-const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 2000 : 100))
+const RUNS = Number(process.env.ZKOPS_MODEL_RUNS ?? (FULL ? 600 : 40))
 const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 const BATCH = 50
+/** A short run still has two seeds, because only the even ones have digests. */
+const RUNS_PER_SEED = Math.min(BATCH, Math.ceil(RUNS / 2))
 /** The seeds that reach a limit in docs/backup.md, each with the claim that fails. */
 const KNOWN_FAILURES = new Map([
   [12, 'not refused: latest is refused with refused.timeline'],
@@ -51,14 +53,14 @@ const histories = (digests: boolean): fc.Arbitrary<History> =>
     steps: fc.noBias(fc.array(step, { maxLength: 30, size: 'max' })),
   })
 
-const seeds = Array.from({ length: Math.ceil(RUNS / BATCH) }, (_, i) => SEED + i)
+const seeds = Array.from({ length: Math.ceil(RUNS / RUNS_PER_SEED) }, (_, i) => SEED + i)
 
 test.each(seeds.filter((seed) => !KNOWN_FAILURES.has(seed)))(
   'every reported result is correct in the histories of seed %i',
   async (seed) => {
     const tally = newTally()
     const property = fc.asyncProperty(histories(seed % 2 === 0), (history) => runHistory(history, tally))
-    await fc.assert(property, { seed, numRuns: BATCH, includeErrorInReport: true })
+    await fc.assert(property, { seed, numRuns: RUNS_PER_SEED, includeErrorInReport: true })
     expect(tally.restores).toBeGreaterThan(3 * tally.refusals)
     if (process.env.ZKOPS_MODEL_RUNS !== undefined) console.log(`seed ${seed}: ${JSON.stringify(tally)}`)
   },

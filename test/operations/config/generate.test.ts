@@ -30,6 +30,7 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { ROOT } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { testWith } from '../../helpers/programs/required.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 const stage = mkdtempSync(join(tmpdir(), 'zkops-generate-'))
 const empty = mkdtempSync(join(tmpdir(), 'zkops-xdg-'))
@@ -88,7 +89,7 @@ const shapes = {
 }
 const matrix = PROFILES.flatMap((profile) => RELEASE_LINES.map((line) => [profile, line] as const))
 
-test.each(matrix)(
+test.each(covering(matrix, (one) => one))(
   'a server accepts the output of %s for %s, and lint reports only what the profile accepts',
   { tags: ['slow'] },
   async (profile, line) => {
@@ -335,7 +336,7 @@ describe('values', () => {
     expect(value('maxCnxns')).toBe('5000')
   })
 
-  test('high latency between voters raises syncLimit and is reported', async () => {
+  test('high latency between voters raises syncLimit and is reported', { tags: ['slow'] }, async () => {
     await generate({ facts: { roundTripMs: 10 } })
     expect(value('syncLimit')).toBe('5')
     await generate({ facts: { roundTripMs: 4000 } })
@@ -412,7 +413,7 @@ describe('from data', () => {
 })
 
 describe('writing', () => {
-  test('a second run does nothing, and manual edits are shown and kept', async () => {
+  test('a second run does nothing, and manual edits are shown and kept', { tags: ['slow'] }, async () => {
     await generate()
     expect(planGenerate(options()).change.plan.steps).toEqual([])
     writeFileSync(join(stage, 'out/2/zoo.cfg'), 'mine\n')
@@ -651,7 +652,9 @@ test('java.env sets the GC log and heap dump path, and disables JMX unless a por
   expect(sourced({ JMXPORT: '9010' })).not.toMatch(/\[true\]|-Xloggc/)
 })
 
-test('first-start.yaml is outside the applied directory, and a stale copy is reported', async () => {
+test('first-start.yaml is outside the applied directory, and a stale copy is reported', {
+  tags: ['slow'],
+}, async () => {
   const severity = async (): Promise<string | undefined> =>
     (await generate({ extras: ['kubernetes'] })).change.findings.find(({ code }) => code === 'generate.first-start')
       ?.severity
@@ -662,7 +665,7 @@ test('first-start.yaml is outside the applied directory, and a stale copy is rep
   expect(await severity()).toBe('warning')
 })
 
-test('templates ejected by 5b94517 still render, also with a placeholder removed', async () => {
+test('templates ejected by 5b94517 still render, also with a placeholder removed', { tags: ['slow'] }, async () => {
   mkdirSync(join(empty, 'zkops'))
   execFileSync('tar', ['-xzf', join(ROOT, 'test/operations/config/ejected-5b94517.tar.gz'), '-C', join(empty, 'zkops')])
   const template = join(empty, 'zkops/templates/kubernetes/statefulset.yaml')

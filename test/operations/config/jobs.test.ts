@@ -38,7 +38,7 @@ async function recipients(file: string, options: Partial<GenerateOptions> = {}) 
   return readFileSync(join(stage, 'out', file), 'utf8').match(/^MAILTO=.*/gm)
 }
 
-test('every cron file has the recipients', async () => {
+test('every cron file has the recipients', { tags: ['slow'] }, async () => {
   const options = { extras: ['cron', 'prometheus'], mailTo: 'ops, on-call+zk@example.org' } as const
   for (const file of ['cron/zkops-health-orders', '2/zkops-purge', 'prometheus/zkops-metrics-orders']) {
     expect(await recipients(file, options)).toEqual(['MAILTO=ops,on-call+zk@example.org'])

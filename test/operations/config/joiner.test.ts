@@ -346,7 +346,7 @@ ExecStart=/srv/zk/bin/zkServer.sh start-foreground /srv/conf/zoo.cfg
     expect(unitOf(servers[0]!)).toBe(name)
   })
 
-  testWith('shellcheck')('comes with an install script that shellcheck accepts', async () => {
+  testWith('shellcheck')('comes with an install script that shellcheck accepts', { tags: ['slow'] }, async () => {
     write('zoo.cfg', STATIC)
     await codes()
     expect(await run('shellcheck', [join(root, 'out/install.sh')])).toMatchObject({ exitCode: 0, stdout: '' })

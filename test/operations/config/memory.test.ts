@@ -43,7 +43,7 @@ test.each([
   expect(manifest('compose', 'compose.yaml').services['zk-1'].mem_limit).toBe(`${ram}m`)
 })
 
-test('heap, buffers and the JVM of all members on a machine fit its memory', () => {
+test('heap, buffers and the JVM of all members on a machine fit its memory', { tags: ['slow'] }, () => {
   const share = fc.oneof(fc.integer({ min: 256, max: 3000 }), fc.integer({ min: 256, max: 200_000 }))
   const data = fc.option(fc.integer({ min: 0, max: 2 ** 31 - 1 }))
   fc.assert(

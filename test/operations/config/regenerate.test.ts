@@ -12,7 +12,7 @@ const PODS = { extras: ['kubernetes'] } as const
 const RECONFIG = { superuser: { user: 'super', password: 'secret', file: 'super.password' } }
 const APPLY = 'kubectl apply -f out/kubernetes && kubectl rollout status statefulset orders'
 
-test('the output for five members fits 24 lines, and --verbose lists every file', async () => {
+test('the output for five members fits 24 lines, and --verbose lists every file', { tags: ['slow'] }, async () => {
   const { root } = regenerator()
   const generate = async (more: string): Promise<string> =>
     (await zkops(`config generate --profile small --server a,b,c,d,e --output out ${more}`.split(' '), { cwd: root }))
@@ -100,7 +100,7 @@ describe('Compose', () => {
 describe('Kubernetes', () => {
   const spec = (text: string) => parse(text).spec
 
-  test('a larger profile keeps the immutable fields, and warns once about the claims', async () => {
+  test('a larger profile keeps the immutable fields, and warns once about the claims', { tags: ['slow'] }, async () => {
     const { generate, read, edit } = regenerator(PODS)
     await generate('1')
     edit('kubernetes/statefulset.yaml', (text) =>

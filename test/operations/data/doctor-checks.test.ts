@@ -53,7 +53,7 @@ describe('length limit', () => {
     '-Djute.maxbuffer=1073741824',
     '-Dzookeeper.jute.maxbuffer.extrasize=0x7fffffff',
     '-Djute.maxbuffer=-5000',
-  ])('the only remedy for %s is another value', async (flag) => {
+  ])('the only remedy for %s is another value', { tags: ['slow'] }, async (flag) => {
     const { dir } = withLogs([create(1n, '/a')])
     const result = await doctor(dir, { server: '3.8.1', jvmFlags: [flag] })
     expect(result).toMatchObject({ prediction: { reason: 'data.limit-overflow' }, remedies: [{ code: null }] })

@@ -116,7 +116,9 @@ test('deleted logs are a loss of unknown size, and a repair is refused instead o
   expect(change.refused?.code).toBe('refused.other-command')
 })
 
-test('a repair that quarantines the only log explains its absence, until a server has run', async () => {
+test('a repair that quarantines the only log explains its absence, until a server has run', {
+  tags: ['slow'],
+}, async () => {
   const { dir, file, removeLogs } = server(0)
   const options = { logDir: dir, server: '3.5.10' }
   removeLogs(5, 9)

@@ -26,10 +26,10 @@ const REGRESSION_SEEDS = [204, 575, 867, 879, 979]
 const DEAD_ENDS = [59, 325]
 const SERVERS = ['3.5.10', '3.8.6', '3.9.5']
 
-/** The gate divides twenty seeds among the releases. */
+/** The seeds are divided among the releases, except for those with a known result. */
 function seedsOf(server: string): readonly number[] {
-  if (FULL) return [...Array(1000).keys()]
-  return [...[...Array(20).keys()].filter((seed) => SERVERS[seed % SERVERS.length] === server), ...REGRESSION_SEEDS]
+  const share = [...Array(FULL ? 1000 : 20).keys()].filter((seed) => SERVERS[seed % SERVERS.length] === server)
+  return [...new Set([...share, ...REGRESSION_SEEDS, ...(FULL ? DEAD_ENDS : [])])].sort((a, b) => a - b)
 }
 
 /** Returns undefined if the remedies succeed, and otherwise the steps that were tried. */

@@ -91,13 +91,17 @@ const WHOLE = FIXTURE_RELEASES.flatMap((version) =>
   ['standalone', 'ensemble/server.1', 'ensemble/server.2', 'ensemble/server.3'].map((name) => [version, name] as const),
 )
 
-test.each(WHOLE)('the intact directory of %s %s has no loss and no digest mismatch', async (version, name) => {
-  const place = join(FIXTURES, version, name)
-  const result = await doctor(join(place, 'data'), { logDir: join(place, 'datalog'), server: version })
-  expect(result).toMatchObject({ prediction: { outcome: 'serves', reason: null }, loss: [], remedies: [] })
-  expect(result.prediction.digestMatches).toBe(!isAtLeast(version, '3.6') ? null : true)
-  expect(result.findings.filter(({ severity }) => severity !== 'info')).toEqual([])
-})
+test.each(WHOLE)(
+  'the intact directory of %s %s has no loss and no digest mismatch',
+  { tags: ['slow'] },
+  async (version, name) => {
+    const place = join(FIXTURES, version, name)
+    const result = await doctor(join(place, 'data'), { logDir: join(place, 'datalog'), server: version })
+    expect(result).toMatchObject({ prediction: { outcome: 'serves', reason: null }, loss: [], remedies: [] })
+    expect(result.prediction.digestMatches).toBe(!isAtLeast(version, '3.6') ? null : true)
+    expect(result.findings.filter(({ severity }) => severity !== 'info')).toEqual([])
+  },
+)
 
 describe('losses', () => {
   test('reports intact records after a bad end mark, and the peer that has them', async () => {

@@ -15,7 +15,8 @@ import { dataLsText } from '../../../src/render/data/ls.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { writeOldFile } from '../../helpers/builders/log.ts'
-import { FIXTURE_RELEASES, FIXTURES, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { FIXTURE_RELEASES, FIXTURES, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-ls-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -31,7 +32,7 @@ async function ls(directory: string, more: { logDir?: string; verify?: boolean; 
 }
 
 describe('finds both ends of a log without a full read', () => {
-  test.each(fixtureLogs())('$name', async ({ file }) => {
+  test.each(sampledLogs())('$name', async ({ file }) => {
     const { files } = await verifyLogs({ ...options, logPaths: [file] })
     const { firstZxid, lastZxid, usedBytes, tail } = files[0]!
     expect(await logEnds(file, payloadLimit(options.juteMaxbuffer))).toEqual({ firstZxid, lastZxid, usedBytes, tail })
@@ -59,6 +60,7 @@ describe('finds both ends of a log without a full read', () => {
 describe.each(FIXTURE_RELEASES)('members of %s', (release) => {
   test.each(['server.1', 'server.2', 'server.3'])(
     '%s: the files marked as loaded are those that a restore loads',
+    { tags: ['slow'] },
     async (server) => {
       const place = join(FIXTURES, release, 'ensemble', server)
       const [data, logDir] = [join(place, 'data'), join(place, 'datalog')]

@@ -72,6 +72,7 @@ test('the members have not diverged', { tags: ['slow'] }, async () => {
 describe('data purge', () => {
   test.each(['--keep-for 5m', '--keep 3'])(
     '%s deletes old files, and keeps the snapshot that covers the gap',
+    { tags: ['slow'] },
     async (window) => {
       expect(await run(`data purge 3 ${window} --execute`)).toMatchObject({ exitCode: 0, codes: ['purge.gap'] })
       expect(files()).toContain('snapshot.100000004')

@@ -51,7 +51,7 @@ test('a full disk comes before the failed start that it caused', { tags: ['slow'
   ])
 })
 
-test('a fault that recovered says so, and comes after one that persists', async () => {
+test('a fault that recovered says so, and comes after one that persists', { tags: ['slow'] }, async () => {
   const recovered = at(0, recording('3.6.4', 'log-checksum').zk1!) + at(100, healthy)
   expect((await diagnoseFiles({ 'zk.log': recovered })).findings).toMatchObject([
     { code: 'log.checksum', severity: 'warning', recovered: true, message: expect.stringContaining('recovered') },
@@ -189,7 +189,7 @@ test('a rejected configuration is a cause, and advice about one is not', async (
   expect([advised.cause, advised.findings[0]!.source]).toEqual([null, 'lint'])
 })
 
-test('the write rate counts the transactions in the time of the log', async () => {
+test('the write rate counts the transactions in the time of the log', { tags: ['slow'] }, async () => {
   const start = Date.parse('2026-11-23T13:36:00Z') - Date.UTC(2026, 0, 1)
   const directory = join(scratch, 'rate')
   cpSync(join(FIXTURES, 'examples/log.1'), join(directory, 'version-2/log.1'))

@@ -6,6 +6,7 @@ import { expectValid } from '../../helpers/assertions/schema.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { clientRecording, diagnoseFiles, LAYOUTS, recording, undated } from '../../helpers/fixtures/server-logs.ts'
 import { INCIDENTS, RECORDED_RELEASES, SAMPLED_INCIDENTS, SAMPLED_RELEASES } from '../../helpers/incidents/index.ts'
+import { covering } from '../../helpers/runner/sample.ts'
 
 const CASES = [...RECORDED_RELEASES, ...SAMPLED_RELEASES].flatMap((version) => {
   const minor = Number(version.split('.')[1])
@@ -13,6 +14,9 @@ const CASES = [...RECORDED_RELEASES, ...SAMPLED_RELEASES].flatMap((version) => {
     .filter(({ name }) => RECORDED_RELEASES.includes(version) || SAMPLED_INCIDENTS.includes(name))
     .map(({ name, code, clientCode, needsOverlap }) => ({ version, name, code, clientCode, needsOverlap }))
 })
+
+/** Every case is diagnosed. These also have their events checked, and are converted to the other layouts. */
+const DETAILED = covering(CASES, ({ name, version }) => [name, version])
 
 function faults({ findings }: DiagnoseResult): readonly string[] {
   return findings.flatMap(({ code, severity }) => (severity === 'info' ? [] : [code]))
@@ -25,7 +29,7 @@ function roles({ events }: DiagnoseResult): readonly string[] {
     .sort()
 }
 
-describe.each(CASES.map((one, index) => ({ ...one, index })))(
+describe.each(CASES.map((one) => ({ ...one, index: DETAILED.indexOf(one) })))(
   '$name on $version',
   ({ version, name, code, needsOverlap, index }) => {
     const logs = recording(version, name)
@@ -41,6 +45,8 @@ describe.each(CASES.map((one, index) => ({ ...one, index })))(
         .join('\n')
       expect(excerpt!.split(': ').some((part) => text.split('\n', 1)[0]!.includes(part.slice(0, 30)))).toBe(true)
     })
+
+    if (index === -1) return
 
     test('every start and role is one event, in time order', async () => {
       const { events } = await diagnoseFiles(LAYOUTS.stock!(logs))

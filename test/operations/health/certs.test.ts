@@ -168,7 +168,7 @@ describe('certificates in stores', () => {
     expect(untrusting.result.findings[0]!.message).toContain('no certificate that Java treats as trusted')
   })
 
-  test('a server-only certificate is invalid for quorum TLS', async () => {
+  test('a server-only certificate is invalid for quorum TLS', { tags: ['slow'] }, async () => {
     const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: stage, stdio: 'ignore' })
     writeFileSync(join(stage, 'only.ext'), 'subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth\n')
     const request = ['-newkey', 'rsa:1024', '-nodes', '-subj', '/CN=only', '-keyout', 'only.key', '-out', 'only.csr']

@@ -145,7 +145,7 @@ test('every command in a remedy receives the target flags', () => {
     expect(remedy).toMatch(/: zkops [a-z /-]+ --ensemble prod$/)
 })
 
-test('TLS files that cannot be used are input errors', async () => {
+test('TLS files that cannot be used are input errors', { tags: ['slow'] }, async () => {
   const { ca, clientCert: cert, clientKey: key, server } = await createCertificates(folder)
   const [jks, p12, encrypted] = ['trust.jks', 'ops.p12', 'encrypted.key'].map((name) => join(folder, name))
   writeFileSync(jks!, Buffer.from('feedfeed0000000200000000', 'hex'))

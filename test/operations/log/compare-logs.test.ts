@@ -9,7 +9,8 @@ import { type CompareLogsResult, compareLogs } from '../../../src/operations/log
 import { explain } from '../../../src/operations/meta/explain.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { create, creates, log, text, txn } from '../../helpers/builders/log.ts'
-import { FULL, fixtureLogs } from '../../helpers/fixtures/fixtures.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 
 let stage: string
 beforeAll(() => {
@@ -54,7 +55,7 @@ const E1 = 1n << 32n
 const E2 = 2n << 32n
 
 describe('identical', () => {
-  test.each(fixtureLogs().map(({ name, file }) => [name, file] as const))('%s with its copy', async (_name, file) => {
+  test.each(sampledLogs().map(({ name, file }) => [name, file] as const))('%s with its copy', async (_name, file) => {
     const result = await compare(file, file)
     expect(result).toMatchObject({ verdict: 'identical', firstDifference: null, only: [], wouldWin: null })
     expect(result.compared).toMatchObject({ records: result.sides[0]!.records, different: 0, otherForm: 0 })

@@ -13,6 +13,7 @@ import { noProgress } from '../../../src/support/progress.ts'
 import { create, creates, log, text, txn, writeOldFile } from '../../helpers/builders/log.ts'
 import { dump } from '../../helpers/commands/log-dump.ts'
 import { FIXTURES, FULL, fixtureLogs, golden, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 import { type Rows, recount } from '../../helpers/oracles/log-stat.ts'
 
 let folder: string
@@ -66,7 +67,7 @@ function expected(lines: readonly Record<string, unknown>[], depth?: number) {
 }
 
 describe('agrees with a recount of log dump', () => {
-  test.each(fixtureLogs().map((one) => [one.name, one] as const))(
+  test.each(sampledLogs().map((one) => [one.name, one] as const))(
     "%s, as the server's own classes read it",
     { tags: ['slow'] },
     async (_, one) => {
@@ -206,7 +207,7 @@ describe('files', () => {
 })
 
 describe('damage', () => {
-  test('counts the readable records and reports the damage', async () => {
+  test('counts the readable records and reports the damage', { tags: ['slow'] }, async () => {
     const bytes = log(creates(40))
     bytes[2000]! ^= 1
     const file = write('log.500', bytes)

@@ -37,7 +37,7 @@ test('output is delimited byte for byte, whatever a login prints', { tags: ['slo
   await fc.assert(property, { numRuns: 20, seed: 3 })
 })
 
-test('output that arrives after the executor has exited is still read', async () => {
+test('output that arrives after the executor has exited is still read', { tags: ['slow'] }, async () => {
   const host = memberHost(`sh -c '(sleep 0.2; sh -c "$0") &'`, VALUES, new AbortController().signal)
   expect((await host.run('echo late')).stdout.toString()).toBe('late\n')
 })
@@ -147,7 +147,7 @@ test('shell variables named pod and ordinal are left to the shell', () => {
   expect(memberCommand({ command, where: 'here' }, null, VALUES).text).toBe(command)
 })
 
-test('an inventory without the path of zoo.cfg gets the lines to add', async () => {
+test('an inventory without the path of zoo.cfg gets the lines to add', { tags: ['slow'] }, async () => {
   await using hosts = await fakeHosts()
   await expect(hosts.plan(setting('snapCount=6000'), { config: undefined })).rejects.toMatchObject({
     code: 'usage',

@@ -37,7 +37,7 @@ const TREE = [
   ['/q2', { aclRef: 2n }],
 ]
 
-test('--empty removes the descendants and keeps the parent', async () => {
+test('--empty removes the descendants and keeps the parent', { tags: ['slow'] }, async () => {
   const given = source(TREE)
   const { plan, verified } = await build({ ...given, empty: ['/q/a', '/q'] })
   expect(plan.loses).toMatchObject({ znodes: ['/q/a', '/q/a/b'], bytes: 5 })
@@ -50,7 +50,9 @@ test('--empty removes the descendants and keeps the parent', async () => {
   expect(after['/q'].stat.cversion).toBe(41)
 })
 
-test('--reset-acl resets only the subtree, and /zookeeper/config only if it is specified', async () => {
+test('--reset-acl resets only the subtree, and /zookeeper/config only if it is specified', {
+  tags: ['slow'],
+}, async () => {
   const schemes = async (resetAcl) => {
     const given = source(TREE)
     await build({ ...given, resetAcl })

@@ -293,7 +293,7 @@ describe('a single fault', () => {
     expect(mended.tree.map(({ path }) => path)).toEqual(records.map(({ path }) => path))
   })
 
-  test('only the logs can verify a lost quota, which no digest covers', async () => {
+  test('only the logs can verify a lost quota, which no digest covers', { tags: ['slow'] }, async () => {
     const quota = records.find(({ path }) => path.endsWith('/zookeeper_limits'))!
     const lost = edited((one) => one.fill(0xee, quota.at, quota.at + 8))
     const alone = await salvaged(lost)

@@ -198,7 +198,7 @@ describe.each(SIZES)('%d × %d', (columns, rows) => {
     ],
   ]
 
-  test.each(looks)('fits: %s', (_what, look) => {
+  test.each(looks)('fits: %s', { tags: ['slow'] }, (_what, look) => {
     const views: readonly Partial<TopView>[] = [{}, { scroll: 1e6 }, { help: true }, { typing: true, filter: HOSTILE }]
     for (const view of views) {
       for (const style of [UNICODE, PLAIN]) {

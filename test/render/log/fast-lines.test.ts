@@ -153,7 +153,7 @@ describe('unusual records', () => {
     ],
     ['a large value', create(1n, '/big', Buffer.alloc(1_000_000, '"\u0001é'))],
     ['a large binary value', create(1n, '/big', Buffer.alloc(1_000_001, 0x80))],
-  ])('%s', async (_name, one) => {
+  ])('%s', { tags: ['slow'] }, async (_name, one) => {
     for (const form of FORMS) {
       const { fast, plain } = await bothWays(written([create(5n, '/before'), one, create(6n, '/behind')]), form)
       expect(fast).toBe(plain)

@@ -41,7 +41,7 @@ async function fileHandles() {
   return Object.getPrototypeOf(handle) as typeof handle
 }
 
-test('flushes a large file while it is being written', { tags: ['slow'] }, async () => {
+test('flushes a large file while it is being written', async () => {
   const datasync = vi.spyOn(await fileHandles(), 'datasync')
   await writeLarge()
   expect(datasync).toHaveBeenCalled()

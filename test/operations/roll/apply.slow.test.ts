@@ -77,7 +77,7 @@ function leave({ journal }: RollApplied): void {
 
 const order = ({ members }: RollApplied) => members.map(({ id }) => id)
 
-test('restarts one member at a time, the observer first and the leader last', { tags: ['slow'] }, async () => {
+test('restarts one member at a time, the observer first and the leader last', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s', ['3.8.6', '3.8.6', '3.8.6', '3.8.6'], [4])
   let away = 0
   const applied = await rolled(
@@ -95,7 +95,7 @@ test('restarts one member at a time, the observer first and the leader last', { 
   expect([[...done], outcome]).toEqual([[1, 2, 3, 4], 'done'])
 })
 
-test('checks the leader before each restart', { tags: ['slow'] }, async () => {
+test('checks the leader before each restart', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const applied = await rolled(
     ensemble,
@@ -109,7 +109,7 @@ test('checks the leader before each restart', { tags: ['slow'] }, async () => {
   expect([order(applied), applied.stopped]).toEqual([[1, 2, 3], undefined])
 })
 
-test('stops if the leader changes while another member is down', { tags: ['slow'] }, async () => {
+test('stops if the leader changes while another member is down', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const stopped = await rolled(
     ensemble,
@@ -127,7 +127,7 @@ test('stops if the leader changes while another member is down', { tags: ['slow'
   expect([change.refused?.code, change.plan.base.done]).toEqual(['refused.locked', [1]])
 })
 
-test('a second roll is not advised to start the member that the first is restarting', { tags: ['slow'] }, async () => {
+test('a second roll is not advised to start the member that the first is restarting', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const live = { inventory: ensemble.inventory }
   let other: Awaited<ReturnType<typeof prepareRoll>> | undefined
@@ -141,7 +141,7 @@ test('a second roll is not advised to start the member that the first is restart
   expect(other?.findings).toEqual([])
 })
 
-test('stops if a second member goes down', { tags: ['slow'] }, async () => {
+test('stops if a second member goes down', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const stopped = await rolled(
     ensemble,
@@ -184,7 +184,7 @@ test('resume waits for a finished member that is still in an election', async ()
   expect([resumed.refused, resumed.plan.base.done]).toEqual([null, [1]])
 })
 
-test('the membership can change after a stuck roll is aborted', { tags: ['slow'] }, async () => {
+test('the membership can change after a stuck roll is aborted', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const live = { inventory: ensemble.inventory }
   leave(await rolled(ensemble, restartKind, { exec: 'false' }))
@@ -196,7 +196,7 @@ test('the membership can change after a stuck roll is aborted', { tags: ['slow']
   expect([given.change?.outcome, given.undo, await inTheWay()]).toEqual(['aborted', null, null])
 })
 
-test('stops before the next restart if a gate closes during the pause', { tags: ['slow'] }, async () => {
+test('stops before the next restart if a gate closes during the pause', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const stopped = await rolled(
     ensemble,
@@ -209,7 +209,7 @@ test('stops before the next restart if a gate closes during the pause', { tags: 
   expect([order(stopped), stopped.stopped?.code]).toEqual([[1], 'stopped.blocked'])
 })
 
-test('a roll begun in a maintenance window stops when the window ends', { tags: ['slow'] }, async () => {
+test('a roll begun in a maintenance window stops when the window ends', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const live = { inventory: ensemble.inventory, state: undefined }
   await startMaintenance({ ...live, forMs: 60_000, why: 'new kernel' })
@@ -223,7 +223,7 @@ test('a roll begun in a maintenance window stops when the window ends', { tags: 
   expect([order(stopped), stopped.stopped?.code]).toEqual([[1], 'stopped.maintenance-over'])
 })
 
-test('stops if a member does not come back as planned', { tags: ['slow'] }, async () => {
+test('stops if a member does not come back as planned', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const after = async (member: { version: string | null }) => (member.version === '3.9.5' ? undefined : 'it is old')
   const stopped = await rolled(
@@ -236,7 +236,7 @@ test('stops if a member does not come back as planned', { tags: ['slow'] }, asyn
   ])
 })
 
-test('the undo is a command or null', { tags: ['slow'] }, async () => {
+test('the undo is a command or null', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const undone = (undo: string): RollKindOf => {
     const kind = doing((id) => ensemble.restart(id))
@@ -247,7 +247,7 @@ test('the undo is a command or null', { tags: ['slow'] }, async () => {
   expect((await rolled(ensemble, undone('zkops roll back'), only)).undo).toBe('zkops roll back')
 })
 
-test('a member that has its new file and was not restarted is part of the next roll', { tags: ['slow'] }, async () => {
+test('a member that has its new file and was not restarted is part of the next roll', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, () => 'snapCount=1000')
   const live = { inventory: ensemble.inventory }
@@ -269,9 +269,7 @@ test('a member that has its new file and was not restarted is part of the next r
   expect(readFileSync(join(kept, '1/zoo.cfg'), 'utf8')).toContain('snapCount=1000')
 })
 
-test('installs each new file before the restart, and keeps the old one for the undo', {
-  tags: ['slow'],
-}, async () => {
+test('installs each new file before the restart, and keeps the old one for the undo', async () => {
   await using ensemble = await FakeEnsemble.start('timeout: 2s')
   const files = configured(ensemble, (id) => `tickTime=2000\nsnapCount=${id}`)
   const set = configBuilder({ path: undefined, set: ['snapCount=9', 'tickTime='] })

@@ -53,7 +53,7 @@ afterAll(async () => {
 const file = (name: string) => join(folder, name)
 const check = (...args: string[]) => zkops(['health', 'check', '--connect', connect, ...args], { cwd: folder })
 
-test('the JSON output matches the schemas', { tags: ['slow'] }, async () => {
+test('the JSON output matches the schemas', async () => {
   const ajv = new Ajv2020({ strict: true, allowUnionTypes: true })
   const runs: readonly (readonly [string, string[]])[] = [
     ['health-check', ['health', 'check', '--connect', connect, '--json']],
@@ -74,7 +74,7 @@ test('the JSON output matches the schemas', { tags: ['slow'] }, async () => {
   }
 })
 
-test('reports a member with a different configuration and one that is still syncing', { tags: ['slow'] }, async () => {
+test('reports a member with a different configuration and one that is still syncing', async () => {
   const lines = ['server.1=127.0.0.1:1:2:participant;127.0.0.1:3', 'version=200000000']
   await using odd = await fakeMember({
     kind: 'words',
@@ -94,7 +94,7 @@ test('reports a member with a different configuration and one that is still sync
   expect(await health(args)).toMatchObject({ exitCode: 1, status: 'critical' })
 })
 
-test('--server reports a server that is down although its id cannot be confirmed', { tags: ['slow'] }, async () => {
+test('--server reports a server that is down although its id cannot be confirmed', async () => {
   const { exitCode, status, codes, result } = await health(['--connect', '127.0.0.1:1', '--server', '3'])
   expect({ exitCode, status, codes }).toEqual({
     exitCode: 4,
@@ -104,7 +104,7 @@ test('--server reports a server that is down although its id cannot be confirmed
   expect(result).toMatchObject({ quorum: null, hasQuorum: null })
 })
 
-describe('a rule without its data', { tags: ['slow'] }, () => {
+describe('a rule without its data', () => {
   test('is not checked in every format, and sends no mail', async () => {
     const { status, result } = await health(['--connect', connect])
     expect(status).toBe('ok')
@@ -126,7 +126,7 @@ describe('a rule without its data', { tags: ['slow'] }, () => {
   })
 })
 
-test('if the only named server does not respond, the other members are unknown', { tags: ['slow'] }, async () => {
+test('if the only named server does not respond, the other members are unknown', async () => {
   const { exitCode, stdout } = await zkops(['health', 'check', '--connect', '127.0.0.1:1'])
   expect(exitCode).toBe(4)
   expect(stdout).toMatch(
@@ -158,9 +158,7 @@ function series(text: string): ReadonlyMap<string, number> {
 }
 
 describe('Nagios', () => {
-  test('prints one first line with perfdata and exits 0, or 1 with a custom threshold', {
-    tags: ['slow'],
-  }, async () => {
+  test('prints one first line with perfdata and exits 0, or 1 with a custom threshold', {}, async () => {
     const { exitCode, stdout } = await check('--format', 'nagios')
     expect(exitCode).toBe(0)
     const [first, ...details] = stdout.trimEnd().split('\n')
@@ -179,7 +177,7 @@ describe('Nagios', () => {
     expect(one.stdout).toMatch(/^ZOOKEEPER OK: server 3 is following \| 'up_3'=1;/)
   })
 
-  test('members that report no ids get distinct labels', { tags: ['slow'] }, async () => {
+  test('members that report no ids get distinct labels', async () => {
     const words = { srvr: fakeResponses({ id: 1, mode: 'follower', zxid: '0x5' }).srvr! }
     await using one = await fakeMember({ kind: 'words', words })
     await using two = await fakeMember({ kind: 'words', words })
@@ -214,7 +212,7 @@ describe('Nagios', () => {
   })
 })
 
-describe('Prometheus', { tags: ['slow'] }, () => {
+describe('Prometheus', () => {
   test('writes the collector file atomically, exits 0, and records a total failure in it', async () => {
     const { exitCode, stdout } = await check('--format', 'prometheus', '--output', file('zk.prom'))
     expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: '' })
@@ -268,7 +266,7 @@ function stateWith(parts: Readonly<Record<string, unknown>>): string {
   return JSON.stringify({ form: 1, target: connect, at: '2026-01-01T00:00:00.000Z', ...empty, ...parts })
 }
 
-describe('the state file', { tags: ['slow'] }, () => {
+describe('the state file', () => {
   test('is written atomically, and not at all with only --connect', async () => {
     const before = readdirSync(folder)
     await check()
@@ -354,7 +352,7 @@ describe('the state file', { tags: ['slow'] }, () => {
   })
 })
 
-test('forty-nine discovered members are queried in parallel and give one verdict', { tags: ['slow'] }, async () => {
+test('forty-nine discovered members are queried in parallel and give one verdict', async () => {
   const many: FakeMember[] = []
   const holds = [async () => {}, ...barrier(49)]
   const role = (id: number) => (id < 8 ? 'participant' : 'observer')
@@ -382,7 +380,7 @@ test('forty-nine discovered members are queried in parallel and give one verdict
   for (const one of many) await one[Symbol.asyncDispose]()
 })
 
-test('status prints rows, or JSON Lines with --watch, which excludes --json', { tags: ['slow'] }, async () => {
+test('status prints rows, or JSON Lines with --watch, which excludes --json', async () => {
   const status = await zkops(['ensemble', 'status', '--connect', connect])
   expect(status.exitCode).toBe(0)
   expect(status.stdout.split('\n').slice(0, 3).join('\n')).toMatch(
@@ -393,7 +391,7 @@ test('status prints rows, or JSON Lines with --watch, which excludes --json', { 
   expect(refused.stderr).toContain('--format jsonl')
 })
 
-test('text from a member never reaches the terminal unescaped', { tags: ['slow'] }, async () => {
+test('text from a member never reaches the terminal unescaped', async () => {
   const words = fakeResponses({ id: 1, mode: 'standalone', zxid: '0x5' })
   const srvr = words.srvr!.replace('Mode: standalone', 'Mode: standalone\nX: \x1b[2J')
   await using evil = await fakeMember({
@@ -412,31 +410,25 @@ test('text from a member never reaches the terminal unescaped', { tags: ['slow']
 })
 
 const isRoot = process.getuid!() === 0
-test.skipIf(!CAN_MOUNT || !isRoot)(
-  'name lookups that hang do not delay the other members',
-  { tags: ['slow'] },
-  async () => {
-    const silent = createSocket('udp4')
-    await new Promise<void>((resolve) => silent.bind(53, '127.0.9.53', resolve))
-    writeFileSync(file('resolv.conf'), 'nameserver 127.0.9.53\n')
-    writeFileSync(file('hosts'), '127.0.0.1 localhost\n')
-    const mounts = ['resolv.conf', 'hosts'].map((name) => `mount --bind ${file(name)} /etc/${name}`)
-    const places = ['dead1.example:2181', 'dead2.example:2181', `localhost:${members[0]!.port}`]
-    const command = [process.execPath, BIN, 'health', 'check', '--connect', places.join(','), '--json']
-    const { stdout } = await run('unshare', ['-m', 'sh', '-c', `${mounts.join(' && ')} && exec "$@"`, 'sh', ...command])
-    silent.close()
-    const { quorum, members: seen } = JSON.parse(stdout) as HealthResult
-    expect(quorum!.serving).toBe(3)
-    expect(seen.filter(({ state }) => state === 'down').map(({ host }) => host)).toEqual([
-      'dead1.example',
-      'dead2.example',
-    ])
-  },
-)
+test.skipIf(!CAN_MOUNT || !isRoot)('name lookups that hang do not delay the other members', async () => {
+  const silent = createSocket('udp4')
+  await new Promise<void>((resolve) => silent.bind(53, '127.0.9.53', resolve))
+  writeFileSync(file('resolv.conf'), 'nameserver 127.0.9.53\n')
+  writeFileSync(file('hosts'), '127.0.0.1 localhost\n')
+  const mounts = ['resolv.conf', 'hosts'].map((name) => `mount --bind ${file(name)} /etc/${name}`)
+  const places = ['dead1.example:2181', 'dead2.example:2181', `localhost:${members[0]!.port}`]
+  const command = [process.execPath, BIN, 'health', 'check', '--connect', places.join(','), '--json']
+  const { stdout } = await run('unshare', ['-m', 'sh', '-c', `${mounts.join(' && ')} && exec "$@"`, 'sh', ...command])
+  silent.close()
+  const { quorum, members: seen } = JSON.parse(stdout) as HealthResult
+  expect(quorum!.serving).toBe(3)
+  expect(seen.filter(({ state }) => state === 'down').map(({ host }) => host)).toEqual([
+    'dead1.example',
+    'dead2.example',
+  ])
+})
 
-test('the forecast is unknown, not unreachable, for members that respond without data', {
-  tags: ['slow'],
-}, async () => {
+test('the forecast is unknown, not unreachable, for members that respond without data', async () => {
   await using looking = await fakeMember({ kind: 'words', words: LOOKING_RESPONSES })
   const forecast = (port: number) =>
     zkops(['health', 'forecast', '--connect', `127.0.0.1:${port}`, '--interval', '10ms', '--json'])
