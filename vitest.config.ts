@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -24,6 +25,17 @@ class LongestFirst extends BaseSequencer {
     const rank = ({ moduleId }: TestSpecification): number =>
       LONG_NAMES.includes(basename(moduleId).split('.')[0]!) ? 0 : 1
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+  }
+}
+
+/** Vitest's own shuffle mixes the projects, which ends a shared worker at every isolated file and hides leaked state. */
+class Shuffled extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const seed = this.ctx.config.sequence.seed ?? Date.now()
+    this.ctx.logger.log(`To repeat this order of files, pass --sequence.seed=${seed}`)
+    const key = ({ project, moduleId }: TestSpecification): string =>
+      `${project.name} ${createHash('sha1').update(`${seed} ${moduleId}`).digest('hex')}`
+    return [...files].sort((a, b) => key(a).localeCompare(key(b)))
   }
 }
 
@@ -69,7 +81,7 @@ function quickTier(): TestProjectInlineConfiguration[] {
   const isolated = files.filter(({ needsIsolation }) => needsIsolation)
   return [
     { test: { ...filteredProject('unit', shared, '!slow'), isolate: false } },
-    // A worker is kept only while the next file is of its project, so these files come last in a shuffled run too.
+    // A worker is kept only while the next file is of its project, so these files come last.
     { test: { ...filteredProject('isolated', isolated, '!slow'), sequence: { groupOrder: 1 } } },
   ]
 }
@@ -117,7 +129,7 @@ export default defineConfig(({ mode }) => ({
     globalSetup: ['test/helpers/runner/global-setup.ts'],
     // oclif and the output sink write past the console, so Vitest must not intercept it.
     disableConsoleIntercept: true,
-    sequence: isShuffled ? {} : { sequencer: LongestFirst },
+    sequence: { sequencer: isShuffled ? Shuffled : LongestFirst },
     experimental: { fsModuleCache: true },
     coverage: { provider: 'v8', include: ['src/**'] },
     projects: mode === 'quick' ? quickTier() : mode === 'slow' ? slowTier() : allTiers(),
