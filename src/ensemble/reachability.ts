@@ -1,7 +1,7 @@
 /* Uses the other members' responses to decide whether an unresponsive member is down or only unreachable from here. */
 
 import type { Ensemble } from '../config/ensemble.ts'
-import { type ObservedMember, stateOf } from '../net/observe/model.ts'
+import { type ObservedMember, routeFailureOf, stateOf } from '../net/observe/model.ts'
 import { isCutOff, isUnreached } from './outage.ts'
 import type { Overview } from './overview.ts'
 import { isServingVoter, syncedObservers, syncedVoters, votesOf, votingMembers } from './quorum.ts'
@@ -46,7 +46,7 @@ export function markUnreachable(
   }
   return members.map((member) => {
     if (!isSilent(member) || member.unreachable !== undefined) return member
-    const isUnknown = stateOf(member) === 'unknown' || member.failures.at(-1)?.relayFailed === true
+    const isUnknown = stateOf(member) === 'unknown' || routeFailureOf(member) !== undefined
     return isUnknown || mayServe(member) ? { ...member, unreachable: 'network' } : member
   })
 }

@@ -1,7 +1,7 @@
 /* Queries all members about their clients, and reports the data that is missing. */
 
 import { type Connection, type ConnectionsReport, readConnections } from '../../net/observe/connections.ts'
-import { idOf, type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
 import type { QueryOptions, Unreported } from '../../net/observe/query.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -91,11 +91,10 @@ export function flattenConnections(reports: readonly MemberConnections[]): reado
   })
 }
 
-export interface ClientMember {
+export interface ClientMember extends ReportedState {
   readonly id: Count | null
   readonly host: string
   readonly clientPort: Count | null
-  readonly state: MemberState
   readonly version: string | null
   /** @description The interface that reported the member's data; null if none did. */
   readonly via: 'admin' | '4lw' | null
@@ -107,7 +106,7 @@ export function clientMember(member: ObservedMember, via: ClientMember['via']): 
     id: idOf(member),
     host,
     clientPort: clientPort ?? securePort,
-    state: stateOf(member),
+    ...reportedState(member),
     version: member.answer?.version ?? null,
     via,
   }

@@ -2,7 +2,7 @@
 
 import type { Target, TargetServer } from '../../config/inventory/target.ts'
 import { entryClientAddress } from '../../net/observe/membership.ts'
-import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember, reportedState } from '../../net/observe/model.ts'
 import type { Overview } from '../overview.ts'
 import { memberKey } from '../overview.ts'
 import type { NetworkMember, PeerAddress } from './model.ts'
@@ -18,7 +18,7 @@ export function networkMembers({ members, membership }: Overview, { servers }: T
       name: memberKey(member),
       id,
       role: line?.role ?? role,
-      state: stateOf(member),
+      state: reportedState(member).state,
       client: port === null ? null : { host, port },
       peers: line?.addresses ?? (server === undefined ? [] : peersOf(server)),
       silent: noResponseReason(member),

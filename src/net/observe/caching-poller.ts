@@ -2,7 +2,7 @@
  * Polls members with a short wait. If a member has not responded by then, its previous response is reused, and the
  * query stays open until its own timeout.
  */
-import { observeMember } from './member.ts'
+import { observeMember, routeTo } from './member.ts'
 import {
   addressKey,
   type MemberAddress,
@@ -19,7 +19,10 @@ export interface CachingPoller {
   isFresh(answer: MemberResponse): boolean
 }
 
-/** The first query of a member has no earlier response to fall back on, so it is awaited for `firstMaxWaitMs`. */
+/**
+ * The first query of a member has no earlier response to fall back on, so it is awaited for `firstMaxWaitMs`. Through
+ * a relay, whose delay says nothing about the server, it is awaited to its end.
+ */
 export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): CachingPoller {
   const pendingQueries = new Map<string, Promise<ObservedMember>>()
   const last = new Map<string, ObservedMember>()
@@ -41,8 +44,10 @@ export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): 
     isFresh: (answer) => !reused.has(answer),
     async query(address, options) {
       const key = `${address.id ?? ''}@${addressKey(address)}`
-      const waitMs = pendingQueries.has(key) || last.has(key) ? maxWaitMs : firstMaxWaitMs
+      const isFirst = !pendingQueries.has(key) && !last.has(key)
+      const waitMs = isFirst ? firstMaxWaitMs : maxWaitMs
       const pending = pendingQueries.get(key) ?? begin(key, address, options)
+      if (isFirst && options.routes != null && (await routeTo(address, options)) !== null) return pending
       let timer: NodeJS.Timeout | undefined
       const timeout = new Promise<undefined>((resolve) => {
         timer = setTimeout(() => resolve(undefined), waitMs)

@@ -17,11 +17,13 @@ const SOURCES: readonly (readonly [Source, SourceQuery])[] = [
 ]
 
 export async function observeMember(address: MemberAddress, options: ObserveOptions): Promise<ObservedMember> {
-  const route = await options.routes?.to(
-    { host: address.host, port: address.clientPort ?? address.securePort ?? 0 },
-    address.id,
-  )
-  return route == null ? querySources(address, options) : queryThroughRelay(address, route, options)
+  const route = await routeTo(address, options)
+  return route === null ? querySources(address, options) : queryThroughRelay(address, route, options)
+}
+
+/** Null for a direct connection. */
+export async function routeTo(address: MemberAddress, { routes }: ObserveOptions): Promise<Route | null> {
+  return routes?.to({ host: address.host, port: address.clientPort ?? address.securePort ?? 0 }, address.id) ?? null
 }
 
 /**

@@ -149,6 +149,22 @@ export function stateOf(member: ObservedMember): MemberState {
   return member.answer?.state ?? (member.unreachable === undefined && hasKnownAddress(member) ? 'down' : 'unknown')
 }
 
+/** The error of the member's `exec`, if that is why there is no response. */
+export function routeFailureOf({ answer, failures }: ObservedMember): string | undefined {
+  const last = failures.at(-1)
+  return answer === null && last?.relayFailed ? last.message : undefined
+}
+
+export interface ReportedState {
+  readonly state: MemberState
+  /** @description The member is unknown because its exec failed. */
+  readonly unreachable?: 'cut-off'
+}
+
+/** The state for a report. Safety checks use `stateOf`, for which a member behind a failed `exec` does not serve. */
+export const reportedState = (member: ObservedMember): ReportedState =>
+  routeFailureOf(member) === undefined ? { state: stateOf(member) } : { state: 'unknown', unreachable: 'cut-off' }
+
 /** Whether the member reports that it is leading, following or observing. */
 export const isInQuorum = ({ answer }: Pick<ObservedMember, 'answer'>): boolean =>
   ['leading', 'following', 'observing'].includes(answer?.state ?? '')

@@ -12,7 +12,7 @@ import { type AdminSettings, queryAdmin } from '../admin/admin-access.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import { remainingTimeoutMs, type TlsMaterial } from '../exchange.ts'
 import { isKeeper, KEEPER } from './keeper.ts'
-import type { ObservedMember, ObserveOptions } from './model.ts'
+import { type ObservedMember, type ObserveOptions, routeFailureOf } from './model.ts'
 
 export interface MemberQuery {
   readonly command: string
@@ -70,7 +70,10 @@ export async function queryMember(
   { timeoutMs, tls, admin, routes, signal }: QueryOptions,
 ): Promise<QueryResult> {
   if (member.answer === null)
-    return { answer: null, unreported: [{ why: 'the server does not respond', setting: null }] }
+    return {
+      answer: null,
+      unreported: [{ why: routeFailureOf(member) ?? 'the server does not respond', setting: null }],
+    }
   if (isKeeper(member))
     return { answer: null, unreported: [{ why: `this is not supported for ${KEEPER}`, setting: null }] }
   const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }

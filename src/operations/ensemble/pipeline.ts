@@ -3,16 +3,21 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type LiveOptions, observeFound, targetName } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
-import { idOf, type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import {
+  idOf,
+  type ObservedMember,
+  type ReportedState,
+  reportedState,
+  routeFailureOf,
+} from '../../net/observe/model.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { bottleneckOf, type Stage, type StageName, stagesBetween, totalMs } from './stages.ts'
 
-export interface PipelineMember {
+export interface PipelineMember extends ReportedState {
   readonly id: Count | null
   readonly host: string
   readonly clientPort: Count | null
-  readonly state: MemberState
   /** @description The stages that processed at least one request. */
   readonly stages: readonly Stage[]
   /** Null if there were no requests or no stage is slow. */
@@ -73,7 +78,7 @@ function measureMember(member: ObservedMember, before: ObservedMember | undefine
       id: idOf(member),
       host,
       clientPort: clientPort ?? securePort,
-      state: stateOf(member),
+      ...reportedState(member),
       stages,
       bottleneck: longest?.stage ?? null,
     },
@@ -86,7 +91,7 @@ export const NOT_REPORTED_REMEDY =
   'On 3.6 and later, add mntr to 4lw.commands.whitelist, or set the AdminServer port in zkops.yaml (3.10 also needs admin.enableServer=true).'
 
 function notReported(member: ObservedMember): Finding {
-  const why = member.answer === null ? 'the server does not respond' : 'the server does not report them'
+  const why = routeFailureOf(member) ?? `the server does not ${member.answer === null ? 'respond' : 'report them'}`
   return {
     code: 'pipeline.not-told',
     severity: 'warning',

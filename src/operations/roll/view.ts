@@ -17,6 +17,7 @@ import {
   type MemberResponse,
   type MemberState,
   type ObservedMember,
+  routeFailureOf,
   stateOf,
 } from '../../net/observe/model.ts'
 
@@ -140,7 +141,7 @@ function memberOf(member: ObservedMember, membership: Membership | null): RollMe
     role: state === 'observing' ? 'observer' : (declaredRole ?? 'participant'),
     ready: isReady(state, answer),
     unreached: isUnreached(member),
-    ...(member.answer === null && member.failures.at(-1)?.relayFailed ? { relayFailed: true } : {}),
+    ...(routeFailureOf(member) === undefined ? {} : { relayFailed: true }),
     ...(isIndispensable(id, membership) ? { indispensable: true } : {}),
     version: answer?.version ?? null,
     configVersion: answer?.membership?.version ?? null,

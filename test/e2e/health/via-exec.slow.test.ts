@@ -83,6 +83,26 @@ describe('through exec', () => {
   })
 })
 
+describe('no report calls a member down because of its exec', () => {
+  const COMMANDS = ['status', 'connections', 'sessions', 'watches', 'pipeline --interval 100ms']
+  const states = (json: string) => JSON.parse(json).members.map(({ state }) => state)
+
+  test.each([...COMMANDS.map((name) => `ensemble ${name} --json`), 'ensemble top --count 1 --format jsonl'])(
+    '%s',
+    async (line) => {
+      const { zkops } = await deployment({ before: 'exit 1', fields: { via: 'exec' } })
+      const { exitCode, stdout } = await zkops(...line.split(' '))
+      expect([exitCode, states(stdout)]).toEqual([4, ['unknown', 'unknown', 'unknown']])
+    },
+  )
+
+  test('the first sample of ensemble top waits for a slow exec', async () => {
+    const { zkops } = await deployment({ before: 'sleep 2', fields: { via: 'exec' } })
+    const { stdout } = await zkops('ensemble', 'top', '--count', '1', '--format', 'jsonl')
+    expect(states(stdout)).toEqual(['following', 'following', 'leading'])
+  })
+})
+
 describe('host checks', () => {
   const hosts = ['localhost', 'localhost', 'localhost']
   const CRON = ['health', 'check', '--quiet', '--skip', 'slow-answer', '--skip', 'members-differ']
