@@ -7,19 +7,22 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { BIN, run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
 import { NAME } from '../../helpers/hosts/pods.ts'
-import { describeInFull } from '../../helpers/hosts/suite.ts'
+import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { startWitness } from '../../helpers/hosts/witness.ts'
 import { startApiServer } from '../../helpers/programs/kube-apiserver.ts'
 
 const INVENTORY = '--inventory members/zkops.yaml'
 
-describeInFull('with only kubectl', () => {
-  test('an ensemble is checked, restarted, grown and diagnosed', { timeout: 1_200_000 }, async () => {
+describeOnHosts('with only kubectl', () => {
+  test('an ensemble is checked, and in the full tier restarted, grown and diagnosed', {
+    timeout: 1_200_000,
+  }, async () => {
     const cwd = scratchDirectory()
     const api = await startApiServer(cwd)
     await api.startControllers()
@@ -68,7 +71,6 @@ describeInFull('with only kubectl', () => {
       (await succeed("kubectl get pods -o 'jsonpath={.items[*].metadata.uid}'")).split(' ')
 
     await deploy('a,b,c')
-    const witness = await startWitness(network, [1, 2, 3])
     await expectHealthy(3)
     expect(await succeed(`zkops znode ls / ${INVENTORY}`)).toContain('zookeeper')
     await succeed(`zkops health network ${INVENTORY}`)
@@ -80,6 +82,10 @@ describeInFull('with only kubectl', () => {
     const found = parse(readFileSync(join(cwd, 'found.yaml'), 'utf8')).ensembles.main
     expect([found.via, found.servers.map(({ id }) => id)]).toEqual(['exec', [1, 2, 3]])
 
+    await until('no relay is left in a pod', () => kubelet.sessions() === 0)
+    if (!FULL) return
+
+    const witness = await startWitness(network, [1, 2, 3])
     const before = await podIds()
     await succeed(`zkops roll restart ${INVENTORY} --execute`)
     expect((await podIds()).filter((uid) => before.includes(uid))).toEqual([])

@@ -16,7 +16,7 @@ import { startWitness } from '../../helpers/hosts/witness.ts'
 
 const PASSWORD = 'test-password'
 const STATUS = `kubectl rollout status statefulset ${NAME}`
-const PATIENCE_MS = 120_000
+const WRITE_TIMEOUT_MS = 120_000
 const idsUpTo = (size: number) => Array.from({ length: size }, (_, i) => i + 1)
 
 /** Deploys three members, and watches their writes and leaders from then on. */
@@ -114,7 +114,7 @@ async function deploy({ reconfig = false } = {}) {
     async expectIntact(size: number, voters = size) {
       for (const id of idsUpTo(size)) witness.writeThrough(id)
       for (const id of idsUpTo(size)) {
-        expect(await witness.writes(PATIENCE_MS, id)).toBe(true)
+        expect(await witness.writes(WRITE_TIMEOUT_MS, id)).toBe(true)
         const read = await witness.read(id)
         expect(read.lost).toEqual([])
         expect(reconfig ? read.voters : await pods.voters(id - 1)).toEqual(idsUpTo(voters))
@@ -179,7 +179,7 @@ describeOnHosts('the generated StatefulSet', () => {
     // Members 1 and 2 elect a leader by the old list, which is too few votes for 3 and 4 to accept by the new one.
     await set.shell(`kubectl delete pod ${NAME}-2`)
     await until('pod 2 takes part in an election', () => set.pods.log(2).includes('Notification: my state:LOOKING'))
-    expect(await set.witness.writes(PATIENCE_MS)).toBe(true)
+    expect(await set.witness.writes(WRITE_TIMEOUT_MS)).toBe(true)
     await set.shell(`kubectl delete pod ${NAME}-1 && kubectl delete pod ${NAME}-0 && ${STATUS}`)
     await set.expectIntact(4)
     for (const size of [5, 4, 3]) {

@@ -39,12 +39,19 @@ describeOnHosts('containers with 200 processes', () => {
     top.kill('SIGINT')
     const samples = (await top.result).stdout.trim().split('\n').length
 
-    await within(60_000, async () => JSON.stringify(await totals()) === JSON.stringify(before))
-    expect(await totals()).toEqual(before)
+    // The JVM ends some idle threads of its own.
+    const growth = async () =>
+      (await totals()).map(({ processes, openFiles, threads }, i) => [
+        processes - before[i].processes,
+        openFiles - before[i].openFiles,
+        Math.max(0, threads - before[i].threads),
+      ])
+    await within(60_000, async () => (await growth()).flat().every((more) => more === 0))
+    expect(await growth()).toEqual(ensemble.ids.map(() => [0, 0, 0]))
     for (const id of ensemble.ids) {
       expect([await witness.writes(120_000, id), (await witness.read(id)).lost]).toEqual([true, []])
       expect(await ensemble.starts(id)).toBe(1)
     }
-    if (MINUTES > 0) console.log({ samples, writes: witness.count(), totals: before })
+    if (MINUTES > 0) console.log({ samples, writes: witness.count(), before, after: await totals() })
   })
 })
