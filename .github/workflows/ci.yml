@@ -92,7 +92,6 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/set-up
-      - run: RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends clickhouse-server
       # Every run has new seeds, which its shards and their reruns share. The factor exceeds the number of consecutive
       # seeds that a test uses.
       - run: ZKOPS_MODEL_SEED=$((GITHUB_RUN_NUMBER * 10007)) npm run test:full -- --shard ${{ matrix.shard }} --minutes 150
