@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { cleanUpAfterExit } from '../support/watchdog.ts'
 
-/** A directory that is deleted by `remove`, or when zkops exits or is killed. */
+/** A directory that is deleted by `remove`, when zkops exits, or by the watchdog if zkops is killed. */
 export interface TemporaryDirectory {
   readonly directory: string
   remove(): Promise<void>

@@ -24,14 +24,14 @@ export type Leftover = { readonly pid: number } | { readonly directory: string }
 const leftovers = new Set<Leftover>()
 let watchdog: ChildProcess | undefined
 
-/** Call it before starting a process, so that zkops can be killed right after that start. */
-export function ensureWatchdog(): ChildProcess {
-  return (watchdog ??= start())
+/** Call it before running a script on a member. Offline commands start no process, so they have no watchdog. */
+export function ensureWatchdog(): void {
+  watchdog ??= start()
+  update()
 }
 
-/** Cleans up after the end of zkops, unless the returned function has been called. */
+/** A watchdog, if there is one, cleans up after the end of zkops, unless the returned function has been called. */
 export function cleanUpAfterExit(leftover: Leftover): () => void {
-  ensureWatchdog()
   leftovers.add(leftover)
   update()
   return () => void (leftovers.delete(leftover) && update())

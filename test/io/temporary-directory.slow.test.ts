@@ -8,12 +8,14 @@ import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
 const PROGRAM = `
 const { temporaryDirectory } = await import('./src/io/temporary-directory.ts')
+const { ensureWatchdog } = await import('./src/support/watchdog.ts')
+ensureWatchdog()
 const { directory } = await temporaryDirectory('zkops-test-')
 process.getBuiltinModule('node:fs').writeFileSync(directory + '/copy', 'secret')
 console.log('ready')
 setInterval(() => {}, 1000)`
 
-test('a temporary directory is removed after kill -9, and nothing beside it', async () => {
+test('the watchdog removes a temporary directory after kill -9, and nothing beside it', async () => {
   const TMPDIR = join(scratchDirectory(), "my *: it's\n$HOME")
   mkdirSync(join(TMPDIR, 'zkops-test-other'), { recursive: true })
   const own = () => readdirSync(TMPDIR).filter((name) => name.startsWith('zkops-'))

@@ -26,7 +26,10 @@ vi.mock('../../../src/net/client/session.ts', () => ({
 }))
 
 // The model has neither hosts nor trees to compare.
-vi.mock('../../../src/ensemble/survey/survey.ts', () => ({ surveyHost: async () => ({ survey: undefined }) }))
+vi.mock('../../../src/ensemble/survey/survey.ts', async (original) => ({
+  ...(await original<object>()),
+  surveyHost: async () => ({ survey: undefined }),
+}))
 vi.mock('../../../src/znodes/members/gate.ts', () => ({
   checkMemberData: async () => ({ answer: 'unknown', detail: 'mock' }),
 }))

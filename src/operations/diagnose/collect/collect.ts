@@ -14,6 +14,7 @@ import { DAY_MS } from '../../../support/duration.ts'
 import { fileError, ZkopsError } from '../../../support/errors.ts'
 import { registerTemporaryName } from '../../../support/extracted-archives.ts'
 import type { Progress } from '../../../support/progress.ts'
+import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
 import { checkLive, type LiveCheck } from '../live.ts'
 import type { ObservedState } from '../present.ts'
@@ -45,6 +46,7 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
   if (save !== undefined) checkTarget(save)
   const { target } = await findTarget(live)
   const ensemble = collectableName(target)
+  ensureWatchdog()
   const { directory } = await temporaryDirectory('zkops-bundle-')
   registerTemporaryName(directory, save ?? ensemble)
   progress.start(`collecting from the members of ${ensemble}`, target.servers.length, 'items')
