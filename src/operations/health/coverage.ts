@@ -10,7 +10,7 @@ import type { HealthView } from './view.ts'
 
 const REASONS = {
   host: 'no access to the host; use --local on the member, or exec in zkops.yaml',
-  exec: 'exec failed',
+  exec: 'no result from exec',
   off: 'host checks are off (--no-local)',
   process: 'the server process or its zoo.cfg cannot be read on the host',
   stateless: 'no state file; pass --state',

@@ -23,8 +23,6 @@ describeOnHosts('containers with 200 processes', () => {
     const witness = await startWitness(ensemble.network, ensemble.ids)
     const totals = () => Promise.all(ensemble.ids.map((id) => totalsOf(ensemble.host(id))))
     for (const id of ensemble.ids) expect(await witness.writes(120_000, id)).toBe(true)
-    // The server starts its worker threads with the first requests.
-    for (const id of ensemble.ids) await witness.burst(id, 200)
     const before = await totals()
     expect(before.map(({ processes }) => processes)).toEqual([1, 1, 1])
 

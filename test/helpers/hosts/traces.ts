@@ -50,12 +50,12 @@ export function changes(before: readonly string[], after: readonly string[]): re
 }
 
 /**
- * The numbers of processes in a member's container, and of the server's threads and open files. The threads that connect
- * to peers are left out, because they end a minute after the election.
+ * The numbers of processes in a member's container, and of the server's threads and open files. Pooled threads are left
+ * out, because they come and go with the load.
  */
 export async function totalsOf(host: Host): Promise<{ processes: number; threads: number; openFiles: number }> {
   const counts = await host.must(`ls ${SERVER}/root/proc | grep -c '^[0-9]'
-    cat ${SERVER}/task/*/comm | grep -vc ^QuorumConnectio
+    cat ${SERVER}/task/*/comm | grep -Evc '^(${POOLS})'
     { ${OPEN_FILES}; } | wc -l`)
   const [processes, threads, openFiles] = counts.split('\n').map(Number) as [number, number, number]
   return { processes, threads, openFiles }
