@@ -84,6 +84,13 @@ describe('through an exec that is cut off or stalls', { timeout: 600_000 }, () =
     },
   )
 
+  test('a response whose end is reported late is not blamed on the server', async () => {
+    const port = await listen(createServer(reply))
+    // The offset is within the report that the connection has closed.
+    const result = await query(faultyExec('stderr', 'pause:2500', 70), { port })
+    expect(result === REPLY || result instanceof RelayError, String(result)).toBe(true)
+  })
+
   test('a silent server is still blamed if the relay answers', async () => {
     const port = await listen(createServer({ allowHalfOpen: true }, (socket) => socket.resume().unref()))
     const results = await Promise.all(PROGRAMS.map((program) => query(`${imageWith(program)}sh -c`, { port })))

@@ -155,6 +155,7 @@ export class Relay extends EventEmitter<{ idle: []; end: [why: string] }> {
     } else if (socket === undefined) return
     else if (event === 'closed') socket.closedAfter(size)
     else if (event === 'cut') {
+      socket.wasCut = true
       if (!socket.destroyed) this.#fail('it was cut off')
     } else if (event === 'refused') socket.refused(NOT_A_REFUSAL.test(this.#errors) ? lastLines(this.#errors) : null)
     else {

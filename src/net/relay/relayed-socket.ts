@@ -9,6 +9,8 @@ export class RelayedSocket extends Duplex implements Transport {
   connecting = true
   /** The connection has ended on both sides, and the relay's streams no longer belong to it. */
   isFinished = false
+  /** The relay, not the server, has ended the connection. */
+  wasCut = false
   readonly #input: Writable
   readonly #output: Readable
   readonly #where: string
@@ -91,7 +93,9 @@ export class RelayedSocket extends Duplex implements Transport {
     if (this.#receivedBytes < this.#size) return
     this.isFinished = true
     this.#output.resume()
-    this.#setFault(this.#deliveredBytes < this.#size ? new RelayError(this.#where, LATE) : null)
+    // The end of the connection is a part of the response to a request.
+    const isLate = this.#deliveredBytes < this.#size || (this.#isRequest && this.destroyed && !this.wasCut)
+    this.#setFault(isLate ? new RelayError(this.#where, LATE) : null)
     if (!this.destroyed) this.push(null)
   }
 
