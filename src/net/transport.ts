@@ -46,6 +46,8 @@ export interface TransportOptions {
 
 /** Identifies a `RelayError` where only its message is kept. */
 export const RELAY_FAILURE = 'through exec:'
+export const RELAY_HINT =
+  'Check that exec in zkops.yaml runs a command on this member. The state of the server is unknown.'
 
 /** A failure of `exec`, which says nothing about the state of the server. */
 export class RelayError extends ZkopsError {
@@ -53,9 +55,7 @@ export class RelayError extends ZkopsError {
   readonly #why: string
 
   constructor(where: string, why: string, code: ErrorCode = 'server.refused') {
-    super(code, `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, {
-      hint: 'Check that exec in zkops.yaml runs a command on this member. The state of the server is unknown.',
-    })
+    super(code, `cannot connect to ${where} ${RELAY_FAILURE} ${why}`, { hint: RELAY_HINT })
     this.#where = where
     this.#why = why
   }

@@ -3,6 +3,7 @@
 import { type Connection, type ConnectionsReport, readConnections } from '../../net/observe/connections.ts'
 import { idOf, type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
 import type { QueryOptions, Unreported } from '../../net/observe/query.ts'
+import { RELAY_FAILURE, RELAY_HINT } from '../../net/transport.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { mapConcurrent } from '../../support/pool.ts'
@@ -121,9 +122,11 @@ export function unreportedFindings(
     unreported.map(({ why, setting }): Finding => {
       const code = 'clients.not-told'
       const remedy =
-        setting === null
-          ? CLIENT_FINDINGS[code].remedy
-          : `Set ${setting} or enable the AdminServer (admin.enableServer=true).`
+        setting !== null
+          ? `Set ${setting} or enable the AdminServer (admin.enableServer=true).`
+          : why.includes(RELAY_FAILURE)
+            ? RELAY_HINT
+            : CLIENT_FINDINGS[code].remedy
       const message = `cannot list the ${what} of this member: ${why}`
       return { code, severity: 'warning', message, member: memberKey(member), evidence: { setting }, remedy }
     }),

@@ -14,7 +14,7 @@ export const ROLL_FINDINGS = {
     cause:
       'The data directory is unknown or unreadable. A voter that restarts without data can cause the loss of committed writes.',
     evidence: 'The members.',
-    remedy: 'Set dataDir in zkops.yaml, and an exec that can read it.',
+    remedy: 'Make sure that the exec of the member works, and can read the dataDir that zkops.yaml or zoo.cfg names.',
     source: 'zkops help replace-a-dead-disk',
   },
   'roll.preflight': {
