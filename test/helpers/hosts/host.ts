@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
+import { systemErrorCode } from '../../../src/support/errors.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
 import type { CliResult } from '../cli/run.ts'
 import { PATH } from './namespace.ts'
@@ -92,8 +93,13 @@ export class Host {
       },
       kill(signal = 'SIGKILL') {
         if (child.exitCode !== null || child.signalCode !== null) return
-        const leader = Number(readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8'))
-        if (leader > 1) process.kill(-leader, signal)
+        try {
+          const leader = Number(readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8'))
+          if (leader > 1) process.kill(-leader, signal)
+        } catch (error) {
+          // The command may have just ended.
+          if (!['ENOENT', 'ESRCH'].includes(systemErrorCode(error) ?? '')) throw error
+        }
       },
     }
   }

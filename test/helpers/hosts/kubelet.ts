@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type WebSocket, WebSocketServer } from 'ws'
 import { createCertificates } from '../certificates/client-tls.ts'
 import type { ApiServer } from '../programs/kube-apiserver.ts'
-import type { Host } from './host.ts'
+import type { Host, Running } from './host.ts'
 import type { Network } from './network.ts'
 import { bootPodHost, inContainer, type PodSpec, type StartedContainer, startContainer } from './pods.ts'
 
@@ -22,8 +22,8 @@ interface PodObject {
 
 interface RunningPod extends StartedContainer {
   readonly host: Host
-  /** Each ends one command that was started with kubectl exec. */
-  readonly sessions: Set<() => void>
+  /** The commands that were started with kubectl exec. They end with the container. */
+  readonly sessions: Set<Running>
   isReady?: boolean
 }
 
@@ -68,7 +68,6 @@ export async function startKubelet(api: ApiServer, network: Network, directory: 
     pod?.process.kill('SIGTERM')
     await pod?.process.result
     pods.delete(name)
-    for (const end of pod?.sessions ?? []) end()
   }
   const sync = async ({ metadata: { name, uid, deletionTimestamp }, spec }: PodObject): Promise<unknown> => {
     if (deletionTimestamp !== undefined) {
@@ -108,8 +107,7 @@ function exec(socket: WebSocket, { host, env, sessions }: RunningPod, query: URL
   const command = host.spawn(inContainer(query.getAll('command')), { env, input, binary: true })
   const send = (channel: number, bytes: Buffer | string): void =>
     socket.send(Buffer.concat([Buffer.of(channel), Buffer.from(bytes)]))
-  const end = (): void => command.kill()
-  sessions.add(end)
+  sessions.add(command)
   if (!query.has('input')) input.end()
   socket.on('message', (message: Buffer) => {
     if (message[0] === CHANNEL.stdin) input.write(message.subarray(1))
@@ -119,7 +117,7 @@ function exec(socket: WebSocket, { host, env, sessions }: RunningPod, query: URL
   command.stdout.on('data', (bytes) => send(CHANNEL.stdout, bytes))
   command.stderr.on('data', (bytes) => send(CHANNEL.stderr, bytes))
   void command.result.then(({ exitCode }) => {
-    sessions.delete(end)
+    sessions.delete(command)
     const causes = [{ reason: 'ExitCode', message: String(exitCode ?? 137) }]
     const failure = { status: 'Failure', reason: 'NonZeroExitCode', details: { causes } }
     send(CHANNEL.status, JSON.stringify(exitCode === 0 ? { status: 'Success' } : failure))
