@@ -121,16 +121,16 @@ export function unreportedFindings(
   return reports.flatMap(({ member, unreported }) =>
     unreported.map(({ why, setting }): Finding => {
       const code = 'clients.not-told'
-      const remedy =
-        setting !== null
-          ? `Set ${setting} or enable the AdminServer (admin.enableServer=true).`
-          : why.includes(RELAY_FAILURE)
-            ? RELAY_HINT
-            : CLIENT_FINDINGS[code].remedy
+      const remedy = remedyFor({ why, setting })
       const message = `cannot list the ${what} of this member: ${why}`
       return { code, severity: 'warning', message, member: memberKey(member), evidence: { setting }, remedy }
     }),
   )
+}
+
+function remedyFor({ why, setting }: Unreported): string {
+  if (setting !== null) return `Set ${setting} or enable the AdminServer (admin.enableServer=true).`
+  return why.includes(RELAY_FAILURE) ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
 }
 
 /** A list that is truncated to the requested length. */

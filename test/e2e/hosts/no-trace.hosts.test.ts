@@ -13,8 +13,8 @@ import type { HostEnsemble } from '../../helpers/hosts/ensemble.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { changes, logReader, processesOf, stateOf } from '../../helpers/hosts/traces.ts'
 import { within } from '../../helpers/hosts/until.ts'
+import { SEED } from '../../helpers/runner/sample.ts'
 
-const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 /** The session of a killed client has to expire first. */
 const SETTLE_MS = 60_000
 /** Results are written here, and removed before the comparison. */

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { ROOT } from '../cli/run.ts'
 import { seeded } from '../fixtures/fixtures.ts'
+import { SEED } from '../runner/sample.ts'
 
 export type Stream = 'stdin' | 'stdout' | 'stderr'
 
@@ -19,7 +20,7 @@ export function routeFaults(
   faults: readonly string[],
   sizes: Readonly<Partial<Record<Stream, number>>>,
 ): readonly RouteFault[] {
-  const random = seeded(Number(process.env.ZKOPS_MODEL_SEED ?? 1))
+  const random = seeded(SEED)
   const streams = Object.keys(sizes) as Stream[]
   return Array.from({ length: count }, (_, i) => {
     const [fault, stream] = [faults[i % faults.length]!, streams[Math.floor(i / faults.length) % streams.length]!]

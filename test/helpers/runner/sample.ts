@@ -1,7 +1,7 @@
 /* Samples of matrices and sweeps that are too large for a tier. */
 import { FULL, seeded } from '../fixtures/fixtures.ts'
 
-const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
+export const SEED = Number(process.env.ZKOPS_MODEL_SEED ?? 1)
 
 /** Selects a few cases that together have every value of every dimension. The full tier runs all cases. */
 export function covering<T>(cases: readonly T[], dimensionsOf: (item: T) => readonly unknown[]): readonly T[] {
