@@ -12,6 +12,7 @@ import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { create } from '../helpers/builders/log.ts'
+import { zkops } from '../helpers/cli/run.ts'
 import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
 import { type RestoreCase, restoreWithZkops, startsOf } from '../helpers/oracles/tree.ts'
 import { runJava } from '../helpers/oracles/zookeeper.ts'
@@ -78,6 +79,9 @@ test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
     expect(proof.mismatches).toBe(0)
     expect(proof.checked).toBeGreaterThan(50)
     expect(tree.kernel.charset()).toBe(known)
+    const predicted = async () =>
+      JSON.parse((await zkops(['data', 'doctor', dataDir, '--log-dir', logDir, '--server', '3.8', '--json'])).stdout)
+    expect((await predicted()).prediction).toMatchObject({ digestMatches: true })
     // another start writes a snapshot that is not fuzzy, with the digest of that charset
     await ensemble.start()
     await ensemble.kill()
@@ -88,6 +92,7 @@ test.each(FULL ? CHARSETS : CHARSETS.slice(0, 1))(
       firstMismatch: null,
       explained: [{ cause: 'charset', zxid: from }],
     })
+    expect((await predicted()).prediction).toMatchObject({ digestMatches: true })
   },
 )
 

@@ -28,8 +28,7 @@ export const DATA_FINDINGS = {
   },
   'data.digest-mismatch': {
     summary: 'The tree differs from the one to which the transactions were originally applied.',
-    cause:
-      'Lost or foreign transactions, an edited snapshot, a different JVM charset, or closeSessionTxn being disabled.',
+    cause: 'Lost or foreign transactions, an edited snapshot, or closeSessionTxn being disabled.',
     evidence: 'The first transaction whose digest differs.',
     remedy:
       'Back up the directory first: startup writes a snapshot with a matching digest, so later starts report nothing. Compare a member with the others (zkops data compare --trees), and resync it if it is the one that differs.',

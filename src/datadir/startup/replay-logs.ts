@@ -7,7 +7,8 @@
  * 3. Records are skipped until one reaches the next zxid. After that, every record is applied, even with a lower zxid.
  * 4. Since 3.9.4, a gap within an epoch makes the start fail, unless it precedes the first replayed record.
  *
- * The tree is never corrected: a digest mismatch is only reported.
+ * The tree is never corrected: a digest mismatch is only reported. The charset of the server's JVM, in which it hashes
+ * paths, is inferred from the digests.
  */
 
 import { FIELD } from '../../formats/txnlog/fields.ts'
@@ -16,6 +17,7 @@ import { endFindings, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
+import { adoptCharset } from '../../tree/digest.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
 import type { SnapshotDigest } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
@@ -93,7 +95,8 @@ export async function replayLogs(
   const { digest } = from
   const usable = settings.digests && digest !== null && digest.zxid > 0n && digest.version === 2
   const awaited = usable && digest.zxid > from.zxid ? { zxid: digest.zxid, value: digest.value } : null
-  const matchesAtStart = usable && digest.zxid === from.zxid ? digest.value === kernel.digest() : null
+  const matches = (value: bigint): boolean => value === kernel.digest() || adoptCharset(kernel, value)
+  let snapshotMatches = usable && digest.zxid === from.zxid ? matches(digest.value) : null
   kernel.openReplay({ from: first, awaited })
   const apply = leakedReplay(tree, from.leak)
   const order = zxidCheck(from.zxid, settings)
@@ -154,7 +157,13 @@ export async function replayLogs(
         const unreadable = kernel.state().ignored.unreadable
         for (let at = row; at < checked.end; ) {
           at = apply(batch, at, checked.end, 1 + i)
-          if (settings.digests && kernel.state().stop === REPLAY.mismatch) firstMismatch ??= mismatchAt(batch, at - 1)
+          const { stop, expected } = kernel.state()
+          if (!settings.digests || stop !== REPLAY.mismatch || firstMismatch !== null) continue
+          if (!matches(expected)) firstMismatch = mismatchAt(batch, at - 1)
+          else {
+            kernel.setMatching()
+            if (expected === awaited?.value) snapshotMatches = true
+          }
         }
         const { listMissingAt, ignored } = kernel.state()
         if (ignored.unreadable > unreadable) refusal = pathRefusal(batch, row, checked.end, log) ?? refusal
@@ -185,6 +194,7 @@ export async function replayLogs(
   progress.finish()
   const state = kernel.state()
   const compared = settings.digests ? state.compared : 0
+  if (awaited !== null && state.snapshotDigest !== 'waiting') snapshotMatches ??= state.snapshotDigest === 'right'
   return {
     logs: read,
     refusal,
@@ -193,14 +203,7 @@ export async function replayLogs(
     applied: state.applied,
     hasUnexplainedFailures: state.ignored.noNode > 0 && (compared === 0 || state.mismatches + state.undigested > 0),
     digests: { compared, mismatches: settings.digests ? state.mismatches : 0, firstMismatch },
-    snapshotDigest:
-      matchesAtStart !== null
-        ? matchesAtStart
-          ? 'right'
-          : 'wrong'
-        : awaited === null
-          ? null
-          : snapshotDigestResult(state),
+    snapshotDigest: snapshotMatches === null ? null : snapshotMatches ? 'right' : 'wrong',
   }
 }
 
@@ -210,12 +213,4 @@ function mismatchAt(batch: RecordBatch, row: number): Replayed['digests']['first
   const [session, zxid, timeMs] = [FIELD.session, FIELD.zxid, FIELD.timeMs].map((field) => view.getBigInt64(at + field))
   const [cxid, type] = [FIELD.cxid, FIELD.type].map((field) => view.getInt32(at + field))
   return { zxid: zxid!, header: [session, cxid, zxid, timeMs, type].join() }
-}
-
-function snapshotDigestResult({
-  snapshotDigest,
-}: {
-  readonly snapshotDigest: 'waiting' | 'right' | 'wrong'
-}): 'right' | 'wrong' | null {
-  return snapshotDigest === 'waiting' ? null : snapshotDigest
 }
