@@ -1,5 +1,5 @@
 /*
- * The documents of a repository, as docs/backup.md describes them. Each is one line of JSON with a format version and
+ * The documents of a repository, as docs/formats.md describes them. Each is one line of JSON with a format version and
  * the SHA-256 of its other fields. Fields whose names end in `zxid` hold hexadecimal strings.
  */
 import { ZkopsError } from '../support/errors.ts'

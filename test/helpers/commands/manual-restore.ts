@@ -6,7 +6,7 @@ import { ROOT, run } from '../cli/run.ts'
 
 /** Runs the commands as they are written, except for the restore point, and returns the data directory. */
 export async function restoreByHand(repo: string, until?: string): Promise<string> {
-  const [, section = ''] = readFileSync(join(ROOT, 'docs/backup.md'), 'utf8').split('### Restore without zkops')
+  const [, section = ''] = readFileSync(join(ROOT, 'docs/formats.md'), 'utf8').split('### Restore without zkops')
   const script = section.match(/^ {4}.*$/gm)!.join('\n')
   const edited = until === undefined ? script : script.replace(/UNTIL=\w+/, `UNTIL=${until}`)
   const { exitCode, stderr } = await run('sh', ['-ec', `rm -rf restored\n${edited}`], { cwd: repo })
