@@ -2,6 +2,7 @@
 
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { clock } from '../../support/clock.ts'
+import { AFTER_STANDALONE } from '../../support/codes/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { causeText, type StartWatch } from './failed-start.ts'
 import { lostSince, rejoinBlocker, UNREACHED } from './gates.ts'
@@ -122,7 +123,7 @@ function standaloneError(member: RollMember, { actions }: RollWork): ZkopsError 
   const [stop] = actions.restart(actionMember(member)).filter(({ verb }) => verb === 'stop')
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
   return new ZkopsError('stopped.standalone', message, {
-    hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}, and restore the server.N entries in its zoo.cfg. If any client has connected to it, its data has diverged and must be replaced: zkops help replace-a-dead-disk.`,
+    hint: `Stop ${member.name} now${stop === undefined ? '' : ` (${stop.text})`}. ${AFTER_STANDALONE}`,
   })
 }
 

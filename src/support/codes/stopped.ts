@@ -6,6 +6,10 @@ const SHARED = {
   source: 'zkops help scripting',
 }
 
+/** A standalone server continues the zxids of its ensemble, so a leader takes its writes for committed ones. */
+export const AFTER_STANDALONE =
+  'Correct its server.N entries, but do not start it with its data: it would rejoin with a different tree. On its host, first run "zkops data repair ZOO_CFG --remedy data.resync --connect OTHER_MEMBER", which also shows how to save the writes that only this server has.'
+
 export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   stopped: {
     summary: 'A change stopped before it was complete.',
@@ -100,7 +104,7 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   'stopped.standalone': {
     summary: 'A member came back as a standalone server.',
     cause: 'The zoo.cfg that it started with has no server.N entries, or its start script reads another file.',
-    remedy: 'Stop the server at once, because it accepts writes of its own. Then correct its zoo.cfg.',
+    remedy: `Stop the server at once. ${AFTER_STANDALONE}`,
   },
   'stopped.sync': {
     summary: 'The output is complete, but may not be durable.',

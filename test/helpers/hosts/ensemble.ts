@@ -28,6 +28,8 @@ export interface EnsembleOptions {
   readonly serving?: number | undefined
   /** The package directory of the zkops under test. */
   readonly zkops?: string
+  /** The package directory of a zkops to install on the members too. */
+  readonly memberZkops?: string
 }
 
 export type HostEnsemble = Awaited<ReturnType<typeof deployEnsemble>>
@@ -53,7 +55,7 @@ export async function deployEnsemble(options: EnsembleOptions = {}) {
     await Promise.all(selected.map((id) => host(id).must(`systemctl ${verb} zookeeper`)))
   }
   const install = async (id: number, listed: readonly number[]): Promise<void> => {
-    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`))
+    if (!hosts.has(id)) hosts.set(id, await network.start(`zk${id}`, { zkops: options.memberZkops }))
     await installZooKeeper(host(id), zookeeper)
     await installMember(host(id), id, zooCfg(id, listed, options))
     await options.prepare?.(host(id))

@@ -17,7 +17,7 @@ export interface HostOptions {
   /** Directories or files of the machine, by the path at which the host sees them read-only. */
   readonly mounts?: Readonly<Record<string, string>>
   /** The package directory of the zkops to install. By default, only `operator` has zkops, and it is `PACKAGE`. */
-  readonly zkops?: string
+  readonly zkops?: string | undefined
 }
 
 export interface Network extends AsyncDisposable {
