@@ -27,8 +27,8 @@ import { ELECTION_MS } from './waits.ts'
 interface Fault {
   /** Completes a sentence that starts with the members. `worst` is the event with the largest value. */
   readonly describe: (worst: MemberEvent, all: readonly MemberEvent[]) => string
-  /** The evidence that the fault ended: serving after a restart, serving after the last occurrence, or none. */
-  readonly endsWith?: 'restart' | 'serving'
+  /** The evidence that the fault ended: serving after a restart, a snapshot sync or the last occurrence, or none. */
+  readonly endsWith?: 'restart' | 'resync' | 'serving'
   /** The severity to use if the logs do not show that the fault ended. */
   readonly severity?: Severity
   /** The minimum value that triggers a finding. */
@@ -62,6 +62,7 @@ const FAULTS: Readonly<Partial<Record<EventKind, Fault>>> = {
   },
   'digest-mismatch': {
     describe: () => 'found that the data tree does not match the digests in the transactions',
+    endsWith: 'resync',
     severity: 'error',
   },
   'slow-fsync': {
@@ -171,6 +172,10 @@ function recoveryAfter(event: MemberEvent): Recovery | undefined {
   if (recurs(event) && (statesAfter(event)[0]?.time ?? 0) - event.until > QUIET_MS && wasServing(event))
     return undefined
   if (endsWith === 'restart') return restartAfter(event)
+  if (endsWith === 'resync') {
+    const sync = event.member.events.find(({ kind, order }) => kind === 'syncing' && order > event.order)
+    return sync && servingAfter(sync)
+  }
   // A member that restarted and served has opened its ports, however briefly it kept its role.
   return endsWith && (servingAfter(event) ?? (event.kind === 'bind-failed' ? restartAfter(event) : undefined))
 }

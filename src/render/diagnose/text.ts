@@ -10,7 +10,7 @@ import { hiddenText } from '../common/verbose.ts'
 import { collectionBlocks } from './collection.ts'
 import { currentStateText } from './present.ts'
 import { clientLines, directoryLines, routineLines, serverLines, timelineLines } from './tables.ts'
-import { causeHeading, noCauseText, unexplainedText, zoneNotes } from './timeline.ts'
+import { causeHeading, failoverText, noCauseText, unexplainedText, zoneNotes } from './timeline.ts'
 
 const SCREEN_LINES = 24
 /** The heading, the marks for omitted rows and the blank line. */
@@ -47,7 +47,10 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
   const summaryBlocks = [
     nowLines(result, style),
     first === undefined
-      ? [heading(noCauseText(result)), ...[unexplainedText(result) ?? [], missingEvidence(result) ?? []].flat()]
+      ? [
+          heading(noCauseText(result)),
+          ...[failoverText(result) ?? [], unexplainedText(result) ?? [], missingEvidence(result) ?? []].flat(),
+        ]
       : [heading(causeHeading(result)), ...findingLines(first, style, true)],
     section(
       cause === null ? 'Findings' : 'Other findings',
@@ -82,7 +85,7 @@ function calmText(result: DiagnoseResult, style: Style): string {
   const notes = findings.filter((one) => one.source === 'input' || explainsWarnings(one))
   const remedyOf = ({ variant, remedy }: DiagnosisFinding): string => (variant === 'log-level' ? `. ${remedy}` : '')
   const lines = [
-    latest === undefined ? [] : `Latest incident: ${briefLine(latest, style)}`,
+    latest === undefined ? (failoverText(result) ?? []) : `Latest incident: ${briefLine(latest, style)}`,
     withoutRepeats(notes).map((note) => `${briefLine(note, style)}${remedyOf(note)}`),
     unexplainedText(result) ?? [],
     directoryLines(result),

@@ -1,8 +1,10 @@
 /* The rows of the timeline, with repeats collapsed. */
+import { secondsText } from '../../operations/diagnose/problem.ts'
 import type { DiagnoseResult, LeaderlessPeriod, TimelineEvent } from '../../operations/diagnose/result.ts'
 import { isState } from '../../serverlog/events.ts'
 import { countOf, countText } from '../common/amounts.ts'
-import { spanText } from '../common/duration.ts'
+import { clockText, spanText } from '../common/duration.ts'
+import { printable } from '../common/style.ts'
 import { clockNotes } from './collection.ts'
 
 export interface TimelineRow {
@@ -111,6 +113,24 @@ export function noCauseText({ logs, servers, directories, configs, health, findi
   ]
   if (parts.length === 0) return NOTHING_EXAMINED
   return `The evidence shows no ${findings.some(({ past }) => past) ? 'present fault' : 'cause'} (${parts.join(', ')}).`
+}
+
+/** The latest change of leader. A planned restart and a kill leave the same records, so it is no finding. */
+export function failoverText({ events, leaderless }: DiagnoseResult): string | undefined {
+  const lost = events.findLast(({ kind }) => kind === 'leader-lost')?.time
+  const period = leaderless.find(({ to }) => to !== null && lost && lost <= to)
+  if (period === undefined) return undefined
+  const before = events.findLast(({ kind, time }) => kind === 'leading' && time! < lost!)
+  const after = events.filter(({ time }) => time! > lost!)
+  const next = after.find(({ serverName }) => serverName === before?.serverName)
+  const start = next?.kind === 'start' ? next : undefined
+  const elected = after.find(({ kind }) => kind === 'leading')
+  const parts = [
+    `no leader for ${secondsText(Date.parse(period.to!) - Date.parse(period.from))}`,
+    elected && `then ${elected.serverName} led`,
+    start && `the old leader, ${start.serverName}, was stopped or killed, and started at ${clockText(start.time!)}`,
+  ]
+  return printable(`Latest failover: ${clockText(period.from)} UTC; ${parts.filter(Boolean).join('; ')}.`)
 }
 
 /** Reports how much of the logs no rule recognized. Undefined if the rules recognized all. */

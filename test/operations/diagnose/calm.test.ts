@@ -68,3 +68,24 @@ test('the latest incident follows the verdict', async () => {
     /^The evidence shows no present fault.*\nLatest incident: info diagnose\.slow-fsync/,
   )
 })
+
+test('the latest failover follows the verdict, although a stop and a kill look alike', async () => {
+  expect(calmText(await diagnoseFiles(LAYOUTS.stock!(recording('3.9.5', 'rolling-restart'))))).toMatch(
+    /\nLatest failover: .* no leader for .*; then server \d led; the old leader, server \d, was stopped or killed/,
+  )
+})
+
+test.each([
+  ['Getting a diff from the leader 0x100000009', false],
+  ['Getting a snapshot from leader 0x100000009', true],
+])('a digest mismatch ends only with the tree of the leader: %s', async (sync, recovered) => {
+  const log =
+    record(60, 1, 'WARN', 'Message:Digests are not matching. Value is Zxid. Value:4294967646') +
+    record(90, 1, 'INFO', 'LOOKING') +
+    record(91, 1, 'INFO', 'FOLLOWING') +
+    record(92, 1, 'INFO', sync) +
+    record(93, 1, 'INFO', 'Learner received UPTODATE message') +
+    record(600, 1, 'INFO', 'Purge task completed.')
+  const { findings } = await diagnoseFiles({ 'zk.log': SERVING + log })
+  expect(findings.find(({ code }) => code === 'data.digest-mismatch')!.past === true).toBe(recovered)
+})
