@@ -10,6 +10,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { releaseOf } from '../config/release.ts'
 import { createAppDirectory } from '../support/app-directory.ts'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
@@ -85,11 +86,11 @@ async function sweep(parent: string): Promise<void> {
   }
 }
 
+/** Maven's first error has the cause, and the others are advice on its own options. */
 function mavenFailed(version: string, output: string): ZkopsError {
-  const lines = output
-    .split('\n')
-    .filter((line) => line.trim() !== '')
-    .slice(-6)
-    .join('\n')
-  return new ZkopsError('environment.install', `Maven could not download ZooKeeper ${version}`, { hint: lines })
+  const text = stripVTControlCharacters(output).trim()
+  const cause = /^\[ERROR\] (.+?)(?: -> \[Help \d+\])?$/m.exec(text)?.[1] ?? text.split('\n').at(-1)
+  return new ZkopsError('environment.install', `Maven could not download ZooKeeper ${version}: ${cause}`, {
+    hint: 'Check the release and the access to a Maven repository, or set --zookeeper-home or ZOOKEEPER_HOME to an extracted ZooKeeper release.',
+  })
 }

@@ -2,6 +2,7 @@ import { readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { installRelease } from '../../src/sandbox/install.ts'
+import { findMaven } from '../../src/sandbox/programs.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { scratchDirectory } from '../helpers/fixtures/volumes.ts'
 
@@ -15,4 +16,15 @@ test('one process can install a release twice at the same time (with a mock Mave
   vi.stubEnv('ZKOPS_CACHE', cache)
   await Promise.all([1, 2].map(() => installRelease('3.8.6', { progress: noProgress })))
   expect(readdirSync(join(cache, 'zookeeper'))).toEqual(['3.8.6'])
+})
+
+test('without a repository, the real Maven gives one cause and zkops the alternative', { tags: ['slow'] }, async () => {
+  vi.stubEnv('ZKOPS_CACHE', scratchDirectory())
+  const bin = scratchDirectory()
+  writeFileSync(join(bin, 'mvn'), `#!/bin/sh\nexec ${findMaven()} -o -Dmaven.repo.local=. "$@"\n`, { mode: 0o755 })
+  vi.stubEnv('PATH', `${bin}:${process.env.PATH}`)
+  await expect(installRelease('3.8.6', { progress: noProgress })).rejects.toMatchObject({
+    message: expect.stringMatching(/^Maven could not download ZooKeeper 3\.8\.6: [ -~]*offline mode[ -~]*$/),
+    hint: expect.stringContaining('--zookeeper-home'),
+  })
 })

@@ -90,7 +90,7 @@ export const ENVIRONMENT_ERRORS = errorCatalogue(ENVIRONMENT, {
   'environment.install': {
     summary: 'Maven could not download a ZooKeeper release.',
     cause: 'The version does not exist, or the Maven repository is unreachable.',
-    remedy: 'Check the version and the Maven output in the hint, or use a local release with --zookeeper-home.',
+    remedy: 'Check the version and the error of Maven, or use a local release with --zookeeper-home.',
   },
   'environment.java': {
     summary: 'Java was not found, or is too old.',
