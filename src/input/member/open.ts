@@ -46,7 +46,7 @@ interface MemberOptions extends MirrorOptions {
 
 /** Throws `usage`, `input.*`, `refused.executor`, `server.*` and `stopped.output`. */
 export async function openMembers(selection: MemberSelection, options: MemberOptions): Promise<MemberLocation[]> {
-  const servers = await selectMembers(selection)
+  const { servers } = await selectMembers(selection)
   const showsHost = options.showsHost || servers.length > 1
   return Promise.all(servers.map((server) => openMember(server, { ...options, showsHost })))
 }

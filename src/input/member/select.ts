@@ -1,12 +1,14 @@
 /* Finds the members that --ensemble and --member select, and their files. */
-import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { findTarget, isNoTarget } from '../../ensemble/inventory/target.ts'
+import { findTarget, isNoTarget, type Target } from '../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../ensemble/member-host.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { MemberSelection } from '../open.ts'
 
 /** Without ids, selects every member. Throws `usage` and `input.*`. */
-export async function selectMembers({ ids, ...names }: MemberSelection): Promise<readonly InventoryServer[]> {
+export async function selectMembers({
+  ids,
+  ...names
+}: MemberSelection): Promise<Pick<Target, 'servers' | 'zookeeper'>> {
   const { target } = await findTarget(names).catch((error) => {
     if (!isNoTarget(error)) throw error
     throw new ZkopsError('usage', '--member requires an inventory, but no zkops.yaml was found', {
@@ -19,7 +21,7 @@ export async function selectMembers({ ids, ...names }: MemberSelection): Promise
       hint: 'Add servers and exec to the ensemble in zkops.yaml. See: zkops help inventory',
     })
   }
-  return [...new Set(ids ?? known)].map((id) => {
+  const servers = [...new Set(ids ?? known)].map((id) => {
     const server = target.servers.find((one) => one.id === id)
     if (server === undefined) {
       throw new ZkopsError('usage', `${target.ensemble} has no server ${id}`, {
@@ -31,4 +33,5 @@ export async function selectMembers({ ids, ...names }: MemberSelection): Promise
       hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',
     })
   })
+  return { servers, zookeeper: target.zookeeper }
 }

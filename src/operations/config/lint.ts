@@ -17,7 +17,14 @@ import { readPipe } from '../../config/files/read-pipe.ts'
 import { OTHER_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
 import { assumeRelease, inferRelease, patchFindings } from '../../config/newer-release.ts'
-import { DEFAULT_RELEASE_LINE, KNOWN_RELEASES, RELEASE_LINES, type Release, releaseOf } from '../../config/release.ts'
+import {
+  DEFAULT_RELEASE_LINE,
+  KNOWN_RELEASES,
+  nearestRelease,
+  RELEASE_LINES,
+  type Release,
+  releaseOf,
+} from '../../config/release.ts'
 import type { Facts } from '../../config/rules/facts.ts'
 import { NO_FACTS } from '../../config/rules/facts.ts'
 import { RULES } from '../../config/rules/index.ts'
@@ -36,7 +43,7 @@ export interface LintOptions {
   readonly paths: readonly string[]
   /** The members whose files are read through `exec`, in place of `paths`. */
   readonly members?: MemberSelection | undefined
-  /** A release or release line. If undefined, all lines are checked, and the rules use the default or inferred line. */
+  /** A release or release line. If undefined, all lines are checked, and the rules use the members' or the default line. */
   readonly zookeeper?: string | undefined
   readonly checkFiles: boolean
   /** The name or uid of the server's user. */
@@ -84,14 +91,21 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     options.signal.throwIfAborted()
     read.push(loadMember(file, await readPipe(file, options.signal)))
   }
-  const assumed = given.zookeeper === undefined ? inferRelease(read.map(({ member }) => member)) : given
-  const release = releaseFor(assumed.zookeeper)
   const dynamic = read.filter(isDynamicFile).map(asDynamicFile)
   const unread = read.filter(({ problem }) => isDenied(problem))
   const statics = read.filter((one) => !isDynamicFile(one) && !isDenied(one.problem))
   const configs = remote
     ? statics
     : await forServerUser(options.checkFiles ? statics : withUnknownFiles(statics), options)
+  const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
+  const live =
+    options.live && members.length > 0
+      ? await (await import('./live.ts')).compareLive(members, options.live, options.signal)
+      : undefined
+  const deployed = nearestRelease(live?.zookeeper ?? remote?.zookeeper ?? '')?.line
+  const inferred = deployed ? assumeRelease(deployed) : inferRelease(read.map(({ member }) => member))
+  const assumed = given.zookeeper === undefined ? inferred : given
+  const release = releaseFor(assumed.zookeeper)
   const loaded = [...configs, ...dynamic]
   const withDynamicFiles = releases.filter(({ minor, name }) => minor > 4 || name === release.name)
   const verdicts = new Map([
@@ -100,8 +114,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   ])
   const own = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
     new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
-  const extra = await runOptionalChecks(configs, options, release)
-  const members = configs.flatMap(({ member, problem }) => (problem === null ? [member] : []))
+  const extra = await runOptionalChecks(members, options, release)
   const ensembles = remote ? [members] : ensemblesOf(members)
   const unloaded = own(configs.filter(({ problem }) => problem !== null))
   const judged = (group: readonly Member[]) => own(configs.filter(({ member }) => group.includes(member)))
@@ -114,7 +127,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     ...ruleFindings(unloaded, release, extra.facts, []),
     ...ensembles.flatMap((group) => ruleFindings(judged(group), release, extra.facts)),
     ...dynamic.flatMap((one) => ruleFindings(own([one]), release).filter(isMembershipFinding)),
-    ...extra.findings.map(withRemedy),
+    ...[...extra.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
     ...patchFindings(members, release),
   ]
   const rejected = [...own(loaded).values()].find(({ accepted }) => !accepted)
@@ -176,11 +189,10 @@ export async function allVerdicts(
 
 /** Runs the checks of --check-files, --resolve, --detect and --live. Their code is loaded on demand. */
 async function runOptionalChecks(
-  loaded: readonly LoadedMember[],
-  { checkFiles, user, resolve, detect, live, signal }: LintOptions,
+  members: readonly Member[],
+  { checkFiles, user, resolve, detect, signal }: LintOptions,
   release: Release,
 ): Promise<{ facts: Facts; findings: readonly Finding[] }> {
-  const members = loaded.flatMap(({ member, problem }) => (problem === null ? [member] : []))
   const findings: Finding[] = []
   let facts = NO_FACTS
   if (checkFiles) {
@@ -202,8 +214,6 @@ async function runOptionalChecks(
     facts = { ...facts, addresses: checked.addresses }
     findings.push(...checked.findings)
   }
-  if (live !== undefined)
-    findings.push(...(await (await import('./live.ts')).liveFindings(members, live, release, signal)))
   if (detect) facts = { ...facts, host: (await import('../../config/files/host-facts.ts')).hostFacts() }
   signal.throwIfAborted()
   return { facts, findings }

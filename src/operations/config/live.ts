@@ -29,22 +29,31 @@ export interface LiveQuery {
   readonly isOptional?: boolean | undefined
 }
 
-/** Reports the differences between each file and its running member. Throws `usage.*`, `server.refused`. */
-export async function liveFindings(
+export interface LiveComparison {
+  /** The release line that all responding members run. */
+  readonly zookeeper?: string | null
+  /** The differences between each file and its running member. */
+  findings(release: Release): readonly Finding[]
+}
+
+/** Throws `usage.*`, `server.refused`. */
+export async function compareLive(
   members: readonly Member[],
   query: LiveQuery,
-  release: Release,
   signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  if (members.length === 0) return []
-  const running = await runningConfig(resolveLiveOptions(query, members), signal).catch((error) =>
-    query.isOptional && isKind(error, 'server') ? error : Promise.reject(error),
+): Promise<LiveComparison> {
+  const running: RunningConfig | ZkopsError = await runningConfig(resolveLiveOptions(query, members), signal).catch(
+    (error) => (query.isOptional && isKind(error, 'server') ? error : Promise.reject(error)),
   )
   if (running instanceof ZkopsError) {
     const message = `not compared with the running configuration: ${running.message}`
-    return members.map(({ file }) => ({ code: 'config.live-not-seen', severity: 'info', level: 'INFO', message, file }))
+    const note = { code: 'config.live-not-seen', severity: 'info', level: 'INFO', message } as const
+    return { findings: () => members.map(({ file }) => ({ ...note, file })) }
   }
-  return [...running.findings, ...members.flatMap((member) => findingsOf(member, running, release))]
+  return {
+    zookeeper: running.zookeeper,
+    findings: (release) => [...running.findings, ...members.flatMap((member) => findingsOf(member, running, release))],
+  }
 }
 
 function findingsOf(member: Member, running: RunningConfig, release: Release): readonly Finding[] {

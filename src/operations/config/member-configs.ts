@@ -20,8 +20,12 @@ import type { Finding } from '../../support/finding.ts'
 export async function memberConfigs(
   selection: MemberSelection,
   signal: AbortSignal,
-): Promise<{ readonly read: readonly LoadedMember[]; readonly findings: readonly Finding[] }> {
-  const servers = await selectMembers(selection)
+): Promise<{
+  readonly read: readonly LoadedMember[]
+  readonly findings: readonly Finding[]
+  readonly zookeeper: string | null
+}> {
+  const { servers, zookeeper } = await selectMembers(selection)
   const results = await Promise.all(servers.map((server) => memberConfig(server, signal).catch(asUnreachable)))
   const failure = results.find(
     (one) => one instanceof Error && (!(one instanceof ZkopsError) || isKind(one, 'interrupted')),
@@ -45,7 +49,7 @@ export async function memberConfigs(
       },
     ]
   })
-  return { read, findings }
+  return { read, findings, zookeeper }
 }
 
 async function memberConfig(server: InventoryServer, signal: AbortSignal): Promise<LoadedMember> {

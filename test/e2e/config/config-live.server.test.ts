@@ -28,6 +28,8 @@ describe.each(releases)('a server of %s', (version) => {
         const options = { paths: [file], zookeeper: version, checkFiles: false, resolve: false, detect: false, signal }
         expect(await lintConfigs(options)).toMatchObject({ accepted: true, serverError: null })
         const release = releaseOf(version)!
+        const live = { options: { connect: ensemble.connect }, timeoutMs: 10_000 }
+        expect((await lintConfigs({ ...options, zookeeper: undefined, live })).zookeeper).toBe(release.line)
         const values = effectiveValues(loadMember(file).member, release)
         const ours = (key: string) => values.findLast((value) => value.key === key && value.used)?.value
         const answer = await fourLetterCommand('127.0.0.1', server.clientPort!, 'conf', { timeoutMs: 10_000 })

@@ -36,6 +36,7 @@ describeOnHosts("a member's files", () => {
 
     const lint = JSON.parse(await passing('config lint --ensemble main --fail-on never --json'))
     expect(lint.files.map((file: string) => file.split(':')[1])).toEqual([1, 2, 3].map(() => deployment.config))
+    expect(lint.zookeeper).toBe(deployment.release === 'debian' ? '3.8' : deployment.release)
     const source = SOURCES[name]
     const note = lint.findings.find(({ code }: { code: string }) => code === 'config.generated')
     expect(note?.remedy).toEqual(source && expect.stringContaining(source))

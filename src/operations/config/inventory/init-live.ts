@@ -165,12 +165,19 @@ function otherThan(text: string | null, other: string | null): string | null {
 }
 
 function* missingDetailFindings(
-  { votersOnly, silent, members }: RunningConfig,
+  { membership, votersOnly, silent, members }: RunningConfig,
   servers: readonly InventoryServer[],
 ): Generator<Finding> {
   const detailFinding = (message: string, evidence: Readonly<Record<string, unknown>>): Finding => {
     const code = 'inventory.not-seen'
     return { code, severity: 'info', message, evidence, remedy: INVENTORY_FINDINGS[code].remedy }
+  }
+  if (membership === null && members.some(({ state }) => state !== 'standalone')) {
+    const message = 'the servers do not report their members, so only those in --connect are listed'
+    yield {
+      ...detailFinding(message, {}),
+      remedy: "Pass every member to --connect, or a member's zoo.cfg to --config.",
+    }
   }
   if (votersOnly) yield detailFinding('the observers of the ensemble are unknown', {})
   if (silent.length > 0)
