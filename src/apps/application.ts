@@ -1,6 +1,7 @@
 /* The interface of an application module, and helpers for reading an application's znodes. */
 import { secretIn } from '../formats/payload/secrets.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
+import { attempt } from '../support/attempt.ts'
 import { type DataValue, dataValue } from '../support/data-value.ts'
 import { isRecord } from '../support/is-record.ts'
 import type { Count } from '../support/json-types.ts'
@@ -108,12 +109,8 @@ export type JsonObject = Readonly<Record<string, unknown>>
 
 /** Null unless the bytes are a JSON object. */
 export function jsonObject(bytes: Uint8Array): JsonObject | null {
-  try {
-    const value: unknown = JSON.parse(textOf(bytes))
-    return isRecord(value) ? value : null
-  } catch {
-    return null
-  }
+  const value: unknown = attempt(() => JSON.parse(textOf(bytes)))
+  return isRecord(value) ? value : null
 }
 
 export function integerOrNull(value: unknown): number | null {

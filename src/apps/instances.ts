@@ -6,6 +6,8 @@
  *
  * Payloads and URL parameters can contain credentials, so only the fields below are kept.
  */
+
+import { attempt } from '../support/attempt.ts'
 import { unbracketed } from '../support/host-port.ts'
 import { isRecord } from '../support/is-record.ts'
 import type { Int } from '../support/json-types.ts'
@@ -102,9 +104,5 @@ export function parseProvider(name: string): Registration | null {
 
 /** Returns a malformed name unchanged. */
 export function decodeName(name: string): string {
-  try {
-    return decodeURIComponent(name)
-  } catch {
-    return name
-  }
+  return attempt(() => decodeURIComponent(name)) ?? name
 }

@@ -2,6 +2,7 @@
 import { accessSync, constants, lstatSync, realpathSync, statfsSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { isReadOnly } from '../io/mounts.ts'
+import { attempt } from '../support/attempt.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { systemErrorCode, writeFailure } from '../support/errors.ts'
 import { groupBy } from '../support/group.ts'
@@ -77,11 +78,7 @@ function destinationOf(file: string): Destination {
 }
 
 function exists(path: string): boolean {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false }) !== undefined
-  } catch {
-    return false
-  }
+  return attempt(() => lstatSync(path, { throwIfNoEntry: false })) !== undefined
 }
 
 function spaceOf(directory: string): Space | undefined {

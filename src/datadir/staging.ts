@@ -12,6 +12,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { syncDirectory } from '../io/replace-file.ts'
+import { attempt } from '../support/attempt.ts'
 import { isRunning, procStat } from '../support/process-identity.ts'
 import { VOLUME_ENTRIES } from './names.ts'
 
@@ -111,9 +112,5 @@ function filesBelow(path: string, name = ''): readonly { name: string; size: num
 }
 
 function namesIn(directory: string): string[] {
-  try {
-    return readdirSync(`${directory}/.`).sort()
-  } catch {
-    return []
-  }
+  return attempt(() => readdirSync(`${directory}/.`).sort()) ?? []
 }

@@ -10,6 +10,8 @@
  *
  * Any other prefix is left to prefixes.ts.
  */
+
+import { attempt } from '../support/attempt.ts'
 import type { Prefixes } from './prefixes.ts'
 import { isFrame, levelOf } from './record.ts'
 
@@ -155,12 +157,8 @@ function parseServerLayout(tag: string, text: string, outerClock: number, outerO
 }
 
 function parseJson(raw: string): LogLine | undefined {
-  let fields: Readonly<Record<string, unknown>>
-  try {
-    fields = JSON.parse(raw)
-  } catch {
-    return undefined
-  }
+  const fields: Readonly<Record<string, unknown>> | undefined = attempt(() => JSON.parse(raw))
+  if (fields === undefined) return undefined
   const field = (...names: readonly string[]): string | undefined =>
     names.map((name) => fields[name]).find((value) => typeof value === 'string')
   const text = field('log', 'MESSAGE', 'message')

@@ -1,6 +1,7 @@
 /* The values that Patroni 1 to 4 keep in a scope. */
 import { printableText } from '../../formats/payload/text.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { attempt } from '../../support/attempt.ts'
 import { isRecord } from '../../support/is-record.ts'
 import type { Count } from '../../support/json-types.ts'
 import { dateOf, type Format, integerOrNull, jsonObject, stringOrNull } from '../application.ts'
@@ -175,12 +176,7 @@ export interface TimelineEnd {
 export const HISTORY: Format<readonly TimelineEnd[]> = {
   name: 'a JSON list of timelines',
   parse(bytes) {
-    let lines: unknown
-    try {
-      lines = JSON.parse(textOf(bytes))
-    } catch {
-      return null
-    }
+    const lines: unknown = attempt(() => JSON.parse(textOf(bytes)))
     if (!Array.isArray(lines) || !lines.every((line) => Array.isArray(line) && positive(line[0]) !== null)) return null
     return lines.map(([timeline, lsn, , time, leader]) => ({
       timeline: positive(timeline)!,

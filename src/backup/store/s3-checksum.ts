@@ -1,6 +1,7 @@
 /* Adds Content-MD5 to uploads. Buckets with Object Lock require a checksum, and every S3 service accepts this one. */
 import { createHash } from 'node:crypto'
 import type { S3Client } from '@aws-sdk/client-s3'
+import { attempt } from '../../support/attempt.ts'
 
 const UPLOADS = new Set(['PutObjectCommand', 'UploadPartCommand'])
 
@@ -19,9 +20,5 @@ export function addContentMd5(client: S3Client): void {
 
 /** Undefined in FIPS mode, which has no MD5. AWS_REQUEST_CHECKSUM_CALCULATION selects another checksum there. */
 function md5(bytes: Uint8Array): string | undefined {
-  try {
-    return createHash('md5').update(bytes).digest('base64')
-  } catch {
-    return undefined
-  }
+  return attempt(() => createHash('md5').update(bytes).digest('base64'))
 }

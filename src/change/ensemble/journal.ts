@@ -23,6 +23,7 @@ import { join } from 'node:path'
 import type { EnsembleName } from '../../ensemble/identity.ts'
 import { putOwnFile } from '../../io/replace-file.ts'
 import { createAppDirectory } from '../../support/app-directory.ts'
+import { attempt } from '../../support/attempt.ts'
 import type { Plan, PlanBase } from '../../support/change.ts'
 import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { bigintAsHex } from '../../support/hex.ts'
@@ -201,11 +202,7 @@ const fieldsOf = (value: unknown): Fields => (typeof value === 'object' ? { ...v
 const areStrings = (values: readonly unknown[]): boolean => values.every((one) => typeof one === 'string')
 
 export function parseFields(line: string): Fields {
-  try {
-    return fieldsOf(JSON.parse(line))
-  } catch {
-    return {}
-  }
+  return attempt(() => fieldsOf(JSON.parse(line))) ?? {}
 }
 
 function isHeader({ id, kind, ensemble, members, startedAt, by, plan }: Fields): boolean {

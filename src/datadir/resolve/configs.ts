@@ -3,6 +3,7 @@ import { existsSync, readlinkSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
 import { lastEntries, parseProperties } from '../../config/java/properties.ts'
 import { javaTrim } from '../../config/java/values.ts'
+import { attempt } from '../../support/attempt.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readBounded } from '../../support/read-file.ts'
@@ -157,9 +158,5 @@ function resolveInRoot(root: string, path: string): string {
 }
 
 function linkTarget(path: string): string | undefined {
-  try {
-    return readlinkSync(path)
-  } catch {
-    return undefined
-  }
+  return attempt(() => readlinkSync(path))
 }

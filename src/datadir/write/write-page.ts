@@ -1,6 +1,6 @@
 /* Writes a result as an HTML report, in addition to the printed output. */
 
-import { fileError } from '../../support/errors.ts'
+import { throwFileError } from '../../support/attempt.ts'
 import { withArchivePaths } from '../../support/extracted-archives.ts'
 
 /** The zkops version and the time of a report. */
@@ -24,10 +24,6 @@ export async function writeHtmlReport(
   if (file === undefined) return
   const { refuseForeignOverwrite: refuseOthers } = await import('../overwrite-guard.ts')
   const { putOwnFile } = await import('../../io/replace-file.ts')
-  try {
-    await refuseOthers(file, PAGE_START, 'zkops HTML report')
-  } catch (error) {
-    throw fileError(error, file)
-  }
+  await refuseOthers(file, PAGE_START, 'zkops HTML report').catch(throwFileError(file))
   await putOwnFile(file, Buffer.from(withArchivePaths(await page({ version, at: new Date() }), 'html')), 0o644)
 }

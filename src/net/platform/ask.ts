@@ -2,6 +2,8 @@
  * Asks kubectl, docker or podman why a member's `exec` has failed, or why the member does not respond. This is the only
  * code that does so. It only reads, and never runs while the member responds.
  */
+
+import { attempt } from '../../support/attempt.ts'
 import { isCode } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { capture, type Limits, type Output } from '../remote/capture.ts'
@@ -100,9 +102,5 @@ async function queryContainer(container: Container, run: Run): Promise<Reply> {
 function objectIn({ text, problem }: Output): object | undefined {
   const json = /^(?:\[\s*)?\{.*[\]}](?=\r?$)/ms.exec(text)?.[0]
   if (problem !== undefined || json === undefined) return undefined
-  try {
-    return [JSON.parse(Buffer.from(json, 'latin1').toString())].flat().find(isRecord)
-  } catch {
-    return undefined
-  }
+  return attempt(() => [JSON.parse(Buffer.from(json, 'latin1').toString())].flat().find(isRecord))
 }

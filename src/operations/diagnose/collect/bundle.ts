@@ -1,6 +1,7 @@
 /* The format of a diagnostic bundle (docs/formats.md). Collected data is always diagnosed from a bundle. */
 import { lstatSync } from 'node:fs'
 import { join } from 'node:path'
+import { attempt } from '../../../support/attempt.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { type Finding, SEVERITIES } from '../../../support/finding.ts'
 import { isRecord } from '../../../support/is-record.ts'
@@ -180,7 +181,8 @@ export function readBundle(directory: string): Bundle {
       file,
       hint: `Collect it again, or pass its logs, such as ${join(directory, 'server-1/logs')}.`,
     })
-  const json = parseJson(readTextFile(file, LIMITS.state))
+  const content = readTextFile(file, LIMITS.state)
+  const json: unknown = attempt(() => JSON.parse(content))
   if (!isRecord(json) || json.zkopsBundle === undefined) throw damaged(`${BUNDLE_MANIFEST} is not a manifest`)
   if (json.zkopsBundle !== BUNDLE_VERSION) {
     const version = JSON.stringify(json.zkopsBundle).slice(0, 40)
@@ -203,12 +205,4 @@ export function readBundle(directory: string): Bundle {
     finding.zxid === undefined ? finding : { ...finding, zxid: BigInt(finding.zxid) },
   )
   return { ...manifest, health: { ...manifest.health, findings }, directory }
-}
-
-function parseJson(json: string): unknown {
-  try {
-    return JSON.parse(json)
-  } catch {
-    return undefined
-  }
 }
