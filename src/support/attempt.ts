@@ -1,5 +1,5 @@
 /* Handlers for the failures that a caller expects. */
-import { type ErrorCode, fileError, isCode } from './errors.ts'
+import { type ErrorCode, fileError, isCode, systemErrorCode } from './errors.ts'
 
 /** The result of `action`, or undefined if it throws. */
 export function attempt<T>(action: () => T): T | undefined {
@@ -37,4 +37,9 @@ export function throwFileError(file: string): (error: unknown) => Promise<never>
 /** A rejection handler that yields undefined for errors with one of these codes, and rethrows all others. */
 export function ignoreCodes(...codes: readonly ErrorCode[]): (error: unknown) => Promise<undefined> {
   return (error) => (isCode(error, ...codes) ? Promise.resolve(undefined) : Promise.reject(error))
+}
+
+/** A rejection handler that yields undefined for a missing file, and converts other errors with `fileError`. */
+export function ignoreMissing(file: string): (error: unknown) => Promise<undefined> {
+  return (error) => (systemErrorCode(error) === 'ENOENT' ? Promise.resolve(undefined) : throwFileError(file)(error))
 }

@@ -7,6 +7,7 @@ import { dirname, join, resolve } from 'node:path'
 import { isDiskFull } from '../../datadir/disk-full.ts'
 import { VOLUME_ENTRIES } from '../../datadir/names.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
+import { ignoreMissing } from '../../support/attempt.ts'
 import { fileError, systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { ownerSetterFor, type SetOwner } from './directory-owner.ts'
@@ -143,13 +144,8 @@ export class DirectoryStore implements ObjectStore {
   /** Returns undefined for an object that was deleted after it was listed. */
   async #entry(key: string): Promise<ObjectEntry | undefined> {
     const file = join(this.location, key)
-    try {
-      const { size, mtimeMs } = await stat(file)
-      return { key, size, modifiedMs: mtimeMs }
-    } catch (error) {
-      if (systemErrorCode(error) === 'ENOENT') return undefined
-      throw fileError(error, file)
-    }
+    const found = await stat(file).catch(ignoreMissing(file))
+    return found && { key, size: found.size, modifiedMs: found.mtimeMs }
   }
 }
 

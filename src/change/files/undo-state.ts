@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { createReadStream, type Stats } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { throwFileError } from '../../support/attempt.ts'
-import { fileError, systemErrorCode } from '../../support/errors.ts'
+import { ignoreMissing, throwFileError } from '../../support/attempt.ts'
+import { fileError } from '../../support/errors.ts'
 import {
   type Bundle,
   type BundleDirectory,
@@ -119,13 +119,8 @@ export async function contentOf(file: string): Promise<Content> {
 }
 
 /** Undefined if the file does not exist. */
-export async function lstatOf(file: string): Promise<Stats | undefined> {
-  try {
-    return await lstat(file)
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
-    throw fileError(error, file)
-  }
+export function lstatOf(file: string): Promise<Stats | undefined> {
+  return lstat(file).catch(ignoreMissing(file))
 }
 
 function kindOf(stat: Stats): Content['kind'] {

@@ -23,6 +23,7 @@ import { namedConfig } from '../../datadir/resolve/layout.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import { refuseRepository } from '../../input/directories.ts'
 import { putFile, syncDirectory } from '../../io/replace-file.ts'
+import { ignoreMissing } from '../../support/attempt.ts'
 import {
   type Applied,
   type Change,
@@ -32,7 +33,7 @@ import {
   refusedChange,
   refusedPreview,
 } from '../../support/change.ts'
-import { fileError, systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 
@@ -204,11 +205,6 @@ async function nearestOwner(dirPath: string): Promise<Owner> {
 }
 
 /** Returns undefined if the directory is missing. Throws `input.*` if it is unreadable or not a directory. */
-async function entriesOf(dirPath: string): Promise<readonly string[] | undefined> {
-  try {
-    return await readdir(dirPath)
-  } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') return undefined
-    throw fileError(error, dirPath)
-  }
+function entriesOf(dirPath: string): Promise<readonly string[] | undefined> {
+  return readdir(dirPath).catch(ignoreMissing(dirPath))
 }
