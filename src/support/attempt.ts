@@ -1,5 +1,5 @@
 /* Handlers for the failures that a caller expects. */
-import { type ErrorCode, fileError, isCode, systemErrorCode } from './errors.ts'
+import { type ErrorCode, fileError, isCode, systemErrorCode, ZkopsError } from './errors.ts'
 
 /** The result of `action`, or undefined if it throws. */
 export function attempt<T>(action: () => T): T | undefined {
@@ -42,4 +42,10 @@ export function ignoreCodes(...codes: readonly ErrorCode[]): (error: unknown) =>
 /** A rejection handler that yields undefined for a missing file, and converts other errors with `fileError`. */
 export function ignoreMissing(file: string): (error: unknown) => Promise<undefined> {
   return (error) => (systemErrorCode(error) === 'ENOENT' ? Promise.resolve(undefined) : throwFileError(file)(error))
+}
+
+/** An error handler for optional evidence: yields null for a `ZkopsError`. Rethrows `interrupted` and other errors. */
+export function nullOnFailure(error: unknown): null {
+  if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
+  return null
 }

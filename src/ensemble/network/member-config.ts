@@ -2,7 +2,7 @@
 import { loadMember } from '../../config/files/load.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { memberHost } from '../member-host.ts'
 
 /** Reads zoo.cfg through `exec`. Null if `exec` or `config` is unset or the read fails. Throws `interrupted`. */
@@ -12,8 +12,7 @@ export async function remoteConfig(server: Executor, signal: AbortSignal): Promi
     const bytes = await memberHost(server.exec, server, signal).read(server.config)
     return typeof bytes === 'string' ? null : loadMember(server.config, bytes).member
   } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return null
+    return nullOnFailure(error)
   }
 }
 

@@ -17,7 +17,7 @@ import { nameList } from '../../ensemble/network/text.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { plural } from '../../support/plural.ts'
 import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
 import type { PlannedChange } from './ensemble-checks.ts'
@@ -124,13 +124,8 @@ export function listedExecutor(id: number, line: ServerLine | undefined, { serve
 
 async function readConfig(executor: Executor | null, signal: AbortSignal): Promise<Uint8Array | null> {
   if (executor?.config == null) return null
-  try {
-    const bytes = await memberHost(executor.exec, executor, signal).read(executor.config)
-    return typeof bytes === 'string' ? null : bytes
-  } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return null
-  }
+  const bytes = await memberHost(executor.exec, executor, signal).read(executor.config).catch(nullOnFailure)
+  return typeof bytes === 'string' ? null : bytes
 }
 
 const involves = ({ from, to }: PathFault, ids: ReadonlySet<number>): boolean => ids.has(from) || ids.has(to)

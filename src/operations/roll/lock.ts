@@ -6,6 +6,7 @@
 import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../../change/ensemble/lock-znode.ts'
 import { answeringAddresses } from '../../ensemble/client-address.ts'
 import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { rollAccess } from './login.ts'
@@ -42,7 +43,6 @@ export async function lockRefusal(env: RollEnv): Promise<Refusal | null> {
     if (holder === null || holder === 'unknown' || isStaleHolder(holder)) return null
     return refusal('locked', `the ensemble is locked by ${holderText(holder)}. Wait until that change has finished`)
   } catch (error) {
-    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return null
+    return nullOnFailure(error)
   }
 }

@@ -15,6 +15,7 @@ import {
 import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
 import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
 import type { Membership } from '../../net/observe/membership.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -171,13 +172,7 @@ function pathMember(member: RollMember, view: RollView, surveys: Surveys, roll: 
     executor: executorOf(target.servers.find((server) => server.id === id)),
     addressesOf,
     hasChanged: (serverId) => isEdited && (changed?.includes(`server.${serverId}`) ?? true),
-    nextConfig: async () => roll.kind.phases.at(-1)?.newConfig?.(member) ?? currentConfig(member, roll),
+    nextConfig: async () =>
+      roll.kind.phases.at(-1)?.newConfig?.(member) ?? readConfig(member, roll).catch(nullOnFailure),
   }
-}
-
-function currentConfig(member: RollMember, roll: Roll): Promise<Uint8Array | null> {
-  return readConfig(member, roll).catch((error) => {
-    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return null
-  })
 }

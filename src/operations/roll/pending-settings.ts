@@ -10,7 +10,7 @@ import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
 import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { isMembershipKey } from './file-membership.ts'
@@ -82,10 +82,7 @@ async function systemSettings(
   // An AdminServer is queried only if it has already answered as this member.
   if (address.admin === null || answer?.via !== 'admin' || passed.length === 0) return []
   const access = { ...(await accessOf(found.target)), signal }
-  const reply = await queryAdmin(address.admin, 'system_properties', access).catch((error) => {
-    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
-    return null
-  })
+  const reply = await queryAdmin(address.admin, 'system_properties', access).catch(nullOnFailure)
   if (reply === null || reply.error !== null) return []
   return passed.flatMap(({ key, value }) => {
     const running = reply.body[`zookeeper.${key}`]?.toString() ?? null
