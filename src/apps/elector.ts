@@ -6,6 +6,7 @@ import { decodeActiveNodeInfo, decodeActiveRmInfo } from '../formats/payload/had
 import { groupBy } from '../support/group.ts'
 import { baseName, parentPath } from '../support/znode-path.ts'
 import type { TreeNode } from './node.ts'
+import { distinctNodes } from './node.ts'
 import type { Report } from './report.ts'
 import type { Survey } from './survey.ts'
 import { bytesOf } from './values.ts'
@@ -25,7 +26,7 @@ interface Elector {
 
 /** The election directories of HDFS or YARN, including those that are empty because no node is active. */
 export async function findElectors(survey: Survey, owner: Owner, report: Report): Promise<readonly TreeNode[]> {
-  const marked = distinct([...survey.parentsOf(LOCK), ...survey.parentsOf(BREADCRUMB)])
+  const marked = distinctNodes([...survey.parentsOf(LOCK), ...survey.parentsOf(BREADCRUMB)])
   const electors = await Promise.all(marked.map((directory) => identify(directory, survey)))
   const found: TreeNode[] = []
   for (const group of groupBy(electors, ({ directory }) => parentPath(directory.path)).values()) {
@@ -47,15 +48,11 @@ export async function findElectors(survey: Survey, owner: Owner, report: Report)
   })
   const isLatch = (node: TreeNode): boolean =>
     owner === 'yarn' && node.someChild(({ name }) => name.includes('-latch-'))
-  return distinct([...found, ...inDefaultParent.filter((node) => isVacant(node) || isLatch(node))])
+  return distinctNodes([...found, ...inDefaultParent.filter((node) => isVacant(node) || isLatch(node))])
 }
 
 function isVacant(node: TreeNode): boolean {
   return node.childCount === 0 && node.znode?.children === 0 && node.dataBytes === 0 && node.session === null
-}
-
-function distinct(nodes: readonly TreeNode[]): TreeNode[] {
-  return [...new Map(nodes.map((node) => [node.number, node])).values()]
 }
 
 /** A truncated NameNode message can parse as a ResourceManager's, so the default HDFS parent takes precedence. */

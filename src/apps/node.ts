@@ -1,4 +1,5 @@
 import { nodeKind } from '../formats/snapshot/owner.ts'
+import { distinctBy } from '../support/group.ts'
 import { childPath } from '../support/znode-path.ts'
 import { levelsOf } from '../znodes/sizes.ts'
 import type { TreeShape, Znode } from '../znodes/source.ts'
@@ -183,4 +184,8 @@ function sumBytes(shape: TreeShape, from: number, to: number): number {
 /** Compares UTF-16 code units, as Java and therefore most recipes do. */
 export function compareText(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
+}
+
+export function distinctNodes(nodes: readonly TreeNode[]): TreeNode[] {
+  return distinctBy(nodes, ({ number }) => number)
 }

@@ -9,6 +9,7 @@ import { type Age, ageOf, type Context, type Inspectable, type Module, parseValu
 import { covered, uncoveredParts } from './coverage.ts'
 import { CURATOR_INSTANCE, decodeName, isDubboUrl, parseProvider, type Registration } from './instances.ts'
 import type { TreeNode } from './node.ts'
+import { distinctNodes } from './node.ts'
 import { MIN_INSTANCE_BYTES, type Survey } from './survey.ts'
 import type { Value } from './values.ts'
 
@@ -105,7 +106,7 @@ function dubboServices(survey: Survey): readonly Inspectable<Service>[] {
   const directories = [...survey.named('providers'), ...survey.named('consumers')]
     .filter((category) => category.someChild(({ name }) => isDubboUrl(name)))
     .map((category) => category.parent!)
-  return [...new Map(directories.map((directory) => [directory.number, directory])).values()].map((directory) => {
+  return distinctNodes(directories).map((directory) => {
     const categories = directory.childrenNamed(['providers', 'consumers', 'configurators', 'routers'])
     return {
       kind: 'services',

@@ -21,3 +21,8 @@ export function runsOf<T>(items: Iterable<T>, isGroupable: (item: T) => boolean)
   }
   return runs
 }
+
+/** Keeps the last item of each key, in order of each key's first occurrence. */
+export function distinctBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()]
+}

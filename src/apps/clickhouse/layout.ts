@@ -2,7 +2,7 @@
 import { baseName, parentPath } from '../../support/znode-path.ts'
 import type { Skipped } from '../../znodes/source.ts'
 import { covered, uncoveredIn } from '../coverage.ts'
-import { childPicker, type TreeNode } from '../node.ts'
+import { childPicker, distinctNodes, type TreeNode } from '../node.ts'
 import type { Survey } from '../survey.ts'
 
 /** Every release creates these in one transaction. */
@@ -73,13 +73,9 @@ export const TASK = /^query-\d{10}$/
 export function findDdlQueues(survey: Survey): readonly TreeNode[] {
   const tasks = survey.parentsOf('finished').filter((task) => TASK.test(task.name))
   const named = [...survey.named('ddl'), survey.root].filter(({ path }) => path.endsWith('/task_queue/ddl'))
-  return distinct([...tasks.flatMap((task) => task.parent ?? []), ...named]).filter(
+  return distinctNodes([...tasks.flatMap((task) => task.parent ?? []), ...named]).filter(
     (queue) => queue.someChild(({ name }) => TASK.test(name)) && queue.sibling('max_log_ptr') === undefined,
   )
-}
-
-function distinct(nodes: readonly TreeNode[]): TreeNode[] {
-  return [...new Map(nodes.map((node) => [node.number, node])).values()]
 }
 
 /** The children of a table that hold definitions, hashes and short-lived locks. The checks do not use them. */

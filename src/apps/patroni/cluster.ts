@@ -5,6 +5,7 @@ import { baseName, parentPath } from '../../support/znode-path.ts'
 import { type Age, ageOf, type Context, type Format, jsonObject, type Module, readParsed } from '../application.ts'
 import { covered, uncoveredIn } from '../coverage.ts'
 import type { TreeNode } from '../node.ts'
+import { distinctNodes } from '../node.ts'
 import { bytesOf, type ValueReader } from '../values.ts'
 import { checkCluster, type ObservedMember } from './checks.ts'
 import {
@@ -78,7 +79,7 @@ export const patroni: Module<PatroniCluster> = {
   ownsRecipes: true,
   async find(survey) {
     const parents = [...survey.parentsOf('initialize'), ...survey.parentsOf('members')]
-    const roots = [...new Map(parents.map((root) => [root.number, root])).values()]
+    const roots = distinctNodes(parents)
     const confirmed = await Promise.all(roots.map((root) => isScope(root, survey.values)))
     return roots
       .filter((_, index) => confirmed[index])

@@ -4,6 +4,7 @@ import { plural } from '../../support/plural.ts'
 import type { Context, Inspectable, Module } from '../application.ts'
 import { type Coverage, covered, uncoveredIn, uncoveredParts } from '../coverage.ts'
 import type { TreeNode } from '../node.ts'
+import { distinctNodes } from '../node.ts'
 import type { Survey } from '../survey.ts'
 import { type BookKeeperCluster, readBookKeeper, type Storage, summarizeBookKeeper } from './bookkeeper.ts'
 import { type Coordination, readCoordination } from './brokers.ts'
@@ -56,11 +57,7 @@ function bookKeeperRoots(survey: Survey): readonly TreeNode[] {
   const withBookies = survey
     .parentsOf('cookies')
     .filter((root) => root.child('available')?.has('readonly') || (root.has('available') && root.has('idgen')))
-  return distinct([...formatted, ...withBookies])
-}
-
-function distinct(nodes: readonly TreeNode[]): readonly TreeNode[] {
-  return [...new Map(nodes.map((node) => [node.number, node])).values()]
+  return distinctNodes([...formatted, ...withBookies])
 }
 
 /** Most of Pulsar's directories are container znodes, so few of them exist in a cluster without brokers or topics. */
@@ -84,7 +81,7 @@ function pulsarRoots(survey: Survey): readonly TreeNode[] {
     ...survey.parentsOf('bookies'),
     ...survey.parentsOf('partitioned-topics').flatMap(({ parent }) => parent ?? []),
   ]
-  return distinct(candidates).filter((root) => isMetadataStore(root) || isConfigurationStore(root))
+  return distinctNodes(candidates).filter((root) => isMetadataStore(root) || isConfigurationStore(root))
 }
 
 function hasSessions(directory: TreeNode | undefined): boolean {

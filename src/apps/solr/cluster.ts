@@ -3,7 +3,7 @@ import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import type { Context, Module } from '../application.ts'
 import { type Coverage, covered, uncoveredParts } from '../coverage.ts'
-import { compareText, type TreeNode } from '../node.ts'
+import { compareText, distinctNodes, type TreeNode } from '../node.ts'
 import type { Report } from '../report.ts'
 import { readCollections, type SolrCollection } from './collections.ts'
 import { type LiveNodes, liveNodesOf } from './layout.ts'
@@ -42,7 +42,7 @@ export const solr: Module<SolrCluster> = {
   find(survey, report) {
     noteCollectionAt(survey.root, report)
     const parents = [...survey.parentsOf('live_nodes'), ...survey.parentsOf('overseer_elect')]
-    return [...new Map(parents.map((root) => [root.number, root])).values()]
+    return distinctNodes(parents)
       .filter((root) => root.childrenNamed(MAIN_PARTS).length > 1 && root.childrenNamed(DISTINCTIVE_PARTS).length > 0)
       .map((root) => ({
         kind: 'solr',

@@ -3,7 +3,6 @@
 import { memberKey, memberName } from '../../ensemble/overview.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import type { FindingExplanation, Severity } from '../../support/finding.ts'
-import { groupBy } from '../../support/group.ts'
 import type { HealthView } from './view.ts'
 
 /** A threshold applies at or above its value or, for days left, below it. Null disables it. */
@@ -129,14 +128,6 @@ export const unitText = (unit: Unit): string => (unit === '%' || unit === '' ? u
 
 /** Rounds to two decimal places, or to an integer from 100 on. */
 export const rounded = (value: number): number => (value < 100 ? Math.round(value * 100) / 100 : Math.round(value))
-
-/** Groups members by the key that `of` returns. Members with an undefined key are omitted. */
-export function groupMembers(
-  members: readonly ObservedMember[],
-  keyOf: (member: ObservedMember) => string | undefined,
-): ReadonlyMap<string, readonly ObservedMember[]> {
-  return groupBy(members, keyOf)
-}
 
 /** `server 1, server 2 and server 3`. */
 export function namesOf(members: readonly ObservedMember[]): string {

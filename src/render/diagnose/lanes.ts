@@ -1,5 +1,6 @@
 /* The timeline as a chart: one lane per member with its states, its symptoms and its write rate. */
 import type { DiagnosedServer, DiagnoseResult, TimelineEvent, WriteRate } from '../../operations/diagnose/result.ts'
+import { distinctBy } from '../../support/group.ts'
 import { countText } from '../common/amounts.ts'
 import { clockText } from '../common/duration.ts'
 import { percent } from '../html/charts.ts'
@@ -78,7 +79,7 @@ export function laneChart(result: DiagnoseResult, { from, to }: TimeRange): Mark
   const lanes = rows.map(
     (row) => html`<g transform="translate(0 ${(height += row.height) - row.height})">${row.content}</g>\n`,
   )
-  const bands = distinct(leaderless, ({ from }) => `${Math.round(x(from) / RESOLUTION)}`).map(
+  const bands = distinctBy(leaderless, ({ from }) => `${Math.round(x(from) / RESOLUTION)}`).map(
     (period) =>
       html`<rect class="is-leaderless" ${extent(x(period.from), period.to === null ? 1 : x(period.to))} height="${height}"><title>${leaderlessText(period)}</title></rect>`,
   )
@@ -123,11 +124,11 @@ function lane(
   const spans = states
     .map((event, i) => ({ event, until: states[i + 1]?.time ?? server.lastTime ?? event.time! }))
     .filter(({ until }) => until >= start)
-  const bars = distinct(spans, ({ event, until }) => `${cell(event)} ${Math.round(x(until) / RESOLUTION)}`).map(
+  const bars = distinctBy(spans, ({ event, until }) => `${cell(event)} ${Math.round(x(until) / RESOLUTION)}`).map(
     ({ event, until }) =>
       html`<rect class="is-${event.kind}" ${extent(x(event.time!), x(until))} y="22" height="18">${title(event)}</rect>`,
   )
-  const marks = distinct(
+  const marks = distinctBy(
     events.filter((event) => !isStateEvent(event)),
     cell,
   )
@@ -164,8 +165,4 @@ function extent(from: number, to: number): Markup {
 
 function title({ time, kind, message, file, line }: TimelineEvent): Markup {
   return html`<title>${clockText(time)} ${kind}: ${message} (${file}:${line})</title>`
-}
-
-function distinct<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
-  return [...new Map(items.map((item) => [keyOf(item), item])).values()]
 }

@@ -1,6 +1,7 @@
 import { differingLists } from '../../../ensemble/overview.ts'
 import { listGroups } from '../../../net/observe/server-lists.ts'
-import { groupMembers, idsOf, namesOf, rule } from '../rule.ts'
+import { groupBy } from '../../../support/group.ts'
+import { idsOf, namesOf, rule } from '../rule.ts'
 
 const ERROR_AFTER_MS = 60_000
 
@@ -17,7 +18,7 @@ export const configDiffers = rule(
   function* (view) {
     const { members } = view
     const byList = listGroups(members).map((group) => group.members)
-    const byVersion = groupMembers(members, ({ answer }) =>
+    const byVersion = groupBy(members, ({ answer }) =>
       answer?.membership?.from === 'conf' ? String(answer.membership.version) : undefined,
     )
     const [common, ...others] = byList.length > 1 ? byList : [...byVersion.values()].sort((a, b) => b.length - a.length)

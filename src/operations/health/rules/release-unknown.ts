@@ -1,5 +1,6 @@
 import { isNewerLine, KNOWN_RELEASES, NEWEST_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
-import { groupMembers, idsOf, namesOf, type Rule, rule } from '../rule.ts'
+import { groupBy } from '../../../support/group.ts'
+import { idsOf, namesOf, type Rule, rule } from '../rule.ts'
 
 export const releaseUnknown: Rule = rule(
   {
@@ -12,7 +13,7 @@ export const releaseUnknown: Rule = rule(
     perMember: true,
   },
   function* ({ members }) {
-    for (const [version, running] of groupMembers(members, ({ answer }) => answer?.version ?? undefined)) {
+    for (const [version, running] of groupBy(members, ({ answer }) => answer?.version ?? undefined)) {
       if (releaseOf(version) !== undefined) continue
       const assumed = isNewerLine(version) ? `, and treats it as ${NEWEST_RELEASE_LINE}` : ''
       const message = `unknown release ${version} on ${namesOf(running)}: zkops supports ${KNOWN_RELEASES}${assumed}`

@@ -1,5 +1,6 @@
+import { groupBy } from '../../../support/group.ts'
 import { hostText } from '../../../support/host-port.ts'
-import { groupMembers, namesOf, rule } from '../rule.ts'
+import { namesOf, rule } from '../rule.ts'
 
 export const sameId = rule(
   {
@@ -12,7 +13,7 @@ export const sameId = rule(
   },
   function* ({ members }) {
     // A standalone server has no id and reports 0.
-    const groups = groupMembers(members, ({ answer }) =>
+    const groups = groupBy(members, ({ answer }) =>
       answer?.id == null || answer.state === 'standalone' ? undefined : String(answer.id),
     )
     for (const [id, duplicates] of groups) {

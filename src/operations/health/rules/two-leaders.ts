@@ -1,7 +1,8 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
-import { groupMembers, idsOf, namesOf, rule } from '../rule.ts'
+import { groupBy } from '../../../support/group.ts'
+import { idsOf, namesOf, rule } from '../rule.ts'
 
 export const twoLeaders = rule(
   {
@@ -16,7 +17,7 @@ export const twoLeaders = rule(
   },
   function* ({ members }) {
     // Responses with the same id, epoch and membership come from one server, which health.same-id reports.
-    const servers = groupMembers(members, (member) => {
+    const servers = groupBy(members, (member) => {
       if (stateOf(member) !== 'leading') return undefined
       const { zxid, membership } = member.answer!
       return `${member.answer!.id ?? memberKey(member)} ${epochOf(zxid ?? 0n)} ${membership?.text}`

@@ -1,4 +1,5 @@
-import { groupMembers, namesOf, rule } from '../rule.ts'
+import { groupBy } from '../../../support/group.ts'
+import { namesOf, rule } from '../rule.ts'
 
 export const versionsDiffer = rule(
   {
@@ -10,7 +11,7 @@ export const versionsDiffer = rule(
     source: 'srvr, mntr',
   },
   function* ({ members }) {
-    const groups = groupMembers(members, ({ answer }) => answer?.version ?? undefined)
+    const groups = groupBy(members, ({ answer }) => answer?.version ?? undefined)
     if (groups.size < 2) return
     const descriptions = [...groups].map(([version, group]) => `${version} on ${namesOf(group)}`)
     yield {
