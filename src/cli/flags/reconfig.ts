@@ -1,23 +1,6 @@
 import * as Flags from '@oclif/core/flags'
+import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { LIVE, liveOptions } from './live.ts'
-
-/** The risks that --accept can override, as named in operations/reconfig/refusals.ts. */
-const ACCEPTABLE_RISKS = [
-  'leader',
-  'two-voters',
-  'reused-id',
-  'unsafe',
-  'degraded',
-  'mixed',
-  'no-client-part',
-  'blocked-path',
-  'config.rejected',
-  'membership',
-  'disk',
-  'config-read-only',
-  'quorum-tls',
-  'data-differs',
-] as const
 
 /** Flags shared by all membership changes. */
 export const RECONFIG = {

@@ -15,8 +15,9 @@ import { counterexampleText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { LOSES_NOTHING, makePlan, type Plan, type PlanBase, type Refusal } from '../../support/change.ts'
+import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, entriesOf, isHierarchical, lineOf, type MemberObservation } from './current-state.ts'
-import { ACCEPTABLE, type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
+import { type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
 import { commandOf, type UndoRequest, undoRequestOf } from './undo.ts'
 import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
 
@@ -94,7 +95,7 @@ function undoOf(
   const accept = new Set<Acceptable>()
   for (;;) {
     const { refused } = choosePath(undoRequest, stateAfter, accept)
-    const reason = ACCEPTABLE.find((one) => refused?.code === `refused.${one}`)
+    const reason = ACCEPTABLE_RISKS.find((one) => refused?.code === `refused.${one}`)
     if (reason === undefined || accept.has(reason)) break
     accept.add(reason)
   }

@@ -7,27 +7,11 @@ import { canonicalServer, normalizeHost, type ServerLine } from '../../config/en
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import { votersOf } from '../../quorum/quorum.ts'
 import { type Refusal, refusal as refuse } from '../../support/change.ts'
+import type { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
 import { type CurrentState, isHierarchical, leaderOf, linesOf } from './current-state.ts'
 import { type DesiredChange, isMoved, movedEntries, newLines, type Path } from './wanted.ts'
 
-/** The refusals that --accept can override. */
-export const ACCEPTABLE = [
-  'leader',
-  'two-voters',
-  'reused-id',
-  'unsafe',
-  'degraded',
-  'mixed',
-  'no-client-part',
-  'blocked-path',
-  'config.rejected',
-  'membership',
-  'disk',
-  'config-read-only',
-  'quorum-tls',
-  'data-differs',
-] as const
-export type Acceptable = (typeof ACCEPTABLE)[number]
+export type Acceptable = (typeof ACCEPTABLE_RISKS)[number]
 
 const LOOKING_ADVICE = 'check its log for a wrong server list, a blocked port, or a failed quorum TLS or SASL login'
 
