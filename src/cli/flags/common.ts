@@ -70,3 +70,9 @@ export const SELECTION = { helpGroup: 'SELECTION' } as const
 
 export const textOrJsonl = (summary = 'Output format.') =>
   Flags.option({ summary, options: ['text', 'jsonl'] as const, default: 'text' as const })()
+
+export const juteMaxbuffer = size({
+  summary: 'Value of jute.maxbuffer on the servers, which limits the size of records and znodes that they read.',
+  default: 1_048_575,
+  defaultHelp: async () => '1048575',
+})

@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
-import { duration, size } from './common.ts'
+import { duration, juteMaxbuffer, size } from './common.ts'
 import { INVENTORY_MEMBERS } from './config.ts'
-import { juteMaxbuffer } from './log.ts'
 
 /** Directories on the members' hosts. */
 export const MEMBER_DIRECTORIES = {

@@ -1,6 +1,6 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { pathPattern, SELECTION, sessionId, size, zxid } from './common.ts'
+import { juteMaxbuffer, pathPattern, SELECTION, sessionId, size, zxid } from './common.ts'
 import { DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER } from './input.ts'
 import { PARQUET_OUTPUT } from './parquet.ts'
@@ -10,12 +10,6 @@ import { RAW_CSV, SECRETS } from './value.ts'
 /** The argument of all commands that read logs. */
 export const LOG_INPUTS_ARG = Args.string({
   description: 'log files, log directories, data directories, a zoo.cfg, or - for standard input',
-})
-
-export const juteMaxbuffer = size({
-  summary: 'Value of jute.maxbuffer on the servers, which limits the size of records and znodes that they read.',
-  default: 1_048_575,
-  defaultHelp: async () => '1048575',
 })
 
 /** The output directory of commands that write logs. */

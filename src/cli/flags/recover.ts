@@ -1,10 +1,12 @@
 import * as Flags from '@oclif/core/flags'
 import { ACCEPT_LOSS } from './accept-loss.ts'
 import type { FlagValues } from './common.ts'
+import { juteMaxbuffer } from './common.ts'
 import { INVENTORY_MEMBERS, zookeeperRelease } from './config.ts'
 import { MULTI_DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER_DIRECTORIES } from './generate.ts'
-import { juteMaxbuffer, output } from './log.ts'
+import { output } from './log.ts'
+import { KEEP_SESSIONS } from './snapshot.ts'
 
 /** The inputs of a recovery plan. */
 export const RECOVER = {
@@ -31,11 +33,7 @@ export const RECOVER = {
     summary: 'acceptedEpoch to write (default: 65536 above the highest in the source).',
     min: 1,
   }),
-  sessions: Flags.option({
-    summary: 'Whether to keep or drop sessions and their ephemeral znodes.',
-    options: ['keep', 'drop'] as const,
-    default: 'keep' as const,
-  })(),
+  sessions: KEEP_SESSIONS,
   'conf-dir': MEMBER_DIRECTORIES['conf-dir'],
   'data-dir': Flags.string({
     summary: "Data directory (dataDir) of the new members (default: the survivor's).",

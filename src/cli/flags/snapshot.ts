@@ -1,18 +1,12 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { pathPattern, SELECTION, sessionId, size } from './common.ts'
+import { pathPattern, SELECTION, sessionId } from './common.ts'
 import { PARQUET_OUTPUT } from './parquet.ts'
 import { RAW_CSV, SECRETS } from './value.ts'
 
 /** The argument of all commands that read one snapshot. */
 export const SNAPSHOT_INPUT_ARG = Args.string({
   description: 'snapshot, directory of snapshots, data directory, or - for standard input',
-})
-
-export const snapshotJuteMaxbuffer = size({
-  summary: 'Value of jute.maxbuffer on the servers, which limits the size of records and znodes that they read.',
-  default: 1_048_575,
-  defaultHelp: async () => '1048575',
 })
 
 export const PATH_PATTERN = pathPattern({
@@ -68,3 +62,9 @@ export const DUMP_FORMAT = {
   ...PARQUET_OUTPUT,
   ...RAW_CSV,
 }
+
+export const KEEP_SESSIONS = Flags.option({
+  summary: 'Whether to keep or drop sessions and their ephemeral znodes.',
+  options: ['keep', 'drop'] as const,
+  default: 'keep' as const,
+})()

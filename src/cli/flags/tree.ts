@@ -8,9 +8,9 @@ import { timeOf, unixTimeMs } from '../../support/time.ts'
 import type { TimeZone } from '../../support/time-zone.ts'
 import { parseZnodePath } from '../../support/znode-path.ts'
 import { ExitCode } from '../exit-codes.ts'
+import { juteMaxbuffer } from './common.ts'
 import { DATA_DIR_FLAGS } from './data.ts'
 import { type InputFlags, MEMBER } from './input.ts'
-import { snapshotJuteMaxbuffer } from './snapshot.ts'
 import { startTimeMs, TIME_ZONE, timeZoneFromArgv } from './time.ts'
 
 const INPUT_DESCRIPTION =
@@ -64,7 +64,7 @@ export const TREE_FILES = {
   ...TIME_ZONE,
   config: { ...DATA_DIR_FLAGS.config, helpGroup: 'TREE' },
   'log-dir': { ...DATA_DIR_FLAGS['log-dir'], helpGroup: 'TREE' },
-  'jute-maxbuffer': snapshotJuteMaxbuffer,
+  'jute-maxbuffer': juteMaxbuffer,
 }
 
 /** For commands that only read. */

@@ -3,9 +3,9 @@ import * as Flags from '@oclif/core/flags'
 import type { Progress } from '../../support/progress.ts'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
 import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
+import { juteMaxbuffer } from './common.ts'
 import { MEMBER } from './input.ts'
 import { LIVE } from './live.ts'
-import { snapshotJuteMaxbuffer } from './snapshot.ts'
 import { TREE_FILES } from './tree.ts'
 import { RATE } from './znode.ts'
 
@@ -48,7 +48,7 @@ export function checkConfirmedPath(confirmedPath: string | undefined, path: stri
   requireConfirmation(required || 'this change', confirmedPath?.replace(/(?<=.)\/$/, ''), path)
 }
 
-export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': snapshotJuteMaxbuffer, ...LIVE }
+export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': juteMaxbuffer, ...LIVE }
 
 interface ChangeFlags {
   readonly accept?: readonly string[] | undefined

@@ -6,6 +6,7 @@ import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { znodePath } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { output } from '../../cli/flags/log.ts'
+import { KEEP_SESSIONS } from '../../cli/flags/snapshot.ts'
 import { TREE_FILES } from '../../cli/flags/tree.ts'
 import { planBuild } from '../../operations/snapshot/build/build.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -43,11 +44,7 @@ export default class SnapshotBuild extends ChangeCommand {
   static override flags = {
     ...TREE_FILES,
     output,
-    sessions: Flags.option({
-      summary: 'Whether to keep or drop sessions and their ephemeral znodes.',
-      options: ['keep', 'drop'] as const,
-      default: 'keep' as const,
-    })(),
+    sessions: KEEP_SESSIONS,
     empty: znodePath({
       summary: 'Remove the descendants of this znode, and keep its data, ACL and sequence counter. Repeatable.',
       multiple: true,

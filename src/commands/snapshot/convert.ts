@@ -4,7 +4,7 @@ import { example } from '../../cli/example.ts'
 import { znodePath } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { output } from '../../cli/flags/log.ts'
-import { SNAPSHOT_INPUT_ARG } from '../../cli/flags/snapshot.ts'
+import { KEEP_SESSIONS, SNAPSHOT_INPUT_ARG } from '../../cli/flags/snapshot.ts'
 import { TREE_FILES } from '../../cli/flags/tree.ts'
 import { planConvert } from '../../operations/snapshot/convert/convert.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -42,11 +42,7 @@ export default class SnapshotConvert extends ChangeCommand {
       multiple: true,
     }),
     prune: znodePath({ summary: 'Subtrees to remove.', multiple: true }),
-    sessions: Flags.option({
-      summary: 'Whether to keep or drop sessions and their ephemeral znodes.',
-      options: ['keep', 'drop'] as const,
-      default: 'keep' as const,
-    })(),
+    sessions: KEEP_SESSIONS,
     ...TREE_FILES,
   }
 

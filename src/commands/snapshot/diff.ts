@@ -3,8 +3,9 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
-import { NODE_VALUES, snapshotJuteMaxbuffer } from '../../cli/flags/snapshot.ts'
+import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag } from '../../cli/flags/tree.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
@@ -54,7 +55,7 @@ export default class SnapshotDiff extends ZkopsCommand {
       summary: 'Also report differences in zxids, times, cversion and per-server data.',
     }),
     ...NODE_VALUES,
-    'jute-maxbuffer': snapshotJuteMaxbuffer,
+    'jute-maxbuffer': juteMaxbuffer,
   }
 
   async run(): Promise<DiffSnapshotsResult> {

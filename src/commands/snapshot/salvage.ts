@@ -3,8 +3,8 @@ import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
+import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { output } from '../../cli/flags/log.ts'
-import { snapshotJuteMaxbuffer } from '../../cli/flags/snapshot.ts'
 import { planSnapshotSalvage } from '../../operations/snapshot/salvage/salvage.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -37,7 +37,7 @@ export default class SnapshotSalvage extends ChangeCommand {
     }),
     output,
     myid: Flags.integer({ summary: 'Server id to write to myid.', min: 0, max: 255 }),
-    'jute-maxbuffer': snapshotJuteMaxbuffer,
+    'jute-maxbuffer': juteMaxbuffer,
     ...ACCEPT_LOSS,
   }
 

@@ -3,9 +3,9 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { textOrJsonl } from '../../cli/flags/common.ts'
+import { juteMaxbuffer, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
-import { NODE_VALUES, snapshotJuteMaxbuffer } from '../../cli/flags/snapshot.ts'
+import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag, TREE, treeExitCode } from '../../cli/flags/tree.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
@@ -48,7 +48,7 @@ export default class ZnodeDiff extends ZkopsCommand {
     'log-dir': TREE['log-dir'],
     'log-dir-a': Flags.string({ summary: 'Transaction log directory of A, if separate.', helpValue: '<dir>' }),
     'log-dir-b': Flags.string({ summary: 'Transaction log directory of B, if separate.', helpValue: '<dir>' }),
-    'jute-maxbuffer': snapshotJuteMaxbuffer,
+    'jute-maxbuffer': juteMaxbuffer,
     ...NODE_VALUES,
     ...accept('edited'),
     ...RATE,
