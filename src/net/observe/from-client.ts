@@ -9,6 +9,7 @@ import { probeSession } from '../client/session-probe.ts'
 import { isKeeper, KEEPER, KEEPER_ROOT, keeperMembership, notInAllowList } from './keeper.ts'
 import { type Membership, membershipOf } from './membership.ts'
 import type { MemberResponse } from './model.ts'
+import { nothingReported } from './model.ts'
 import { exchangeOptions, noClientPort, type SourceContext, sessionEndpoint } from './source.ts'
 
 export async function fromClient(context: SourceContext): Promise<MemberResponse> {
@@ -17,14 +18,9 @@ export async function fromClient(context: SourceContext): Promise<MemberResponse
   return {
     via: 'client',
     state: 'serving',
+    ...nothingReported(),
     // A standalone server has no id.
     id: membership === null ? null : id,
-    version: null,
-    zxid: null,
-    zabState: null,
-    voting: null,
-    metrics: new Map(),
-    settings: new Map(),
     membership,
     missingData: [
       {
@@ -51,14 +47,7 @@ export async function detectKeeperBySession(context: SourceContext): Promise<Mem
     via: 'client',
     product: KEEPER,
     state: 'serving',
-    id: null,
-    version: null,
-    zxid: null,
-    zabState: null,
-    voting: null,
-    metrics: new Map(),
-    settings: new Map(),
-    membership: null,
+    ...nothingReported(),
     answerMs: 0,
     missingData: [notInAllowList('its role, zxid, version and metrics', 'srvr and mntr')],
   }

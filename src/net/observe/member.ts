@@ -9,6 +9,7 @@ import type { Route } from '../transport.ts'
 import { fromAdmin } from './from-admin.ts'
 import { EmptyReply, fromFourLetter } from './from-four-letter.ts'
 import type { MemberAddress, MemberResponse, ObservedMember, ObserveOptions, Source, SourceFailure } from './model.ts'
+import { nothingReported } from './model.ts'
 import { withPlatformState } from './platform-state.ts'
 import { failureOf, type SourceContext, type SourceQuery } from './source.ts'
 
@@ -177,14 +178,7 @@ function unknownStateResponse({ message }: ZkopsError): MemberResponse {
   return {
     via: '4lw',
     state: 'unknown',
-    id: null,
-    version: null,
-    zxid: null,
-    zabState: null,
-    voting: null,
-    metrics: new Map(),
-    settings: new Map(),
-    membership: null,
+    ...nothingReported(),
     missingData: [{ what: 'anything', why: message, setting: '4lw.commands.whitelist=srvr,mntr,conf' }],
     answerMs: 0,
   }

@@ -124,6 +124,20 @@ export interface MemberResponse {
   readonly relay?: { readonly isFallback: boolean; readonly delayMs: number }
 }
 
+/** The fields of a response that reports nothing about the server. */
+export function nothingReported(): Omit<MemberResponse, 'via' | 'state' | 'missingData' | 'answerMs'> {
+  return {
+    id: null,
+    version: null,
+    zxid: null,
+    zabState: null,
+    voting: null,
+    metrics: new Map(),
+    settings: new Map(),
+    membership: null,
+  }
+}
+
 export interface SourceFailure {
   readonly source: Source
   /** The error code. */
