@@ -29,7 +29,10 @@ export function blocksOf(
 }
 
 /** Refuses container and TTL znodes for a release line that would mistake them for ephemerals. */
-export function releaseRefusal(zookeeper: string | undefined, { containers, ttls }: TreeCounts): Refusal | null {
+export function releaseRefusal(
+  zookeeper: string | undefined,
+  { containers, ttls }: Pick<TreeCounts, 'containers' | 'ttls'>,
+): Refusal | null {
   if (zookeeper === undefined || minorOf(zookeeper) > 4 || containers + ttls === 0) return null
   return {
     code: 'refused.not-in-line',

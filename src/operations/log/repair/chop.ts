@@ -10,7 +10,6 @@
  * The input logs are never modified.
  */
 
-import { join } from 'node:path'
 import { removalOf } from '../../../datadir/directory-change.ts'
 import { makeLogName, makeSnapshotName } from '../../../datadir/names.ts'
 import { headerFindings } from '../../../datadir/read/file-findings.ts'
@@ -27,6 +26,7 @@ import { type Change, makePlan, type Refusal, refusedChange } from '../../../sup
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { draftsChange, type LogDraft } from './drafts.ts'
+import { stepsOf } from './salvage-drafts.ts'
 
 export interface ChopOptions extends ReadLogsOptions {
   readonly toZxid: bigint
@@ -108,12 +108,7 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   const plan = makePlan({
     kind: 'log chop',
     base: { logs: logs.map(({ file }) => file), toZxid },
-    steps: drafts.map(({ name, records, firstZxid, lastZxid }) => ({
-      action: 'write',
-      target: join(output, name),
-      detail: `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`,
-      reversible: true,
-    })),
+    steps: stepsOf(drafts, [], output),
     loses,
     undo: `The input logs are not changed; ${removalOf(output)}.`,
   })

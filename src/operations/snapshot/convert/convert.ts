@@ -20,7 +20,7 @@ import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { obstacle } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
-import { minorOf } from '../../../datadir/write/target.ts'
+import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
 import { SESSION_BYTES } from '../../../datadir/write/tree-bytes.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
@@ -88,7 +88,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
-  const refused = await refusalOf(options, { minor, census, findings })
+  const refused = await refusalOf(options, { census, findings })
   if (refused !== null) return refusedChange(plan, refused, findings)
   const planned = { output, sizes: [census.keptBytes + SESSION_BYTES * kept], isCompressed: compression !== 'none' }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
@@ -116,14 +116,13 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
 }
 
 interface RefusalContext {
-  readonly minor: number | undefined
   readonly census: SelectionCounts
   readonly findings: readonly Finding[]
 }
 
 async function refusalOf(
   { output, zookeeper }: ConvertOptions,
-  { minor, census: { unmatchedPath, keptByKind }, findings }: RefusalContext,
+  { census: { unmatchedPath, keptByKind }, findings }: RefusalContext,
 ): Promise<Refusal | null> {
   const blocked = await obstacle(output)
   if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
@@ -140,15 +139,7 @@ async function refusalOf(
       counterexample: { finding: firstError.code, file: firstError.file ?? null },
     }
   }
-  const { container: containers, ttl: ttls } = keptByKind
-  if (minor === 4 && containers + ttls > 0) {
-    return {
-      code: 'refused.not-in-line',
-      why: `ZooKeeper ${zookeeper} would treat ${containers} containers and ${ttls} TTL znodes as ephemeral znodes of expired sessions and delete them at startup`,
-      counterexample: { containers, ttls },
-    }
-  }
-  return null
+  return releaseRefusal(zookeeper, { containers: keptByKind.container, ttls: keptByKind.ttl })
 }
 
 const DIGESTS = {
