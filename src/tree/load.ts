@@ -15,25 +15,18 @@ import { FormatError } from '../formats/errors.ts'
 import { type JuteWriter, juteWriter } from '../formats/jute/writer.ts'
 import { FIRST_FREE } from '../formats/kernel/kernel.ts'
 import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/window.ts'
+import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { writeAcls } from '../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
 import { LOAD } from './kernel/tree-kernel.ts'
 import { RULE } from './rules.ts'
 import type { Tree } from './tree.ts'
 
-export interface SnapshotDigest {
-  /** 0 if no digest was known when the snapshot was written. */
-  readonly zxid: bigint
-  readonly version: number
-  /** Signed. */
-  readonly value: bigint
-}
-
 export interface LoadedSnapshot {
   /** The decompressed size. */
   readonly bytes: number
   readonly dbId: bigint
-  readonly digest: SnapshotDigest | null
+  readonly digest: DigestBlock | null
   readonly lastZxid: bigint | null
   /**
    * The highest zxid in any stat except that of /zookeeper/config. In a fuzzy snapshot it exceeds the zxid in the file

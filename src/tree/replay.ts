@@ -7,12 +7,13 @@
  * 3. At the first of consecutive mismatches, the known harmless causes are tested (digest.ts). If one applies, the tree
  *    is adjusted and the replay continues. Other suspected causes stay pending until the digests match again.
  */
+
+import type { DigestBlock } from '../formats/snapshot/trailer.ts'
 import { decodeTxn } from '../formats/txnlog/decode.ts'
 import { pathsOf, textOf } from '../formats/txnlog/filter.ts'
 import { type RecordBatch, zxidAt } from '../formats/txnlog/scan.ts'
 import { adoptCharset, explainMismatch, type MismatchCause } from './digest.ts'
 import { type Ignored, REPLAY } from './kernel/tree-kernel.ts'
-import type { SnapshotDigest } from './load.ts'
 import type { Tree } from './tree.ts'
 
 /** Testing the causes scans the whole tree, so it stops after this many failed attempts. */
@@ -75,7 +76,7 @@ function pathAt({ bytes, table }: RecordBatch, i: number): string | null {
 }
 
 /** `zxid` comes from the snapshot's name. `digest` is its digest section, or null if it has none. */
-export function startReplay(tree: Tree, zxid: bigint, digest: SnapshotDigest | null): Replay {
+export function startReplay(tree: Tree, zxid: bigint, digest: DigestBlock | null): Replay {
   const { kernel } = tree
   const usable = digest !== null && digest.zxid > 0n && digest.zxid >= zxid && digest.version === 2
   const awaited = usable && digest.zxid > zxid ? { zxid: digest.zxid, value: digest.value } : null

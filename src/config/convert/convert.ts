@@ -7,18 +7,12 @@
  */
 import { flagAssignment } from '../jvm-env.ts'
 import type { Member } from '../member.ts'
-import type { Release } from '../release.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import type { ConfigChange, Draft } from './changes.ts'
 import { convertKeys } from './keys.ts'
-import { convertMembers, type Layout } from './members.ts'
+import { convertMembers, type MembersInput } from './members.ts'
 
-export interface ConvertInput {
-  readonly member: Member
-  readonly others: readonly Member[]
-  readonly release: Release
-  readonly layout: Layout
-  readonly dynamicFile: string
+export interface ConvertInput extends MembersInput {
   /** The contents of java.env, or null if there is no such file. */
   readonly env: string | null
 }

@@ -10,6 +10,7 @@
  * The tree is never corrected: a digest mismatch is only reported.
  */
 
+import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
@@ -17,7 +18,6 @@ import { openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
-import type { SnapshotDigest } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { startReading } from '../read/decompressed.ts'
 import { logsFrom } from '../snapshot-files.ts'
@@ -75,7 +75,7 @@ export interface Replayed {
 export interface ReplayFrom {
   /** The zxid in the snapshot's name; 0 without a snapshot. */
   readonly zxid: bigint
-  readonly digest: SnapshotDigest | null
+  readonly digest: DigestBlock | null
   readonly leak: Leak
 }
 

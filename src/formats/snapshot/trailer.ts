@@ -17,8 +17,10 @@ const LAST_ZXID_BYTES = 8
 export const TRAILER_BYTES = 3 * SNAPSHOT_CHECKSUM_BYTES + DIGEST_BYTES + LAST_ZXID_BYTES
 
 export interface DigestBlock {
+  /** 0 if no digest was known when the snapshot was written. */
   readonly zxid: bigint
   readonly version: number
+  /** Signed. */
   readonly value: bigint
 }
 
