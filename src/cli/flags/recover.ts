@@ -1,7 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ACCEPT_LOSS } from './accept-loss.ts'
-import type { FlagValues } from './common.ts'
-import { juteMaxbuffer } from './common.ts'
+import { type FlagValues, juteMaxbuffer } from './common.ts'
 import { INVENTORY_MEMBERS, zookeeperRelease } from './config.ts'
 import { MULTI_DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER_DIRECTORIES } from './generate.ts'

@@ -8,8 +8,7 @@ import type { Session, SessionOptions } from '../client/session.ts'
 import { probeSession } from '../client/session-probe.ts'
 import { isKeeper, KEEPER, KEEPER_ROOT, keeperMembership, notInAllowList } from './keeper.ts'
 import { type Membership, membershipOf } from './membership.ts'
-import type { MemberResponse } from './model.ts'
-import { nothingReported } from './model.ts'
+import { type MemberResponse, nothingReported } from './model.ts'
 import { exchangeOptions, noClientPort, type SourceContext, sessionEndpoint } from './source.ts'
 
 export async function fromClient(context: SourceContext): Promise<MemberResponse> {
