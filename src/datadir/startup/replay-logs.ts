@@ -11,6 +11,7 @@
  * paths, is inferred from the digests.
  */
 
+import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
 import { endFindings, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
@@ -19,7 +20,6 @@ import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { adoptCharset } from '../../tree/digest.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
-import type { SnapshotDigest } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { startReading } from '../read/decompressed.ts'
 import { logsFrom } from '../snapshot-files.ts'
@@ -77,7 +77,7 @@ export interface Replayed {
 export interface ReplayFrom {
   /** The zxid in the snapshot's name; 0 without a snapshot. */
   readonly zxid: bigint
-  readonly digest: SnapshotDigest | null
+  readonly digest: DigestBlock | null
   readonly leak: Leak
 }
 
