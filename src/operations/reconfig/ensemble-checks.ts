@@ -8,6 +8,7 @@ import { isSince, releaseOf } from '../../config/release.ts'
 import { QUESTIONS } from '../../ensemble/preflight/answer.ts'
 import { sharedDifferences } from '../../ensemble/shared-settings.ts'
 import { epochOf } from '../../formats/zxid.ts'
+import { membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { checkPlan } from '../../quorum/check-plan.ts'
 import { neededText } from '../../quorum/counterexample.ts'
@@ -145,17 +146,15 @@ function pre3(seen: EnsembleObservation, change: PlannedChange): PreCheck {
 
 function pre4({ configs, target }: EnsembleObservation, committed: CommittedConfig): PreCheck {
   const about = 'same configuration on all members'
-  const others = configs.filter(
-    ({ membership }) =>
-      membership?.version != null && (membership.text !== committed.text || membership.version !== committed.version),
-  )
+  const list = { ...membershipOf(committed.text.split('\n'), 'config-znode')!, version: committed.version }
+  const others = configs.filter(({ membership }) => membership?.version != null && differencesOf(membership, list))
   const version = hex64(committed.version)
   if (others.length > 0) {
     const details = others
       .map(({ id, membership }) => `server ${id} has version ${hex64(membership!.version!)}`)
       .join(', ')
     const lines = others.flatMap(({ id, membership }) =>
-      differencesOf(membership!, committed).map((line) => `; server ${id}, ${line}`),
+      differencesOf(membership!, list)!.map((line) => `; server ${id}, ${line}`),
     )
     return refused('PRE4', about, `${details} instead of ${version}${lines.join('')}`, 'refused.members-differ')
   }

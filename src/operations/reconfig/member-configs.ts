@@ -6,6 +6,7 @@ import type { Target } from '../../ensemble/inventory/target.ts'
 import { configZnode } from '../../net/observe/from-client.ts'
 import { type Membership, membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+import { listDifferences } from '../../net/observe/server-lists.ts'
 
 export interface MemberConfig {
   readonly id: number
@@ -36,13 +37,17 @@ export function newestOf(configs: readonly MemberConfig[]): Membership | null {
   return versioned.sort((a, b) => (a.version! < b.version! ? 1 : -1))[0] ?? null
 }
 
-/** Returns the entries that only one of the two configurations has. */
-export function differencesOf(own: Membership, committed: Pick<Membership, 'text'>): readonly string[] {
+/** The entries that only one configuration has; null if they match. A static list may have only its own client address. */
+export function differencesOf(own: Membership, committed: Membership): readonly string[] | null {
   const [ownEntries, committedEntries] = [own.text.split('\n'), committed.text.split('\n')]
-  return [
-    ...committedEntries.filter((line) => !ownEntries.includes(line)).map((line) => `missing: ${line}`),
-    ...ownEntries.filter((line) => !committedEntries.includes(line)).map((line) => `extra: ${line}`),
-  ]
+  const entries =
+    own.version === 0n && committed.version === 0n
+      ? listDifferences(own, committed)
+      : [
+          ...committedEntries.filter((line) => !ownEntries.includes(line)).map((line) => `missing: ${line}`),
+          ...ownEntries.filter((line) => !committedEntries.includes(line)).map((line) => `extra: ${line}`),
+        ]
+  return entries.length === 0 && own.version === committed.version ? null : entries
 }
 
 /** True in the broadcast phase. If the release does not report the phase, true while the member is serving. */

@@ -16,7 +16,7 @@ import { CUT_OFF, isCutOff, isUnreached, noQuorumHint } from '../../ensemble/out
 import { isFormerMember, memberKey, memberName, type Overview } from '../../ensemble/overview.ts'
 import { entryClientAddress, type Membership } from '../../net/observe/membership.ts'
 import { idOf, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
-import { listDifferences, listGroups } from '../../net/observe/server-lists.ts'
+import { listGroups } from '../../net/observe/server-lists.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
@@ -88,7 +88,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
   const byMember = configs.map(({ id, membership }) => ({
     id,
     version: membership?.version ?? null,
-    agrees: membership !== null && version !== null && differences(membership, newest!) === null,
+    agrees: membership !== null && version !== null && differencesOf(membership, newest!) === null,
   }))
   const proposals = proposalsOf(target).filter(({ version: proposed }) => proposed > (version ?? 0n))
   return {
@@ -123,13 +123,6 @@ function commonOf(configs: readonly MemberConfig[]): Membership | null {
       : [],
   )
   return listGroups(peers)[0]?.list ?? newest
-}
-
-/** Null if the member's configuration matches. A static list may have only the member's own client address. */
-function differences(own: Membership, newest: Membership): readonly string[] | null {
-  const entries =
-    own.version === 0n && newest.version === 0n ? listDifferences(own, newest) : differencesOf(own, newest)
-  return entries.length === 0 && own.version === newest.version ? null : entries
 }
 
 function serversOf(membership: Membership, members: readonly ObservedMember[]): readonly ServerRow[] {
@@ -194,7 +187,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
     const advice = remedy ? { remedy } : {}
     return [reconfigFinding('reconfig.not-seen', 'warning', message, { member: key, evidence: { why }, ...advice })]
   }
-  const entries = differences(membership, newest)
+  const entries = differencesOf(membership, newest)
   if (entries === null) return []
   const isStatic = membership.version === newest.version
   const versions = `version ${versionText(membership)}, but the newest is ${versionText(newest)}`

@@ -143,6 +143,17 @@ test("with TLS, a joiner is queried at its entry's port, and sessions use the me
   expect(addressFromEntry(4, joiner!, { ...target, tls: null })).toMatchObject({ clientPort: 2181, securePort: null })
 })
 
+test('static lists agree although each has only its own client address', async () => {
+  const listOf = (own) =>
+    ours(
+      LINES.map((one, i) => (i + 1 === own ? one : one.split(';')[0])),
+      0n,
+    )
+  const members = Object.fromEntries([1, 2, 3].map((id) => [id, { membership: listOf(id) }]))
+  const committed = { ...AGREED, version: 0n, text: listOf(0).text }
+  expect((await results({ members }, { committed })).PRE4.result).toBe('passed')
+})
+
 test('a healthy ensemble passes every check that can run', async () => {
   const checks = await results({})
   const of = (result: string) =>
