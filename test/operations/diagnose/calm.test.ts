@@ -83,9 +83,10 @@ test.each([
     record(60, 1, 'WARN', 'Message:Digests are not matching. Value is Zxid. Value:4294967646') +
     record(90, 1, 'INFO', 'LOOKING') +
     record(91, 1, 'INFO', 'FOLLOWING') +
+    record(92, 1, 'INFO', 'Peer state changed: following - synchronization') +
     record(92, 1, 'INFO', sync) +
     record(93, 1, 'INFO', 'Learner received UPTODATE message') +
     record(600, 1, 'INFO', 'Purge task completed.')
   const { findings } = await diagnoseFiles({ 'zk.log': SERVING + log })
-  expect(findings.find(({ code }) => code === 'data.digest-mismatch')!.past === true).toBe(recovered)
+  expect(findings.find(({ code }) => code === 'data.digest-mismatch')!.recovered === true).toBe(recovered)
 })
