@@ -31,9 +31,10 @@ show() {
 show_all() { while IFS= read -r file; do case $file in /*) [ ! -f "$file" ] || show "$1" "$file" ;; esac; done; }
 
 # Adds paths and their ancestors to those whose owners and modes are printed at the end.
-opened=$newline
+opened=$newline absent=
 opens() {
   for entry do
+    case $entry in /*) [ -e "$entry" ] || absent=$absent$entry$newline ;; esac
     while case $entry in /?*) ;; *) false ;; esac; do
       case $opened in *"$newline$entry$newline"*) break ;; esac
       [ ! -e "$entry" ] || opened=$opened$entry$newline
@@ -146,7 +147,7 @@ else
   section java; [ -z "$bin" ] || grep -h ^JAVA_VERSION= "${bin%/*}/../release" "${bin%/*}/../../release"
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"
   opens_lines "$(words "$process/cmdline" |
-    sed -n -e "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p" -e "s|^-Dzookeeper.ssl.quorum.[A-Za-z]*.location=||p")"
+    sed -n -e "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p" -e "s|^-Dzookeeper.ssl.[A-Za-z.]*.location=||p")"
   used_logs=$(ls -l "$process/fd" | sed -n "s|^l.w.* -> \(/.*\)/version-2/log[.][0-9a-f]*\$|\1|p")
   used_logs=${used_logs%%"$newline"*}
   section logs "$used_logs"
@@ -224,8 +225,14 @@ done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
 opens "$config" "$dynamic" "${data:+$data/myid}"
-opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*ssl.quorum.[A-Za-z]*.location[=:[:space:]]*//p" <"$config")"
-IFS=$newline; set -f; set -- $opened
+opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*ssl.[A-Za-z.]*.location[=:[:space:]]*//p" <"$config")"
+IFS=$newline; set -f
+section absent
+for entry in $absent; do
+  absence "$entry"
+  if [ $status = missing ] && [ ! -e "$process/root$entry" ]; then printf "%s\n" "$entry"; fi
+done
+set -- $opened
 [ $# != 0 ] || exit 0
 section owners; stat -L -c "%u %g %a %Z %U:%n" "$@"
 section acls; ls -ldL "$@" | grep "^.\{10\}+"

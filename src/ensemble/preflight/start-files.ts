@@ -8,11 +8,25 @@ import { UNKNOWN_USER } from './data.ts'
 import { isAfterStart, type NextStart } from './next-start.ts'
 
 export const QUORUM_STORES = ['ssl.quorum.keyStore.location', 'ssl.quorum.trustStore.location'] as const
+const CLIENT_STORES = ['ssl.keyStore.location', 'ssl.trustStore.location'] as const
 
 /** A leading "=" tells Java to use only this file. */
 const jaasFiles = ({ config }: NextStart): readonly string[] => {
   const file = config.flags.get('java.security.auth.login.config')?.value.replace(/^=?(file:\/*(?=\/))?/, '')
   return file === undefined ? [] : [file]
+}
+
+/** The JAAS file and the TLS stores that the server would open. */
+export function securityFiles(next: NextStart, release: Release): readonly string[] {
+  const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
+  const hasAny = (...keys: string[]): boolean =>
+    release.minor > 4 && keys.some((key) => isOn(next.config, key, release))
+  const servesTls = hasAny('client.portUnification') || (release.minor > 4 && valuesOf(['secureClientPort']).length > 0)
+  return [
+    ...jaasFiles(next),
+    ...valuesOf(hasAny('sslQuorum', 'portUnification') ? QUORUM_STORES : []),
+    ...valuesOf(servesTls ? CLIENT_STORES : []),
+  ]
 }
 
 /** Returns a message about the first path in `wanted` that the server is not allowed to read. */
@@ -27,14 +41,17 @@ export function unreadable(id: number, { paths }: Survey, wanted: readonly strin
 export function judgeAccess(id: number, survey: Survey, next: NextStart | string, release: Release): Outcome {
   const { config, dynamic, myid } = survey.files
   const paths = [config, dynamic, myid].flatMap((file) => (file && file.status !== 'missing' ? [file.path] : []))
-  if (typeof next !== 'string') {
-    const usesTls = release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
-    const stores = usesTls ? QUORUM_STORES.flatMap((key) => settingOf(next.config, key)?.value ?? []) : []
-    paths.push(...jaasFiles(next), ...stores)
-  }
+  if (typeof next !== 'string') paths.push(...securityFiles(next, release))
   const problem = unreadable(id, survey, paths)
   if (problem !== undefined) return no('config.rejected', problem, 'Make the file readable for the server')
   if (typeof next === 'string') return passIfExamined([{ subject: 'zoo.cfg', gap: next }])
+  // The handshakes of the quorum are judged separately, and under another name for --accept.
+  const quorumStores = QUORUM_STORES.map((key) => settingOf(next.config, key)?.value)
+  const absent = securityFiles(next, release).find(
+    (path) => survey.absent.includes(path) && !quorumStores.includes(path),
+  )
+  if (absent)
+    return no('config.rejected', `${absent} does not exist on server ${id}`, 'Install the file, or correct its path')
   return passIfExamined(
     paths.map((path) => checkItem(path, survey.paths.get(path)?.readable.answer === 'yes', UNKNOWN_USER)),
   )

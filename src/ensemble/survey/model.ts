@@ -108,7 +108,9 @@ export interface Survey {
   readonly dataLogDir: Directory | undefined
   /** `configDir`, `dataDir`, `dataLogDir`, and the directories that the caller passed. */
   readonly directories: readonly Directory[]
-  /** The configuration, launcher and JAAS files and the quorum TLS stores that exist. */
+  /** The configuration, launcher and JAAS files and the TLS stores that exist. */
   readonly paths: ReadonlyMap<string, OpenedPath>
+  /** Those that certainly do not exist. */
+  readonly absent: readonly string[]
   readonly logging: LoggingFacts
 }

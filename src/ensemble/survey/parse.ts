@@ -8,6 +8,7 @@
  *   logs DIRECTORY                               where the process has a transaction log open
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
  *   paths                                        the directories of the configuration, the snapshots and the logs
+ *   absent                                       the files of a start that certainly do not exist
  *   listing DIRECTORY                            the output of ls
  */
 import { READ } from '../../datadir/access/permissions.ts'
@@ -76,6 +77,7 @@ export function parseSurvey(
         { changedMs, readable: permissions.check(path, READ) },
       ]),
     ),
+    absent: lines('absent'),
     logging: {
       utcOffset: detail('zone'),
       zoneNames: lines('zone'),

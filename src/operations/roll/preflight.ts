@@ -1,4 +1,5 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
+
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
 import {
   type Answer,
@@ -13,6 +14,7 @@ import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { adoptsMembership } from '../../ensemble/preflight/membership.ts'
 import { bytesOf } from '../../ensemble/preflight/next-start.ts'
 import { assumedList, judgeRollout, type RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
+import { securityFiles } from '../../ensemble/preflight/start-files.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { listDifferences } from '../../net/observe/server-lists.ts'
@@ -98,7 +100,7 @@ export async function rollPreflight(
   // A server that is not yet a voter in any serving member's list has not acknowledged any writes.
   const isCounted = (id: number): boolean =>
     rollout === undefined || view.members.some((one) => one.ready && votesIn(runningList(one, rollout), id))
-  const members = view.members.map((member): PreflightMember => {
+  const planned = view.members.map((member): PreflightMember => {
     const { id, address, answer } = member
     const survey = surveys.get(id)
     const step = steps.find((one) => one.id === id)
@@ -117,6 +119,15 @@ export async function rollPreflight(
       storesMembership: kind.kind === 'reconfig enable',
     }
   })
+  // A new zoo.cfg can name files that the survey had no reason to look for.
+  const members = await Promise.all(
+    planned.map(async (member, i) => {
+      const next = member.newConfig && nextStartFor(member)
+      const paths = typeof next === 'object' ? securityFiles(next, member.release) : []
+      const isCovered = paths.every((path) => member.survey!.paths.has(path))
+      return isCovered ? member : { ...member, survey: await surveyOf(view.members[i]!, roll, { paths }) }
+    }),
+  )
   const restarts = ids.map((id) => {
     const { state, ready } = view.members.find((member) => member.id === id)!
     return { id, leads: state === 'leading', serving: ready }

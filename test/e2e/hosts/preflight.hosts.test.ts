@@ -37,6 +37,17 @@ describeOnHosts('the preflight', () => {
     await host.must(`rm ${data}/filler`)
   })
 
+  test('a new zoo.cfg is refused until the server can open the files that it names', async () => {
+    const netty = 'serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory'
+    const args = `roll config --set secureClientPort=2281 --set ${netty} --set ssl.keyStore.location=/etc/own.p12 --dry-run`
+    const onAll = (line: string) => Promise.all(ensemble.ids.map((id) => ensemble.host(id).must(line)))
+    expect(await run(args, 5)).toContain('/etc/own.p12 does not exist on server')
+    await onAll('install -m 600 /dev/null /etc/own.p12')
+    expect(await run(args, 5)).toContain('cannot read /etc/own.p12')
+    await onAll('chown zookeeper /etc/own.p12')
+    await run(args, 0)
+  })
+
   test('a zoo.cfg that an operator builds from its template is not edited', async () => {
     await ensemble.host(2).must('mkdir -p /conf && touch /conf/zoo.cfg /conf/env.sh')
     const text = await run('roll config --set jvm.pause.monitor=true --execute', 5)

@@ -222,6 +222,17 @@ test.each([
   ['a private key store', [line(`${TLS}\nportUnification=true`), deny('/key.pem')], 'config.rejected'],
   ['a private store that is not used', [line(TLS), deny('/key.pem')], ''],
   ['the same on 3.4', [line(`${TLS}\nsslQuorum=true`), deny('/key.pem'), release('3.4')], ''],
+  ...['secureClientPort=2281', 'client.portUnification=true', 'snapCount=100'].flatMap((setting, i) => {
+    const lines = line(`${setting}\nssl.keyStore.location=/key.pem`)
+    return [
+      [`a private client store with ${setting}`, [lines, deny('/key.pem')], i < 2 ? 'config.rejected' : ''],
+      [
+        `a missing client store with ${setting}`,
+        [lines, set('survey.absent', ['/key.pem'])],
+        i < 2 ? 'config.rejected' : '',
+      ],
+    ]
+  }),
   ['TLS without stores in zoo.cfg', [line('sslQuorum=true')], ''],
   ...['=/conf/jaas', 'file:/conf/jaas', '=file:///conf/jaas'].map((value) => [
     `a private JAAS file ${value}`,

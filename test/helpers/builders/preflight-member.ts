@@ -60,6 +60,7 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
       launchers: [file('/conf/java.env', 'SERVER_JVMFLAGS=-Xmx1g\n')],
       directories: [dataDir, dataLogDir],
       configDir: { path: '/conf', writable: ALLOWED },
+      absent: [],
       paths: new Map(paths.map((path) => [path, { readable: ALLOWED, changedMs: 0 }])),
     },
   }
