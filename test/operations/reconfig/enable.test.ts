@@ -59,6 +59,12 @@ test.each<[string, Overrides, Record<string, string>]>([
   expect(plan(all).edits).toEqual([expected, expected, expected])
 })
 
+test('a standalone server gets the limits that an ensemble requires', () => {
+  const member = { id: 1, name: 'server 1', state: 'standalone', address: { host: 'zk1' } } as RollMember
+  const [edits] = plan({}, { member, membership: null, file: map({ syncLimit: '2' }) }).edits
+  expect(edits).toEqual({ ...READY, 'server.1': 'zk1:2888:3888', initLimit: '10' })
+})
+
 test('only members that lack something restart, and the undo names only them', () => {
   const ready = { file: map(READY), writable: true }
   expect(plan(ready, {}, { enabled: true })).toMatchObject({ edits: [], refused: null })

@@ -6,6 +6,7 @@ import type { FoundTarget, SecretPrompt, Target } from '../../../ensemble/invent
 import { memberActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
+import { locateMember } from '../../../ensemble/survey/locate.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -59,7 +60,7 @@ export async function prepareEnable(
     if (restarts.length === 0) return unchanged(found, refused, unchecked)
     return { ...unchanged(found, NO_EXECUTOR, downtimeFindings(restarts, view)), manual: manualSteps(restarts, target) }
   }
-  if (!(await hasFiles(target, view, options.exec))) {
+  if (!(await hasFiles(target, view, options.exec, context.signal))) {
     // Manual restarts are safe only on a healthy ensemble whose members are all known.
     const unhealthy = refusalOf(view, [], true)
     return unhealthy === null ? manualResult(await plan(null)) : unchanged(found, unhealthy)
@@ -114,9 +115,18 @@ function releaseRefusal({ overview }: RollView): Refusal | null {
   return { code: 'refused.release', why, counterexample: null }
 }
 
-async function hasFiles(target: Target, { members }: RollView, exec: string | undefined): Promise<boolean> {
-  const listed = members.every(({ id }) => target.servers.some((server) => server.id === id && server.config !== null))
-  if (listed) return members.length > 0
+async function hasFiles(
+  target: Target,
+  { members }: RollView,
+  exec: string | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const configs = members.map(async ({ id }) => {
+    const server = target.servers.find((one) => one.id === id)
+    if (server?.config != null || server?.exec == null) return server?.config
+    return (await locateMember(server, { signal }).catch(() => signal.throwIfAborted()))?.config
+  })
+  if ((await Promise.all(configs)).every(Boolean)) return members.length > 0
   const { sandbox } = await memberActions({
     target,
     members: members.map(actionMember),

@@ -16,6 +16,9 @@ interface ServerListPlan {
   readonly refused?: Refusal
 }
 
+/** Only an ensemble requires these. The values are those of zoo_sample.cfg. */
+const LIMITS = { initLimit: '10', syncLimit: '5' }
+
 export function planServerList(own: MemberSurvey, survey: Survey, listed: readonly InventoryServer[]): ServerListPlan {
   const { member, membership, file } = own
   const refuse = (code: string, why: string): ServerListPlan => ({
@@ -24,7 +27,8 @@ export function planServerList(own: MemberSurvey, survey: Survey, listed: readon
   })
   if (membership === null) {
     const needsEntry = member.state === 'standalone' && !file?.has(DYNAMIC_FILE)
-    return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, listed)]] : [] }
+    const limits = file === null ? [] : Object.entries(LIMITS).filter(([key]) => !file.has(key))
+    return { edits: needsEntry ? [[`server.${member.id}`, firstEntry(member, listed)], ...limits] : [] }
   }
   if (!membership.servers.has(BigInt(member.id))) {
     return refuse(
