@@ -115,6 +115,7 @@ export function fileError(error: unknown, file: string): unknown {
   return new ZkopsError(missing ? 'input.missing' : 'input.unreadable', `${file} ${description}`, {
     file,
     cause: error,
+    hint: code === 'EACCES' ? 'Run the command as the owner of the file, or as root.' : undefined,
   })
 }
 
