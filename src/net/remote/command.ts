@@ -50,7 +50,7 @@ export function memberCommand(
 /** Passes a finished shell command to `exec`, or to the local shell if that is null. */
 export function throughExec(shell: string, exec: string | null, values: CommandValues): MemberCommand {
   if (exec === null) return { program: 'sh', args: ['-c', shell], text: shell }
-  const template = splitWords(exec)
+  const template = withShell(splitWords(exec))
   const argument = DIRECT_EXEC.test(template.join(' ')) && template.at(-1) === '{command}' ? shell : quoted(shell)
   const words = template.map((word) =>
     word
@@ -62,6 +62,15 @@ export function throughExec(shell: string, exec: string | null, values: CommandV
   return { program: words[0]!, args: words.slice(1), text: words.map(quoted).join(' ') }
 }
 
+/** A container's `exec` that ends with the container names no program, so the command needs a shell. */
+function withShell(words: readonly string[]): readonly string[] {
+  const [, tool, dashes] = WITHOUT_PROGRAM.exec(words.join(' ')) ?? []
+  if (tool === undefined) return words
+  return [...words, ...(/kubectl|oc$/.test(tool) && dashes === undefined ? ['--'] : []), 'sh', '-c']
+}
+
+const WITHOUT_PROGRAM =
+  /^(?!.*\bssh ).*?\b(kubectl|oc|docker|podman|nerdctl)\b.* exec(?: -[itT]+| -[ncu] \S+| --\S+=\S+)* [^\s-]\S*(?: -n \S+)?( --)?$/
 const COMMAND = /(?<!\$)\{command\}/
 /** These programs pass their arguments to `sh -c` unchanged, unless they run ssh or are another shell's script. */
 const DIRECT_EXEC =

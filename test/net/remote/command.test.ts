@@ -28,6 +28,19 @@ test.each([
   expect(args.at(-1)).toBe(command)
 })
 
+test.each([
+  ['docker exec -i zk{id}', ' sh -c'],
+  ['sudo podman exec -i -u 1000 zk{id}', ' sh -c'],
+  ['docker compose exec -T zk{id}', ' sh -c'],
+  ['kubectl -n zk exec -i zk-{id} --', ' sh -c'],
+  ['kubectl exec -i -c zookeeper zk-{id} -n zk', ' -- sh -c'],
+  ['docker exec -i zk{id} /run-script', ''],
+  ['kubectl exec -i zk-{id} -- /run-script', ''],
+  ['docker exec -i zk{id} bash -c', ''],
+])('%s gets a shell only if it names no program', (exec, added) => {
+  expect(memberCommand(member('true'), exec, VALUES).text).toBe(`${exec.replace('{id}', '2')}${added} true`)
+})
+
 test('a "here" command does not go through exec', () => {
   const command = { command: 'kubectl delete pod zookeeper-{id}', where: 'here' } as const
   expect(memberCommand(command, 'ssh {host}', VALUES)).toEqual({
