@@ -11,7 +11,7 @@ import { openExport } from '../../znodes/stream/export-read.ts'
 export default class ZnodeImport extends ZnodeChangeCommand {
   static override summary = 'Import an exported subtree into a running ensemble.'
   static override description = [
-    'Create the znodes of a file from "zkops znode export", with their values and ACLs. The whole file is validated first (exit 3). Ephemeral znodes and redacted values are never imported. Nothing is deleted.',
+    'Create the znodes of a file from "zkops znode export", with their values and ACLs. The whole file is validated first (exit 3). Ephemeral znodes and redacted values are never imported. Nothing is deleted: for an exact copy, run "zkops znode rm --recursive" first.',
     'A znode that exists with another value or ACL is a conflict, and the import is refused (exit 5) unless you pass --on-conflict. If interrupted, run the same command again. "zkops znode undo" reverts the import.',
   ].join('\n\n')
   static override examples = [

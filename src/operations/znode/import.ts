@@ -26,6 +26,7 @@ import { type PreparedZnodes, prepare } from './change/prepare.ts'
 
 export type ConflictPolicy = 'refuse' | 'skip' | 'overwrite'
 
+export const EXACT_COPY = 'For an exact copy, delete the subtree with "zkops znode rm --recursive" first.'
 const LOW_COUNTERS =
   'znodes were removed from an export that does not record child counts, so the sequence counters of their parents may end too low'
 
@@ -113,6 +114,7 @@ export async function planImport(connection: Connection, options: ImportOptions)
       ...(header.zxid === null
         ? ['It was read from running servers, which report containers and TTL znodes as persistent.']
         : []),
+      ...(onConflict === 'overwrite' ? [`Znodes that the file lacks are kept. ${EXACT_COPY}`] : []),
       ...(skipped.count > 0 ? [`--on-conflict skip keeps ${tallyText(skipped)} with other content.`] : []),
       ...(observed.parents.count > 0 ? ['Missing parents get empty data and the ACL world:anyone:cdrwa.'] : []),
     ],

@@ -29,6 +29,7 @@ import { ownerFindings } from './change/owners.ts'
 import { type ChangeOptions, openPlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
 import { valueDiff } from './change/value-diff.ts'
+import { EXACT_COPY } from './import.ts'
 
 export interface RestoreOptions extends ChangeOptions {
   readonly path: string
@@ -40,7 +41,7 @@ export interface RestoreOptions extends ChangeOptions {
 /** An export is easily mistaken for a restore source, so the error suggests the command that imports it. */
 export async function rethrowSourceError(error: unknown, from: string | undefined): Promise<never> {
   if (!isCode(error, 'input.damaged-snapshot') || from === undefined || !(await looksLikeExport(from))) throw error
-  const hint = 'If the file was written by "zkops znode export", load it with "zkops znode import".'
+  const hint = `If the file was written by "zkops znode export", load it with "zkops znode import". ${EXACT_COPY}`
   throw new ZkopsError(error.code, error.message, { file: error.file, offset: error.offset, hint })
 }
 

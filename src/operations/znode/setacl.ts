@@ -1,6 +1,6 @@
-import { aclSummary, PERM } from '../../change/znodes/acl.ts'
+import { aclSummary, isStoredAs, PERM } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
-import { type Acl, isFound, record } from '../../change/znodes/model.ts'
+import { type Acl, isFound, record, tally, tallyText } from '../../change/znodes/model.ts'
 import { readStats } from '../../change/znodes/read.ts'
 import { refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -14,6 +14,8 @@ export interface SetAclOptions extends ChangeOptions {
   readonly acl: readonly Acl[]
   readonly recursive: boolean
 }
+
+const MAX_NAMED = 5
 
 export async function planSetAcl(connection: Connection, options: SetAclOptions): Promise<PreparedZnodes> {
   const { path, acl, recursive } = options
@@ -33,15 +35,25 @@ export async function planSetAcl(connection: Connection, options: SetAclOptions)
     const why = `the ACL ${summary} would lock out the caller: no entry is known to grant this session READ and ADMIN permission${caveat}. Add such an entry, or pass --accept lockout`
     return prepare(planning, { refused: refusal('lockout', why) })
   }
+  const dropping = tally<string>()
+  const dropped = new Set<string>()
   for await (const live of recursive ? walkSubtree(connection, path) : [root!]) {
     planning.tick()
     if (live.unreadable && !earlier.hasRestrictiveAcl(live.path)) record(planner.observed.unreadable, live.path)
+    const lost = recursive ? (live.acl ?? []).filter((old) => !acl.some((entry) => isStoredAs([entry], [old]))) : []
+    if (lost.length > 0) record(dropping, live.path)
+    for (const entry of lost) if (dropped.size < MAX_NAMED) dropped.add(aclSummary([entry]))
     await (isFound(live) ? planner.update(live, { acl }) : planner.keep(live))
   }
   return prepare(planning, {
     detail: `: ${summary}`,
     notes: [
       ...(recursive || root!.acl === undefined ? [] : [`The current ACL is ${aclSummary(root!.acl)}.`]),
+      ...(dropping.count === 0
+        ? []
+        : [
+            `Whole ACLs are replaced, so ${tallyText(dropping)} will lose entries such as ${[...dropped].join(', ')}. To change only the znodes with one ACL, list them with "zkops znode find --acl", and set each.`,
+          ]),
       ...(recursive && connection.real(path) === '/' ? [`${connection.systemPath} is left out.`] : []),
       ...(locksOut
         ? ['The caller may be locked out. An undo then needs a user with ADMIN permission, or the superuser.']

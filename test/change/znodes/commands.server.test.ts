@@ -155,7 +155,9 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
     expect(await cli.execute('setacl', root, `${digestId('other')}:cdrwa`, '-r', ...AS_APP)).toMatchObject(
       refusedAs('lockout'),
     )
-    expect(await cli.execute('setacl', root, 'auth::cdrwa,world:anyone:r', '-r', ...AS_APP)).toMatchObject(DONE)
+    const changed = await cli.execute('setacl', root, 'auth::cdrwa,world:anyone:r', '-r', ...AS_APP)
+    expect(changed).toMatchObject(DONE)
+    expect(JSON.stringify(changed)).toMatch(/4 znodes \(first: \S+\) will lose entries such as world:anyone:\w{5}\./)
     const acls = Object.values(await java.dump(root)).map(({ acl }) => acl.split(',').sort().join())
     expect(acls).toEqual(Array(4).fill(`${digestId('app')}:31,world:anyone:1`))
     expect(await cli.execute('undo', ...AS_APP)).toMatchObject(DONE)
