@@ -91,3 +91,9 @@ describe('foreign errors', () => {
     expect(fileError(other, 'f')).toBe(other)
   })
 })
+
+test('a missing file says in which order a command takes a znode and files', () => {
+  const usage = { args: { znode: {}, logs: {} }, flags: {} }
+  const { json } = describeError(new ZkopsError('input.missing', '/app does not exist'), { bin: 'zkops', usage })
+  expect(json.error.hint).toContain('ZNODE LOGS')
+})
