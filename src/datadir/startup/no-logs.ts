@@ -6,11 +6,15 @@ import { quoted } from '../../support/shell-words.ts'
 import { rootOf } from '../log-files.ts'
 import { storeAt } from '../resolve/stores.ts'
 import { isUnusedRestore } from '../resolve/unused-restore.ts'
-import { dataFinding } from './findings.ts'
+import { DATA_FINDINGS, dataFinding } from './findings.ts'
 import { snapshotFilesIn } from './listing.ts'
 import type { Loss } from './loss.ts'
 import type { Start } from './predict.ts'
 import type { ServerPaths } from './server-paths.ts'
+
+/** The files do not show whether a single snapshot is a deliberate step back, which older logs would undo. */
+const IF_BUILT =
+  'If the snapshot was built or restored, start with an empty dataLogDir: the server would replay old logs.'
 
 export interface MissingLogs {
   readonly findings: readonly Finding[]
@@ -40,10 +44,12 @@ export async function missingLogs(
   const isLost = hasAdvanced && !mayHaveSynced(serverPaths) && !(await wereQuarantined())
   // A server creates version-2 in its dataLogDir, so a missing one suggests a disk that is not mounted.
   const severity = isLost || state !== 'there' ? 'error' : 'warning'
-  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}`
+  const expected = hasAdvanced ? '' : '. That is expected for a snapshot that was built or restored'
+  const message = `no transaction logs were found: the server starts from the snapshot alone and reuses any zxids after ${hex64(zxid)}${expected}`
   const why = `the server has logged transactions, but no log is left: any write after ${hex64(zxid)} is lost`
   const unknown = { offset: null, bytes: null, records: null, firstZxid: null, lastZxid: null }
-  const remedy = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : undefined
+  const lost = mayHaveSynced(serverPaths) ? memberRemedy(serverPaths) : DATA_FINDINGS['data.no-logs'].remedy
+  const remedy = hasAdvanced ? lost : `${IF_BUILT} For a server's own snapshot: ${lost}`
   return {
     findings: [dataFinding('data.no-logs', severity, message, { file, zxid, remedy })],
     losses: isLost && serverPaths.layout.unknowns.length === 0 ? [{ file, ...unknown, silent: true, why }] : [],

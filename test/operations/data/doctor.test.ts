@@ -29,6 +29,7 @@ import { doctorText } from '../../../src/render/data/doctor.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { zkops } from '../../helpers/cli/run.ts'
 import { ENTRIES, separateLogDir } from '../../helpers/damage/catalogue.ts'
 import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
@@ -302,6 +303,13 @@ describe('losses', () => {
     }
     expect(await codes(alike)).toEqual(['log.truncate'])
   })
+})
+
+test('a built snapshot is not told to take the old logs back', async () => {
+  const output = join(victim().dir, 'built')
+  await zkops(['snapshot', 'build', join(output, '..'), '--at', '0x10', '--output', output, '--execute'])
+  const { findings } = await doctor(output, { role: 'standalone' })
+  expect(findings.find(({ code }) => code === 'data.no-logs')!.remedy).toMatch(/^If .* built .* empty dataLogDir/)
 })
 
 test('a snapshot without logs is an error if a separate log directory is expected', async () => {

@@ -91,6 +91,7 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
   return directoryChange(
     withNotes(plan, [
       point,
+      'start the server with an empty dataLogDir: it would replay its old logs',
       ...requirementNotes(built.required),
       ...built.edits,
       ...member.notes,
