@@ -11,6 +11,7 @@ export interface MemberSpec {
   readonly server: string
   /** Null selects the port that all members use. */
   readonly adminPort: number | null
+  readonly zone?: string | null | undefined
   /** Directories that override the common ones. */
   readonly own: { readonly confDir?: string; readonly dataDir?: string; readonly logDir?: string }
 }
@@ -38,7 +39,7 @@ export function parseServerFlags(values: readonly string[]): readonly MemberSpec
   return hosts.map((host, i) => memberLine(host && `${i + 1}=${host}`))
 }
 
-export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own'> {
+export interface NewMember extends Pick<MemberSpec, 'adminPort' | 'own' | 'zone'> {
   readonly id: bigint
   readonly line: ServerLine
   /** The value of the server entry, with an explicit role and client port. */
@@ -56,10 +57,10 @@ const CLIENT_PORT = 2181
 
 /** Throws `usage` for an entry that no server accepts. */
 export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[] {
-  const given = servers.map(({ server: text, adminPort, own }) => {
+  const given = servers.map(({ server: text, ...rest }) => {
     const match = /^(\d+)=(.+)$/s.exec(text.trim())
     if (match === null) throw invalidServer(text, 'expected ID=HOST')
-    return { text, id: match[1]!, value: match[2]!.trim(), host: hostOf(match[2]!.trim()), adminPort, own }
+    return { text, id: match[1]!, value: match[2]!.trim(), host: hostOf(match[2]!.trim()), rest }
   })
   const sameHost = (host: string) => given.filter((one) => one.host === host)
   const members = given.map((one) => {
@@ -85,9 +86,8 @@ export function newMembers(servers: readonly MemberSpec[]): readonly NewMember[]
         },
       )
     }
-    const { adminPort, own } = one
     const hostMembers = neighbours.length
-    return { id: BigInt(one.id), line, value, onHost: hostMembers > 1 ? portOffset : null, hostMembers, adminPort, own }
+    return { id: BigInt(one.id), line, value, onHost: hostMembers > 1 ? portOffset : null, hostMembers, ...one.rest }
   })
   const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) !== i)
   if (duplicate !== undefined) throw new ZkopsError('usage', `duplicate id ${duplicate.id} in --server`)

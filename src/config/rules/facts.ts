@@ -51,3 +51,7 @@ export const NO_FACTS: Facts = {
   clientTimeoutMs: null,
   versions: new Map(),
 }
+
+export function zonesOf(servers: readonly { id: number | bigint; zone?: string | null | undefined }[]): Facts['zones'] {
+  return new Map(servers.flatMap(({ id, zone }) => (zone ? [[BigInt(id), zone]] : [])))
+}

@@ -26,7 +26,7 @@ import {
   releaseOf,
 } from '../../config/release.ts'
 import type { Facts } from '../../config/rules/facts.ts'
-import { NO_FACTS } from '../../config/rules/facts.ts'
+import { NO_FACTS, zonesOf } from '../../config/rules/facts.ts'
 import { RULES } from '../../config/rules/index.ts'
 import type { Issue, Level, Rule } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
@@ -115,6 +115,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
   const own = (subset: readonly LoadedMember[]): ReadonlyMap<Member, Verdict> =>
     new Map(subset.map(({ member }) => [member, verdicts.get(member)!.get(release.name)!]))
   const extra = await runOptionalChecks(members, options, release)
+  const facts = { ...extra.facts, zones: zonesOf(remote?.servers ?? []) }
   const ensembles = remote ? [members] : ensemblesOf(members)
   const unloaded = own(configs.filter(({ problem }) => problem !== null))
   const judged = (group: readonly Member[]) => own(configs.filter(({ member }) => group.includes(member)))
@@ -125,7 +126,7 @@ export async function lintConfigs(options: LintOptions): Promise<LintResult> {
     ...separationFindings(ensembles),
     ...loaded.flatMap((one) => one.findings).map((one) => (one.code === 'config.read-beside' ? one : withRemedy(one))),
     ...ruleFindings(unloaded, release, extra.facts, []),
-    ...ensembles.flatMap((group) => ruleFindings(judged(group), release, extra.facts)),
+    ...ensembles.flatMap((group) => ruleFindings(judged(group), release, facts)),
     ...dynamic.flatMap((one) => ruleFindings(own([one]), release).filter(isMembershipFinding)),
     ...[...extra.findings, ...(live?.findings(release) ?? [])].map(withRemedy),
     ...patchFindings(members, release),

@@ -5,6 +5,7 @@ import { flagSettings, type LoadedMember, readMyId } from '../../config/files/lo
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { Member } from '../../config/member.ts'
 import { factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
 import { launcherEnv, nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
 import { locateMember, whyUnknown } from '../../ensemble/survey/locate.ts'
@@ -20,11 +21,7 @@ import type { Finding } from '../../support/finding.ts'
 export async function memberConfigs(
   selection: MemberSelection,
   signal: AbortSignal,
-): Promise<{
-  readonly read: readonly LoadedMember[]
-  readonly findings: readonly Finding[]
-  readonly zookeeper: string | null
-}> {
+): Promise<Pick<Target, 'servers' | 'zookeeper'> & { read: readonly LoadedMember[]; findings: readonly Finding[] }> {
   const { servers, zookeeper } = await selectMembers(selection)
   const results = await Promise.all(servers.map((server) => memberConfig(server, signal).catch(asUnreachable)))
   const failure = results.find(
@@ -49,7 +46,7 @@ export async function memberConfigs(
       },
     ]
   })
-  return { read, findings, zookeeper }
+  return { read, findings, servers, zookeeper }
 }
 
 async function memberConfig(server: InventoryServer, signal: AbortSignal): Promise<LoadedMember> {

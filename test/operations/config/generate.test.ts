@@ -523,6 +523,18 @@ describe('members of an inventory', () => {
     return file
   }
 
+  test.each([
+    ['aabb', ['config.even-voters', 'config.two-domains']],
+    ['aabba', ['config.two-domains']],
+    ['aaabc', ['config.domain-majority']],
+    ['aabbc', []],
+  ])('are judged by their zones: %s', (zones, codes) => {
+    const servers = [...zones].map((zone, i) => ({ id: i + 1, host: `zk${i + 1}`, zone }))
+    const file = inventory(JSON.stringify({ ensembles: { prod: { servers } } }))
+    const { change } = planGenerate(options({ servers: [], inventory: file }))
+    expect(change.findings.map(({ code }) => code).filter((code) => /domain|voters/.test(code))).toEqual(codes)
+  })
+
   test('keep their directories, ports, roles, groups and release', async () => {
     const file = inventory(`ensembles:
   prod:

@@ -33,6 +33,7 @@ function memberOf(server: InventoryServer): MemberSpec {
   return {
     server: `${id}=${serverLineOf(server)}`,
     adminPort: ports.admin ?? null,
+    zone: server.zone,
     own: {
       ...(dataDir === null ? {} : { dataDir }),
       ...(dataLogDir === null ? {} : { logDir: dataLogDir }),

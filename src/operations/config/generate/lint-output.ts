@@ -1,4 +1,5 @@
 /* Lints generated files in memory, before they are written. Nothing on this machine affects the result. */
+
 import { join } from 'node:path'
 import { readEnsemble } from '../../../config/ensemble.ts'
 import { flagSettings } from '../../../config/files/load.ts'
@@ -7,6 +8,7 @@ import { parseJvmEnv } from '../../../config/jvm-env.ts'
 import { type Member, settingsOf } from '../../../config/member.ts'
 import type { ValueInputs } from '../../../config/profiles/values.ts'
 import type { Release } from '../../../config/release.ts'
+import { NO_FACTS, zonesOf } from '../../../config/rules/facts.ts'
 import { verdictInMemory } from '../../../config/verdict/memory-view.ts'
 import type { Verdict } from '../../../config/verdict/verdict.ts'
 import type { Refusal } from '../../../support/change.ts'
@@ -36,7 +38,7 @@ export function lintOutput(
   const contents = new Map(files.map(({ name, text }) => [join(output, name), text]))
   const verdicts = new Map(members.map(({ id }) => memberVerdict(id, join(output, String(id)), contents, release)))
   const accepted = new Set(profile.accepts.map(({ code }) => code))
-  const findings = ruleFindings(verdicts, release).filter(
+  const findings = ruleFindings(verdicts, release, { ...NO_FACTS, zones: zonesOf(members) }).filter(
     ({ code, severity }) => severity !== 'info' && !accepted.has(code),
   )
   return groupCommonFindings(findings, members.length).map((group) => {
