@@ -42,7 +42,9 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
     const traps = trapsOf(pending, release)
     const unknown = unknownReleases(pending, version, env)
     const runtimes = hasRequirements(release) || release.minor === 5 ? await runtimesOf(pending, env) : []
-    const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, env)
+    // The --exec of an upgrade installs the release, so the remedies must not repeat it.
+    const forRemedies = { ...env, flags: env.found.target.flags }
+    const required = checkRequirements(hasRequirements(release) ? runtimes : [], release, forRemedies)
     const running = pending.map((member, i) => ({ ...member, compresses: runtimes[i]?.compresses === true }))
     const data = await checkDirectories(pending, release, env, progress)
     const { sandbox } = actions

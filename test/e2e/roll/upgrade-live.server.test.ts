@@ -37,6 +37,8 @@ test('from 3.9 to 3.10 with the default whitelist, no write is lost, and the Adm
   })
   expect(await adminAnswers(ensemble)).toEqual([true, true, true])
   const load = await startLoad(ensemble.connect)
+  const planned = await roll(ensemble, ['upgrade', '--to', '3.10', '--exec', 'echo {to}', '--dry-run'])
+  expect(findingOf(planned, 'roll.upgrade-admin').remedy).not.toContain('--exec')
   const upgraded = await roll(ensemble, ['upgrade', '--to', '3.10', ...EXECUTE])
   const lost = await load.lost()
   expect([upgraded.exitCode, upgraded.result.outcome, lost], upgraded.text).toEqual([0, 'done', 0])
