@@ -74,7 +74,8 @@ describeOnHosts('a deployment that zkops did not create', () => {
 
     test('is healthy, and so is the idle ensemble beside it', async () => {
       await quietly(prod, 'znode create /app --data busy --execute')
-      await quietly(prod, 'health check')
+      // Only repeated runs show what the check itself causes.
+      for (let run = 0; run < 4; run++) await quietly(prod, 'health check')
       const { findings } = await quietly(staging, 'health check')
       expect(findings.filter(({ code }: { code: string }) => /restarted|state-/.test(code))).toEqual([])
     })

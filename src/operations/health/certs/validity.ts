@@ -16,6 +16,8 @@ export interface CertificateValidity {
   readonly subject: string
   readonly fromMs: number
   readonly toMs: number
+  /** zkops had no client certificate, and left a handshake on the client port unfinished. */
+  readonly isAborted?: boolean
 }
 
 export async function clientCertificates(
@@ -28,9 +30,14 @@ export async function clientCertificates(
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
   const served = await Promise.all(
     ports.map(async ({ member, kind, host, port }) => {
-      const handshake = await servedChain({ host, port, tls: material }, options)
+      // A server that requires a client certificate would log each check as a rejected client.
+      const closeAfterChain = kind === 'client' && target.tls === null
+      const handshake = await servedChain({ host, port, tls: material }, { ...options, closeAfterChain })
       const chain = handshake.state === 'tls' ? handshake.chain : []
-      return chain.map((one) => validityOf(member, `${kind} port ${host}:${port}`, one))
+      return chain.map((one) => ({
+        ...validityOf(member, `${kind} port ${host}:${port}`, one),
+        isAborted: closeAfterChain,
+      }))
     }),
   )
   return mergeDuplicates([...served.flat(), ...configs.flatMap(storeValidities)])

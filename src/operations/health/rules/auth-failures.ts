@@ -1,6 +1,7 @@
 import { memberRule, rounded } from '../rule.ts'
 
-const COUNTERS = ['auth_failed_count', 'ensemble_auth_fail', 'unsuccessful_handshake', 'tls_handshake_exceeded']
+const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
+const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
 const FREQUENT_PER_MINUTE = 10
 
 export const authFailures = memberRule(
@@ -15,7 +16,10 @@ export const authFailures = memberRule(
     event: true,
   },
   function* (member, view) {
-    const increases = COUNTERS.map((name) => [name, view.delta(member, name) ?? 0] as const).filter(([, by]) => by > 0)
+    // Each run adds one failed handshake when it reads the certificate.
+    const own = view.certificates.some((one) => one.isAborted && one.member === member.address.id) ? 1 : 0
+    const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? own : 0)
+    const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
     if (increases.length === 0) return
     const times = increases.reduce((sum, [, by]) => sum + by, 0)
     const perMinute = COUNTERS.reduce((sum, name) => sum + (view.within(member, name, 60_000) ?? 0), 0)
