@@ -28,12 +28,13 @@ export async function installMember(
   // With reconfig, the first leader commits its own list for all members. They start with that list, because the
   // elections that otherwise follow take an unpredictable time.
   const author = settings.reconfigEnabled ? names.length : id
-  const servers = names.map(
-    (name, i) => `server.${i + 1}=${(i + 1 === author && deployment.ownHost) || name}:${deployment.ports}\n`,
-  )
+  const listOf = (own: number): readonly string[] =>
+    names.map((name, i) => `server.${i + 1}=${(i + 1 === own && deployment.ownHost) || name}:${deployment.ports}\n`)
+  const servers = listOf(author)
   const dynamic = settings.dynamicConfigFile
   const properties = Object.entries(settings).map(([key, value]) => `${key}=${value}\n`)
-  const text = [...properties, ...(dynamic === undefined ? servers : [])].join('')
+  const textOf = (list: readonly string[]): string => [...properties, ...(dynamic === undefined ? list : [])].join('')
+  const text = textOf(servers)
   const unit = container === undefined ? 'zookeeper' : 'container'
   const files = {
     [config]: text,
@@ -42,7 +43,7 @@ export async function installMember(
     ...(logging === undefined ? {} : { [logging.file]: loggingFile(logging) }),
   }
   const system = {
-    [ENTRY_POINT]: entryPoint(deployment, text),
+    [ENTRY_POINT]: entryPoint(deployment, text, textOf(listOf(id))),
     [`/etc/systemd/system/${unit}.service`]: unitFile(deployment),
     ...(container === undefined ? {} : { '/run/container/image': imageFile(deployment, container) }),
   }
@@ -81,7 +82,8 @@ function userScript({ name, uid, gid }: Deployment['user']): string {
 /** The class path is in the order of zkEnv.sh, for which the classes were archived. */
 function entryPoint(
   { home, workingDirectory, config, isRewritten, settings, start }: Deployment,
-  text: string,
+  first: string,
+  later: string,
 ): string {
   const provider = 'metricsProvider.className' in settings ? `${PROMETHEUS_DIR}/*` : ''
   return `#!/bin/bash
@@ -89,7 +91,8 @@ export PATH=${PATH} ZOOKEEPER_HOME=${home} CLASSPATH='${provider}'
 JARS=$CLASSPATH
 for jar in ${home}/bin/../lib/*.jar; do JARS=$jar\${JARS:+:$JARS}; done
 cd ${workingDirectory}
-${isRewritten ? `printf %s ${quoted(text)} >${config}` : ''}
+if [ -e ${settings.dataDir}/version-2 ]; then text=${quoted(later)}; else text=${quoted(first)}; fi
+${isRewritten ? `printf %s "$text" >${config}` : ''}
 ${start}
 `
 }
