@@ -227,10 +227,12 @@ export const SERVER_LOG_FINDINGS = {
     source: 'QuorumCnxManager.connectOne, FastLeaderElection.lookForLeader',
   },
   'diagnose.session-expiry': {
-    summary: 'Many sessions expired at once, and their ephemeral znodes were deleted.',
+    summary:
+      'Many sessions expired at once, or those of one client repeatedly, and their ephemeral znodes were deleted.',
     cause:
       'The clients lost the network or were killed or paused, or the server was paused for longer than their timeout.',
-    evidence: 'At least 10 "Expiring session" messages within 10 seconds.',
+    evidence:
+      'At least 10 "Expiring session" messages within 10 seconds, or a client that returns three times with an expired session.',
     remedy: 'Check the client hosts and the network at that time. zkops log session shows what a session owned.',
     source: 'ZooKeeperServer.expire',
   },

@@ -3,6 +3,10 @@ import { memberId } from '../member.ts'
 import { isEnsembleMember } from '../topology.ts'
 import { filesRule } from './rule.ts'
 
+/** myid is in dataDir, so it usually disappears with the data. */
+export const MISSING_MYID =
+  'Check that the disk of dataDir is mounted. If the data is lost, see: zkops help replace-a-dead-disk. Otherwise write the id of this host, and no other, to dataDir/myid.'
+
 export const rule = filesRule(
   {
     id: 'L-S07',
@@ -23,7 +27,7 @@ export const rule = filesRule(
       const ids = [...ensemble.servers.keys()].map(String)
       if (myid.state === 'missing') {
         if (myid.unchecked) continue
-        yield { member, key: 'myid', message: 'the myid file is missing', evidence: { ids } }
+        yield { member, key: 'myid', message: 'the myid file is missing', evidence: { ids }, remedy: MISSING_MYID }
       } else if (myid.state === 'bad') {
         yield {
           member,

@@ -36,6 +36,7 @@ interface Fault {
 }
 
 const MASS_EXPIRY_SESSIONS = 10
+const REPEATED_EXPIRY = { times: 3, gapMs: 4000, clients: 3 }
 const HARMLESS: ReadonlySet<string> = new Set(['diagnose.admin-port-in-use', 'diagnose.foreign-protocol'])
 const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 const durationText = (ms: number): string => (ms > 0 ? ` for up to ${secondsText(ms)}` : '')
@@ -125,6 +126,34 @@ export function runtimeFaults(history: History): readonly Problem[] {
     const grade = isHarmless ? 'info' : recovery !== undefined ? afterRecovery : isFatal ? 'error' : severity
     return [{ code: code!, severity: grade, message, events, shown: worst, recovery, suspect, recurs: recurs(worst) }]
   })
+}
+
+/** A single expiry is routine. A client that returns with an expired session again and again has a fault of its own. */
+export function expiringClients({ events }: History): readonly Problem[] {
+  const returns = events.filter(({ kind, subject }) => kind === 'session-invalid' && subject !== undefined)
+  return [...groupBy(returns, ({ subject }) => subject!.replace(/:\d+$/, ''))]
+    .flatMap(([client, own]): Problem[] => {
+      const times = seriesOf(own, REPEATED_EXPIRY.gapMs).length
+      if (times < REPEATED_EXPIRY.times) return []
+      const shown = own.at(-1)!
+      const expiry = events.findLast(({ kind, time }) => kind === 'session-expired' && time <= shown.time)
+      const timeout = /timeout of (\d+)ms/.exec(expiry?.text ?? '')?.[1]
+      const message = `${client} returned ${times} times with an expired session${timeout ? ` (last timeout: ${timeout} ms)` : ''}: check that client for pauses and network loss`
+      return [
+        {
+          code: 'diagnose.session-expiry',
+          variant: 'one-client',
+          severity: 'info',
+          message,
+          events: own,
+          shown,
+          recovery: undefined,
+          recurs: true,
+        },
+      ]
+    })
+    .sort((a, b) => b.events.length - a.events.length)
+    .slice(0, REPEATED_EXPIRY.clients)
 }
 
 /** Names the member or the clients to examine, which the message itself does not show. */

@@ -10,7 +10,7 @@ import type { FindingCatalogue, Severity } from '../../support/finding.ts'
 import { isLongStall } from './causality.ts'
 import { clientProblems } from './clients.ts'
 import { departedMembers } from './departures.ts'
-import { runtimeFaults } from './faults.ts'
+import { expiringClients, runtimeFaults } from './faults.ts'
 import { duplicateIds, loopbackBinds, unlistedPeers, unsharedPeers } from './identity.ts'
 import { isolatedMembers, withBlockedQuorumPorts } from './network.ts'
 import { nextCommand, nextForClient } from './next.ts'
@@ -95,6 +95,7 @@ export function logFindings(
     ...symptoms,
     ...snapshotTransfers(history, present),
     ...clientProblems(history),
+    ...expiringClients(history),
   ]
   const problems = [...known, ...unexplained(history, new Set(known.map(({ shown }) => shown)))]
   return rank(problems, endOf).map(({ problem, cause, isAlone, ...ranked }): LogFinding => {
@@ -140,7 +141,7 @@ function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: bo
     excerpt: shown.text,
     ...(shown.member.id === null ? {} : { member: String(shown.member.id) }),
     ...(time === null || until === null ? {} : { time, until }),
-    count: code === 'diagnose.session-expiry' ? shown.value : occurrences(events),
+    count: shown.kind === 'session-expired' ? shown.value : occurrences(events),
     ...(periodMs === undefined ? {} : { periodMs }),
     recovered: recovery !== undefined,
     ...(alternatives.length === 0 ? {} : { alternatives }),

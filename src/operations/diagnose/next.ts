@@ -20,8 +20,10 @@ export function nextForClient({ code, shown: { subject, clientFault } }: Problem
 
 /** Paths in the command refer to the server's host and are taken from its log. */
 export function nextCommand({ code, shown, recovery, suspect, variant }: Problem): string {
-  const { config, version, dataDir, dataLogDir } = suspect ?? shown.member
-  const target = config?.startsWith('/') ? config : (dataDir ?? config)
+  const { config: logged, version, dataDir, dataLogDir } = suspect ?? shown.member
+  // A relative path works only in the server's working directory.
+  const config = logged?.startsWith('/') ? logged : undefined
+  const target = config ?? dataDir
   const explain = `zkops explain ${code}`
   if (target === undefined || /unknown-|log-flood|thread-limit|foreign|client-on|client-mismatch/.test(code))
     return explain
@@ -32,6 +34,7 @@ export function nextCommand({ code, shown, recovery, suspect, variant }: Problem
     target === dataDir && dataLogDir !== undefined && dataLogDir !== dataDir ? ` --log-dir ${quoted(dataLogDir)}` : ''
   if (/data\.config|duplicate-id|bind-failed|loopback-bind/.test(code) && config !== undefined)
     return `zkops config lint ${quoted(config)} --check-files${release('--zookeeper')}`
+  if (code === 'data.config') return explain
   if (isDataFault(code) || code === 'diagnose.fatal-error') {
     const history = code === 'data.digest-mismatch' ? ' --check-history' : ''
     return `zkops data doctor ${quoted(target)}${logDir}${release('--server')}${history}`

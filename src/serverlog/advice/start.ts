@@ -1,3 +1,4 @@
+import { MISSING_MYID } from '../../config/rules/myid.ts'
 import { type Advice, refine } from './advice.ts'
 
 export const START_ADVICE: readonly Advice[] = refine(
@@ -94,6 +95,12 @@ export const START_ADVICE: readonly Advice[] = refine(
 export const CONFIG_ADVICE: readonly Advice[] = refine(
   ['data.config'],
   [
+    {
+      variant: 'no-myid',
+      when: /myid file is missing/,
+      phrase: 'found no myid file: its data directory may be empty or missing',
+      remedy: MISSING_MYID,
+    },
     {
       variant: 'unlisted-id',
       when: /not in the peer list/,

@@ -38,6 +38,12 @@ export const TIMEOUT_ADVICE: readonly Advice[] = [
     ['diagnose.peer-unreachable'],
     [
       {
+        variant: 'wildcard',
+        when: /election address \S*\/0\.0\.0\.0:/,
+        remedy:
+          'The server list has 0.0.0.0 for that peer, so this member calls itself. Replace it with the host name.',
+      },
+      {
         variant: 'refused',
         when: /Connection refused/,
         remedy:

@@ -90,3 +90,17 @@ test.each([
   const { findings } = await diagnoseFiles({ 'zk.log': SERVING + log })
   expect(findings.find(({ code }) => code === 'data.digest-mismatch')!.recovered === true).toBe(recovered)
 })
+
+test.each([
+  [[10, 20, 30], true],
+  [[10, 20], false],
+  [[10, 10, 11, 11], false],
+])('a client that returns with expired sessions at %j s is named: %s', async (times, isNamed) => {
+  const expiries = times.map(
+    (time, i) =>
+      record(time, 1, 'INFO', `Expiring session 0x${i + 1}, timeout of 4000ms exceeded`) +
+      record(time, 1, 'INFO', `Invalid session 0x${i + 1} for client /192.0.2.9:${40_000 + i}, probably expired`),
+  )
+  const text = calmText(await diagnoseFiles({ 'zk.log': SERVING + expiries.join('') }))
+  expect(/192\.0\.2\.9 returned 3 times .*4000 ms/.test(text), text).toBe(isNamed)
+})

@@ -1,6 +1,6 @@
 /* The paths of a server, as its log shows them. */
 import { expect, test } from 'vitest'
-import { diagnoseFiles, LAYOUTS, recording } from '../../helpers/fixtures/server-logs.ts'
+import { diagnoseFiles, LAYOUTS, record, recording } from '../../helpers/fixtures/server-logs.ts'
 
 /** A failed start of a server that was given these paths. Without `directory`, the log does not show user.dir. */
 function started(config: string, dataDir: string, directory?: string): string {
@@ -37,4 +37,20 @@ test('a configuration stays relative after a rotation before user.dir, and the n
   const { servers, findings } = await diagnoseFiles(LAYOUTS['rotated and gzipped']!({ zk1 }))
   expect(servers).toMatchObject([{ config: 'config/zookeeper.properties', dataDir: '/opt/kafka/data' }])
   expect(findings[0]!.next).toBe('zkops data doctor /opt/kafka/data --server 3.9.5')
+})
+
+test('a start without myid leads to the guide, and to no command with a relative path', async () => {
+  const log =
+    record(0, '', 'INFO', 'Reading configuration from: config/zookeeper.properties') +
+    record(
+      0,
+      '',
+      'ERROR',
+      'Invalid config, exiting abnormally',
+      'java.lang.IllegalArgumentException: myid file is missing',
+    )
+  expect((await diagnoseFiles({ 'zk.log': log })).findings[0]).toMatchObject({
+    remedy: expect.stringContaining('zkops help replace-a-dead-disk'),
+    next: 'zkops explain data.config',
+  })
 })

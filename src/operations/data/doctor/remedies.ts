@@ -150,7 +150,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
   if (code === 'data.config' && file === myidFile(serverPaths.dataDir)) return myidProposals(serverPaths)
   if (code === 'data.config') {
     const command = `zkops config lint ${quoted(serverPaths.config?.member.file ?? serverPaths.dir)} --check-files`
-    return [shellProposal(command, NOTHING, 'the fault is in the configuration, not in the data')]
+    return [shellProposal(command, NOTHING, 'lint explains the fault in the configuration')]
   }
   return resyncProposals(one)
 }

@@ -22,7 +22,10 @@ import { unrecognizedLogs } from './unrecognized.ts'
 const knownFinding = findingFactory({ ...DATA_FINDINGS, ...SERVER_LOG_FINDINGS })
 
 const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
-  [/^no log was found/, 'Set logs in the inventory (zkops help collect), or pass an earlier --since.'],
+  [
+    /^no log was found/,
+    "Set logs in the inventory (zkops help collect), or pass an earlier --since. Debian's package logs nothing until slf4j-log4j12.jar and log4j-1.2.jar are in the CLASSPATH of conf/environment.",
+  ],
   [/^no log record/, 'Check what this source contains, and set logs in the inventory (zkops help collect).'],
   [/^no configuration|does not exist$|^exec and config/, 'Check exec and config of this server in the inventory.'],
   [/^cannot read .*denied$/, 'Use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".'],
@@ -115,7 +118,7 @@ function duplicateIds(bundle: Bundle): readonly Finding[] {
 
 function missingDirectories({ id, host, directories = [], answered }: CollectedMember): readonly Finding[] {
   const remedy =
-    'Check that its disk is attached and mounted ("findmnt", "lsblk"). Do not create an empty directory in its place: the server would start without its transactions.'
+    'Check that its disk is attached and mounted ("findmnt", "lsblk"): on an empty directory, the server would start without its transactions. If the data is lost, see: zkops help replace-a-dead-disk'
   return directories.flatMap(({ setting, path, status }) => {
     if (status !== 'missing' || answered) return []
     const message = `${setting} ${path} does not exist on server ${id} (${host})`
