@@ -48,6 +48,6 @@ export async function beforeDeletion(
     }
   }
   throw new ZkopsError('refused.not-deleted', `no transaction in the backups deletes ${paths[0]}`, {
-    hint: 'Check the path. For a deletion before a restore, pass the earlier timeline with --timeline.',
+    hint: 'Check the path. If the deletion is newer than the backups, omit --at. For a deletion before a restore, pass the earlier timeline with --timeline.',
   })
 }

@@ -46,6 +46,12 @@ export async function locateMember(
   return located.config === null && containerOf(server) !== undefined ? locate('any') : located
 }
 
+/** The zoo.cfg in the inventory, or else the one that `exec` finds. Null if there is neither. */
+export async function configPathOf(server: InventoryServer, signal: AbortSignal): Promise<string | null> {
+  if (server.config !== null || server.exec === null) return server.config
+  return (await locateMember(server, { signal }).catch(() => signal.throwIfAborted()))?.config ?? null
+}
+
 /** Like `locateMember`, but throws `usage` if the dataDir is unknown, and `refused.executor` if it is another member's. */
 export async function locateDirectories(
   server: InventoryServer,

@@ -56,10 +56,12 @@ export async function inventorySource(
 ): Promise<Source | string> {
   const { isLocalHost, memberHost } = await import('../../../ensemble/member-host.ts')
   const { memberActions } = await import('../../../ensemble/member-actions.ts')
+  const { configPathOf } = await import('../../../ensemble/survey/locate.ts')
   const actions = await memberActions({ target, members: [], exec: undefined, timeoutMs: target.timeoutMs })
   let problem = 'the inventory has no "config" and "exec" for a running member'
   for (const server of target.servers.filter(({ id }) => ids.includes(id))) {
-    const { id, config, exec } = server
+    const { id, exec } = server
+    const config = await configPathOf(server, signal)
     if (config === null || (exec === null && !isLocalHost(server.host))) continue
     const host = (): MemberHost =>
       memberHost(exec, actions.executor({ ...server, clientPort: server.ports.client }, 'restart').values, signal)

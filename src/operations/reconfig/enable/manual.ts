@@ -17,7 +17,7 @@ export interface ManualStep {
 
 export const NO_EXECUTOR: Refusal = {
   code: 'refused.no-executor',
-  why: 'cannot edit and restart the members: zkops.yaml must list them with "config" and "restart", and with "exec" if they are remote (see "zkops help add-a-member"). Add those fields, or follow the manual steps',
+  why: 'cannot edit and restart the members: zkops.yaml must list them with "restart", and with "exec" if they are remote or else "config" (see "zkops help add-a-member"). Add those fields, or follow the manual steps',
   counterexample: null,
 }
 

@@ -6,7 +6,7 @@ import type { FoundTarget, SecretPrompt, Target } from '../../../ensemble/invent
 import { memberActions } from '../../../ensemble/member-actions.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import { noAnswerError } from '../../../ensemble/outage.ts'
-import { locateMember } from '../../../ensemble/survey/locate.ts'
+import { configPathOf } from '../../../ensemble/survey/locate.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -123,8 +123,7 @@ async function hasFiles(
 ): Promise<boolean> {
   const configs = members.map(async ({ id }) => {
     const server = target.servers.find((one) => one.id === id)
-    if (server?.config != null || server?.exec == null) return server?.config
-    return (await locateMember(server, { signal }).catch(() => signal.throwIfAborted()))?.config
+    return server && configPathOf(server, signal)
   })
   if ((await Promise.all(configs)).every(Boolean)) return members.length > 0
   const { sandbox } = await memberActions({
