@@ -166,7 +166,7 @@ async function planRestore(
     `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner. Later backups of this data start a new timeline`,
     ...generatedMembers.map(
       ({ own, dataDir, confDir }) =>
-        `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir}`,
+        `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir} (--conf-dir). Move the old version-2 out of dataDir and dataLogDir first`,
     ),
   ]
   const acceptedEpoch = epoch === undefined ? null : Number(epoch.accepted)

@@ -3,10 +3,17 @@
 import { type Address, parseConnect } from '../../../config/inventory/connect.ts'
 import type { InventoryServer } from '../../../config/inventory/inventory.ts'
 import { accessOf } from '../../../ensemble/access.ts'
-import { findTarget, isNoTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
+import {
+  type FoundTarget,
+  findTarget,
+  isNoTarget,
+  type LiveOptions,
+  type Target,
+} from '../../../ensemble/inventory/target.ts'
 import { isLocalHost } from '../../../ensemble/member-host.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { authOf, type LiveContext } from '../../../ensemble/session.ts'
+import { idOf, stateOf } from '../../../net/observe/model.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { warn } from '../../../support/warn.ts'
 import { adminSource } from './admin.ts'
@@ -43,9 +50,10 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
     const { target } = await findTarget(isNamed ? live : { ...live, connect })
     return fromAdmin(parseConnect(connect).addresses[0]!, target, options, context)
   }
-  const { target } = await findTarget(live).catch((error) => {
+  const found = await findTarget(live).catch((error) => {
     throw isNoTarget(error) ? noSource('no member to back up was specified') : error
   })
+  const { target } = found
   const wanted = target.servers.filter(({ id }) => server === undefined || id === server)
   if (wanted.length === 0 && server !== undefined) {
     throw new ZkopsError('usage', `${target.ensemble} has no server ${server}`, {
@@ -55,7 +63,7 @@ export async function openSource(options: SourceOptions, context: LiveContext): 
   const reachable = wanted.filter(
     (one) => one.exec !== null || (isLocalHost(one.host) && (one.dataDir ?? one.config) !== null),
   )
-  if (reachable.length > 0) return firstReachable(reachable, context.signal)
+  if (reachable.length > 0) return firstReachable(reachable, await staleMembers(found, context.signal), context.signal)
   const adminServer = wanted.find(({ ports }) => typeof ports.admin === 'number')
   if (adminServer === undefined)
     throw noSource(`cannot reach the data of ${target.ensemble}: its servers have no exec and no ports.admin`)
@@ -85,9 +93,24 @@ async function fromAdmin(
   })
 }
 
-/** Voters come first, because an observer may keep no log. */
-async function firstReachable(servers: readonly InventoryServer[], signal: AbortSignal): Promise<Source> {
-  const [server, ...others] = servers.toSorted((a, b) => Number(a.role === 'observer') - Number(b.role === 'observer'))
+/** The members that are not seen to serve while others do. Their files may lack acknowledged writes. */
+async function staleMembers(found: FoundTarget, signal: AbortSignal): Promise<readonly (number | null)[]> {
+  if (found.target.servers.length < 2) return []
+  const { observeFound } = await import('../../../ensemble/observe-target.ts')
+  // A backup needs no client port, so it goes ahead without this evidence.
+  const members = (await observeFound(found, { signal }).catch(() => signal.throwIfAborted()))?.overview.members ?? []
+  const idle = members.filter((member) => !/^(?:leading|following|observing|serving)$/.test(stateOf(member)))
+  return idle.length < members.length ? idle.map(idOf) : []
+}
+
+/** Serving members come first, and voters before observers, which may keep no log. */
+async function firstReachable(
+  servers: readonly InventoryServer[],
+  stale: readonly (number | null)[],
+  signal: AbortSignal,
+): Promise<Source> {
+  const rank = ({ id, role }: InventoryServer): number => 2 * Number(stale.includes(id)) + Number(role === 'observer')
+  const [server, ...others] = servers.toSorted((a, b) => rank(a) - rank(b))
   try {
     const { exec, dataDir, dataLogDir, config } = server!
     const endpoint = {
@@ -97,10 +120,12 @@ async function firstReachable(servers: readonly InventoryServer[], signal: Abort
     }
     const source = exec === null ? await localSource(endpoint, signal) : await remoteSource(server!, signal)
     await source.list()
+    if (stale.includes(server!.id))
+      warn(`server ${server!.id} is not serving, so its files may lack the newest writes.`)
     return source
   } catch (error) {
     if (others.length === 0 || !isCode(error, 'stopped.command', 'input.missing', 'input.unreadable')) throw error
     warn(`${error.message}. Trying server ${others[0]!.id}.`)
-    return firstReachable(others, signal)
+    return firstReachable(others, stale, signal)
   }
 }
