@@ -23,7 +23,7 @@ const TOP_IN_TEXT = 5
 export default class LogStat extends ZkopsCommand {
   static override summary = 'Show transaction log statistics by type, path, session and time.'
   static override description =
-    'Report counts and bytes by type, path prefix, path and session, failed requests by error code, rates over time, the largest records, and disk usage.\n\nA record counts in full, once for each distinct path that it writes, including paths in a multi or closeSession; checks and failed operations write none. Memory use is constant: with very many paths, the lists become estimates with an error bound, unless you pass --exact.\n\nA damaged log is counted as far as a server would read it, and the exit code is 3.'
+    'Report counts and bytes by type, path prefix, path and session, failed requests by error code, rates over time, the largest records, and disk usage. For the times of elections, see "zkops help logs".\n\nA record counts in full, once for each distinct path that it writes, including paths in a multi or closeSession; checks and failed operations write none. Memory use is constant: with very many paths, the lists become estimates with an error bound, unless you pass --exact.\n\nA damaged log is counted as far as a server would read it, and the exit code is 3.'
   static override examples = [
     example('Find the heaviest writers.', 'version-2'),
     example(

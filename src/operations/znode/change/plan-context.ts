@@ -100,6 +100,6 @@ export function systemRefusal({ real, systemPath }: Connection, path: string): R
   if (!isWithin(real(path), systemPath)) return undefined
   return refusal(
     'protected-path',
-    `${real(path)} belongs to the servers, which keep their membership and settings in ${systemPath}`,
+    `${real(path)} belongs to the servers, which keep their membership and settings in ${systemPath}. To manage quotas, use setquota, listquota and delquota of zkCli.sh`,
   )
 }
