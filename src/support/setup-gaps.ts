@@ -8,7 +8,7 @@ export const SETUP_GAPS = {
   noFiles: 'no access to the files of',
   noConfig: 'zoo.cfg was not found: set config in zkops.yaml',
   noRecovery: 'to compare, pass the recovery directory',
-  noLeader: 'leader not reported: set 4lw.commands.whitelist=srvr,mntr,conf',
+  noLeader: 'leader not reported: add mntr and conf to 4lw.commands.whitelist',
   noMembership: 'no member reports its membership (allow conf in 4lw.commands.whitelist)',
   noListInUse: 'the membership in use is not reported',
   noUptime: 'the leader uptime requires mntr and 3.6 or later',
@@ -26,3 +26,9 @@ export const SETUP_GAPS = {
 } as const
 
 export type SetupGap = keyof typeof SETUP_GAPS
+
+/** A whitelist is extended, never replaced: probes and monitoring depend on the commands that it has. */
+export function settingAdvice(setting: string): string {
+  const commands = /^4lw\.commands\.whitelist=srvr,(.*)/.exec(setting)?.[1]
+  return commands === undefined ? `Set ${setting}` : `Add ${commands} to the commands in 4lw.commands.whitelist`
+}

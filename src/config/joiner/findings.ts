@@ -21,7 +21,7 @@ export const JOINER_FINDINGS = {
     summary: 'The observers of the ensemble are unknown.',
     cause: 'No member allows conf, /zookeeper/config could not be read, and the AdminServer reports only voters.',
     evidence: 'None.',
-    remedy: 'Verify that no observer uses the id, or set 4lw.commands.whitelist=srvr,mntr,conf.',
+    remedy: 'Verify that no observer uses the id, or add mntr and conf to 4lw.commands.whitelist.',
     source: 'AdminServer voting_view',
   },
   'joiner.address-rewritten': {

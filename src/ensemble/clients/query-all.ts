@@ -7,6 +7,7 @@ import { RELAY_FAILURE, RELAY_HINT } from '../../net/transport.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
 import { mapConcurrent } from '../../support/pool.ts'
+import { settingAdvice } from '../../support/setup-gaps.ts'
 import { accessOf } from '../access.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
@@ -129,7 +130,7 @@ export function unreportedFindings(
 }
 
 function remedyFor({ why, setting }: Unreported): string {
-  if (setting !== null) return `Set ${setting} or enable the AdminServer (admin.enableServer=true).`
+  if (setting !== null) return `${settingAdvice(setting)}, or enable the AdminServer (admin.enableServer=true).`
   return why.includes(RELAY_FAILURE) ? RELAY_HINT : CLIENT_FINDINGS['clients.not-told'].remedy
 }
 

@@ -101,7 +101,7 @@ const EMPTY_REPLY_MESSAGE =
 function noAnswer(where: string, srvr: string): ZkopsError {
   if (isNotAllowed(srvr, 'srvr')) {
     return new ZkopsError('server.not-allowed', `cannot query ${where}: srvr and mntr are not in the whitelist`, {
-      hint: 'Set 4lw.commands.whitelist=srvr,mntr,conf',
+      hint: 'Add srvr, mntr and conf to 4lw.commands.whitelist',
     })
   }
   const what = srvr === '' ? EMPTY_REPLY_MESSAGE : 'sent an invalid response to srvr'

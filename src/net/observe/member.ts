@@ -4,7 +4,9 @@
  * The next source starts when the previous one has failed or a third of the timeout has passed. The first valid
  * response wins. The timeout applies even if a peer stays silent, sends endless data or stops halfway.
  */
+
 import { isCode, type ZkopsError } from '../../support/errors.ts'
+import { settingAdvice } from '../../support/setup-gaps.ts'
 import type { Route } from '../transport.ts'
 import { fromAdmin } from './from-admin.ts'
 import { EmptyReply, fromFourLetter } from './from-four-letter.ts'
@@ -97,7 +99,7 @@ function withLateAdmin(answer: MemberResponse | null): MemberResponse | null {
   const missingData = answer.missingData.map((one) => {
     if (!one.setting.startsWith('4lw.')) return one
     const why = `the AdminServer did not answer within a third of the timeout, and ${one.why}`
-    return { ...one, why, remedy: `Raise --timeout if the AdminServer is slow, or set ${one.setting}.` }
+    return { ...one, why, remedy: `${settingAdvice(one.setting)}, or raise --timeout if the AdminServer is slow.` }
   })
   return { ...answer, missingData }
 }

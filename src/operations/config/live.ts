@@ -1,4 +1,5 @@
 /* --live: compares configuration files with the settings of the running members. */
+
 import type { Difference } from '../../config/compare.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
 import { type Member, memberId } from '../../config/member.ts'
@@ -9,6 +10,7 @@ import { type RunningConfig, type RunningMember, runningConfig } from '../../ens
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
+import { settingAdvice } from '../../support/setup-gaps.ts'
 
 /** Returns the given target, or else all members in the files, preferring the address in a member's own file. */
 function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
@@ -160,7 +162,7 @@ export async function diffLive(
   }
   if (own.settings.size === 0) {
     throw new ZkopsError('server.not-allowed', `${own.name} does not report its settings`, {
-      hint: own.requiredSetting === null ? undefined : `Set ${own.requiredSetting}.`,
+      hint: own.requiredSetting === null ? undefined : `${settingAdvice(own.requiredSetting)}.`,
     })
   }
   return { b: own.name, differences: differencesOf(member, own, running, release) }

@@ -51,7 +51,7 @@ export const whyNotFromAdmin = ({ answer }: ObservedMember): Reason =>
 const STEPS: Readonly<Partial<Record<Reason, string>>> = {
   host: 'set exec in zkops.yaml, or pass --local on each member',
   stateless: 'pass --state FILE',
-  whitelist: 'set 4lw.commands.whitelist=srvr,mntr,conf',
+  whitelist: 'add mntr and conf to 4lw.commands.whitelist',
   admin: 'enable the AdminServer, on port 8080 or ports.admin of zkops.yaml',
 }
 

@@ -15,7 +15,7 @@ export const RECONFIG_FINDINGS = {
     summary: 'The configuration of a member could not be read.',
     cause: 'The member is down, or conf is not whitelisted and no session can be opened.',
     evidence: 'Why.',
-    remedy: 'Start the member, or set 4lw.commands.whitelist=srvr,mntr,conf.',
+    remedy: 'Start the member, or add mntr and conf to 4lw.commands.whitelist.',
     source: 'CommandExecutor, ConfCommand',
   },
   'reconfig.not-a-member': {

@@ -36,8 +36,10 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
     ...[client.connections, client.sessions, client.withoutSession, client.queued].map(countText),
     connectionsByMemberText(client),
   ])
+  const counts = `${countOf(result.connections, 'connection')} from ${countOf(result.clientCount, 'client')}`
+  const isListed = result.members.some(({ connections }) => connections !== null)
   return [
-    `${color.bold(printable(result.ensemble))}: ${countOf(result.connections, 'connection')} from ${countOf(result.clientCount, 'client')}\n`,
+    `${color.bold(printable(result.ensemble))}: ${isListed ? counts : 'no member lists its connections'}\n`,
     findingsText(result.findings, style),
     tableBlock([[...MEMBER_COLUMNS, 'connections', 'tls', 'per client'], ...memberRows], [3, 4, 5]),
     clientRows.length === 0 ? '' : '\n',

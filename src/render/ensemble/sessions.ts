@@ -22,12 +22,13 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
   ].join('')
 }
 
-function sentence({ path, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
+function sentence({ path, members, sessionCount, ephemeralsFrom }: EnsembleSessions): string {
   if (path !== null) {
     const name = printable(path.path)
     if (path.owner !== null) return `${name} is an ephemeral znode owned by session ${hex64(path.owner)}`
     return `${name} is not an ephemeral znode: no session owns it`
   }
+  if (sessionCount === 0 && members.every(({ sessions }) => sessions === null)) return 'no member lists its sessions'
   const sourceNote = ephemeralsFrom === null ? '' : `; ephemerals reported by server ${ephemeralsFrom}`
   return `${countOf(sessionCount, 'session')}${sourceNote}`
 }

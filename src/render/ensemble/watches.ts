@@ -15,7 +15,8 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
   ])
   const head = [...MEMBER_COLUMNS, 'all', 'data', 'child', 'sessions', 'paths', 'fan-out']
   const scopeText = result.path === null ? '' : ` on ${printable(result.path)}`
-  const listed = paths !== null && paths.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
+  const isComplete = !result.findings.some(({ code }) => code === 'clients.not-told')
+  const listed = isComplete && paths?.length === 0 ? `\nno data or existence watches${scopeText}\n` : ''
   return [
     `${color.bold(printable(result.ensemble))}: ${sentence(members)}\n`,
     findingsText(result.findings, style),

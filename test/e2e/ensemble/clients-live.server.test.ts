@@ -257,6 +257,9 @@ test('with only srvr and no AdminServer, missing data is reported with the setti
     const [finding, ...more] = result.findings
     expect(more).toEqual([])
     expect(finding).toMatchObject({ code: 'clients.not-told', remedy: expect.stringContaining(`conf,${word}`) })
+    // A whole new whitelist would drop the commands that probes need, and a count of 0 would be false.
+    const { stdout } = await zkops(['ensemble', what, ...args, ...(what === 'connections' ? [] : ['--heavy'])])
+    expect(stdout).not.toMatch(/whitelist=|: 0 (?:sessions|connections)|no data or existence/)
   }
   const { codes } = await ask('sessions', [...args, '--heavy'])
   expect(codes).toHaveLength(2)

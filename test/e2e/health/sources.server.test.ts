@@ -109,7 +109,9 @@ test('with only srvr and no AdminServer, a session finds the members, and missin
   expect(verdict).toMatchObject({ exitCode: 0, status: 'ok', codes: [] })
   expect(statesOf(verdict)).toMatch(/^1:\w+ing 2:\w+ing 3:\w+ing 4:observing$/)
   const blind = verdict.result.findings.filter(({ code }) => code === 'health.blind')
-  expect(blind.map(({ remedy }) => remedy)).toContain('Set 4lw.commands.whitelist=srvr,mntr,conf to collect this data.')
+  expect(blind.map(({ remedy }) => remedy)).toContain(
+    'Add mntr,conf to the commands in 4lw.commands.whitelist to collect this data.',
+  )
   const { stdout } = await zkops(['health', 'check', '--connect', first, '--verbose'])
   expect(stdout).toMatch(/no member reports its metrics beyond those of srvr: mntr is not in the whitelist/)
   // through an address that is in no configuration: it is not counted twice

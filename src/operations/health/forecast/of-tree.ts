@@ -62,7 +62,7 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
   return { given, unseen }
 }
 
-const ENABLE_QUERIES = 'set 4lw.commands.whitelist=srvr,mntr,conf or enable the AdminServer (admin.enableServer=true)'
+const ENABLE_QUERIES = 'add mntr and conf to 4lw.commands.whitelist or enable the AdminServer (admin.enableServer=true)'
 
 function heapOf(member: ObservedMember): { readonly member: string; readonly bytes: number } | null {
   const bytes = member.answer?.metrics.get('heap_max') ?? 0

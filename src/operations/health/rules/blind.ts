@@ -1,5 +1,6 @@
 import { type MissingData, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { groupBy } from '../../../support/group.ts'
+import { settingAdvice } from '../../../support/setup-gaps.ts'
 import { idsOf, namesOf, rule } from '../rule.ts'
 
 export const blind = rule(
@@ -24,7 +25,7 @@ export const blind = rule(
         severity: 'info',
         message,
         evidence: { members: idsOf(of) },
-        remedy: one.remedy ?? `Set ${one.setting} to collect this data.`,
+        remedy: one.remedy ?? `${settingAdvice(one.setting)} to collect this data.`,
       }
     }
   },
