@@ -6,7 +6,7 @@ import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
-import type { Identified } from './identify.ts'
+import { hasConfigZnode, type Identified, readConfig } from './identify.ts'
 import { entryClientAddress, type Membership } from './membership.ts'
 import { addressKey, idOf, isInQuorum, type MemberAddress, type ObservedMember, type ObserveOptions } from './model.ts'
 import { addressesOf } from './seeds.ts'
@@ -17,8 +17,9 @@ const DEFAULT_CLIENT_PORT = 2181
 export async function findAliases(
   seeds: readonly ObservedMember[],
   membership: Membership,
-  { timeoutMs }: ObserveOptions,
+  options: ObserveOptions,
 ): Promise<readonly ObservedMember[]> {
+  const { timeoutMs } = options
   const isAlias = async (seed: ObservedMember): Promise<boolean> => {
     const { address, answer } = seed
     const own = membership.servers.get(BigInt(idOf(seed) ?? -1))
@@ -30,7 +31,11 @@ export async function findAliases(
     if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
     if (await isAddressOf(own, seed, timeoutMs)) return false
     const lines = [...membership.servers.values()]
-    return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
+    if ((await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)) return false
+    // With the default whitelist, only a session shows that one of several seeds belongs to another ensemble.
+    if (answer.membership !== null || seeds.length === 1 || !hasConfigZnode(seed)) return true
+    const read = await readConfig(seed, options)
+    return 'code' in read || read.membership === null || listDifferences(read.membership, membership).length === 0
   }
   const flags = await Promise.all(seeds.map(isAlias))
   const aliases = seeds.filter((_, i) => flags[i])

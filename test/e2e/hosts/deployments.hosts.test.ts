@@ -96,6 +96,14 @@ describeOnHosts('a deployment that zkops did not create', () => {
     })
   })
 
+  test('is not healthy if one address of the connect string belongs to another ensemble', async () => {
+    await using site = await deploySite(DEPLOYMENTS.debian, ['prod', 'staging'])
+    for (const hosts of ['zk1,zk2,zk6', 'zk6,zk1,zk2', 'zk1,zk5,zk3']) {
+      const { exitCode, stdout } = await site.ensembles[0]!.zkops(`health check --connect ${hosts}`)
+      expect([exitCode, stdout], hosts).toEqual([1, expect.stringMatching(/zk[56]:2181/)])
+    }
+  })
+
   test('is checked with a zoo.cfg whose own entry is 0.0.0.0, on the member and elsewhere', async () => {
     const { config } = DEPLOYMENTS.tarball
     await using site = await deploySite({ ...DEPLOYMENTS.tarball, ownHost: '0.0.0.0' })
