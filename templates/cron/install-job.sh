@@ -72,6 +72,7 @@ report() {
     *' --only '* | *' --local'*) ;;
     *'zkops health check --connect'*)
       echo 'This job does not watch disks: for that, install the job zkops-disk on each member ("zkops help monitoring").'
+      echo 'It does not watch certificates either: for that, check an ensemble in zkops.yaml that has ports.secure.'
       ;;
   esac
 }

@@ -740,6 +740,15 @@ export const RULE_CASES: readonly RuleCase[] = [
     ...delta({ auth_failed_count: 0 }, { auth_failed_count: 144 }),
     awayMs: { 1: DAY },
   },
+  ...[
+    [3, 3, null],
+    [3, 4, 'warning'],
+    [300, 300, 'error'],
+  ].map(([unsuccessful_handshake, auth_failed_count, severity]) => ({
+    code: 'health.auth-failures',
+    severity,
+    ...delta({ unsuccessful_handshake: 0, auth_failed_count: 0 }, { unsuccessful_handshake, auth_failed_count }),
+  })),
   { code: 'health.auth-failures', severity: null, ...delta({ auth_failed_count: 2 }, { auth_failed_count: 2 }) },
   {
     code: 'health.snapshot-errors',

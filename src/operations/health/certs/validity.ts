@@ -16,8 +16,6 @@ export interface CertificateValidity {
   readonly subject: string
   readonly fromMs: number
   readonly toMs: number
-  /** zkops had no client certificate, and left a handshake on the client port unfinished. */
-  readonly isAborted?: boolean
 }
 
 export async function clientCertificates(
@@ -34,10 +32,7 @@ export async function clientCertificates(
       const closeAfterChain = kind === 'client' && target.tls === null
       const handshake = await servedChain({ host, port, tls: material }, { ...options, closeAfterChain })
       const chain = handshake.state === 'tls' ? handshake.chain : []
-      return chain.map((one) => ({
-        ...validityOf(member, `${kind} port ${host}:${port}`, one),
-        isAborted: closeAfterChain,
-      }))
+      return chain.map((one) => validityOf(member, `${kind} port ${host}:${port}`, one))
     }),
   )
   return mergeDuplicates([...served.flat(), ...configs.flatMap(storeValidities)])

@@ -9,16 +9,18 @@ export const authFailures = memberRule(
     code: 'health.auth-failures',
     summary: 'Authentication or TLS handshakes failed.',
     cause: 'A client with a wrong password or certificate, an expired certificate, or an intrusion attempt.',
-    evidence: 'The counters that increased since the previous run.',
+    evidence:
+      'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes.',
     remedy: 'Find the client address in the server log, and check for expired certificates.',
     source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
     storedMetrics: COUNTERS,
     event: true,
   },
   function* (member, view) {
-    // Each run adds one failed handshake when it reads the certificate.
-    const own = view.certificates.some((one) => one.isAborted && one.member === member.address.id) ? 1 : 0
-    const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? own : 0)
+    // Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once.
+    const isProbe = (view.within(member, 'unsuccessful_handshake', 60_000) ?? 0) <= FREQUENT_PER_MINUTE
+    const probes = isProbe ? (view.delta(member, 'unsuccessful_handshake') ?? 0) : 0
+    const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? probes : 0)
     const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
     if (increases.length === 0) return
     const times = increases.reduce((sum, [, by]) => sum + by, 0)
