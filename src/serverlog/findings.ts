@@ -96,7 +96,7 @@ export const SERVER_LOG_FINDINGS = {
     cause: 'Its network or a firewall blocks the election port, or it has outdated addresses for its peers.',
     evidence: 'A long election in which the member hears no peer, while other members are running.',
     remedy:
-      'Check the network, firewall and DNS of that member with zkops health network. If its paths are open, restart the member, and then the leader.',
+      'Check the network, firewall and DNS of that member with zkops health network and an inventory that has exec. Only if all its paths are open, restart the member, and then the leader, which interrupts the service.',
     source: 'FastLeaderElection.lookForLeader, QuorumCnxManager.connectOne',
   },
   'diagnose.jvm-pause': {

@@ -88,7 +88,7 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     configs: inputs.configs,
     health: health?.findings ?? [],
     notes: [...notes, ...unexamined, ...(bundleLint?.findings ?? [])],
-  }).map((finding) => withUsefulNext(finding, health !== undefined, containers))
+  }).map((finding) => withUsefulNext(finding, health !== undefined, containers, bundles?.collections.at(-1)?.ensemble))
   findings.push(...logLevelNotes(findings, read.muted))
   const cause = findings[0] !== undefined && isCause(findings[0]) ? findings[0].code : null
   const hint = bundles === undefined ? await collectHint(live, cause, members.length) : undefined

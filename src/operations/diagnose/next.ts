@@ -61,10 +61,14 @@ export function withUsefulNext(
   finding: DiagnosisFinding,
   hasChecked: boolean,
   containers: ReadonlyMap<number, string>,
+  ensemble: string | undefined,
 ): DiagnosisFinding {
   const { nextHost, next, ...rest } = finding
   const repairsFiles = isDataFault(finding.code) && finding.severity === 'error' && !finding.recovered
   if (repairsFiles && containers.get(Number(finding.member)) === 'kubectl') return { ...rest, next: REPAIR_A_POD }
+  // With the inventory of a collection, the paths are tested from every member.
+  if (ensemble !== undefined && next?.startsWith('zkops health network'))
+    return { ...rest, next: `zkops health network --ensemble ${quoted(ensemble)}` }
   const hasRun = hasChecked && next?.startsWith('zkops health check --config')
   return hasRun || [...containers.keys()].some((id) => nextHost === `server ${id}`)
     ? { ...rest, next: `zkops explain ${finding.code}` }

@@ -10,7 +10,7 @@ import { hiddenText } from '../common/verbose.ts'
 import { collectionBlocks } from './collection.ts'
 import { currentStateText } from './present.ts'
 import { clientLines, directoryLines, routineLines, serverLines, timelineLines } from './tables.ts'
-import { causeHeading, failoverText, noCauseText, unexplainedText, zoneNotes } from './timeline.ts'
+import { causeHeading, failoverText, noCauseText, outageLines, unexplainedText, zoneNotes } from './timeline.ts'
 
 const SCREEN_LINES = 24
 /** The heading, the marks for omitted rows and the blank line. */
@@ -51,7 +51,7 @@ export function diagnoseText(result: DiagnoseResult, style: Style, all: boolean)
           heading(noCauseText(result)),
           ...[failoverText(result) ?? [], unexplainedText(result) ?? [], missingEvidence(result) ?? []].flat(),
         ]
-      : [heading(causeHeading(result)), ...findingLines(first, style, true)],
+      : [heading(causeHeading(result)), ...findingLines(first, style, true), ...outageLines(result, first)],
     section(
       cause === null ? 'Findings' : 'Other findings',
       others.filter((finding) => !isHistory(finding)),

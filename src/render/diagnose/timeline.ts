@@ -1,6 +1,13 @@
 /* The rows of the timeline, with repeats collapsed. */
-import { secondsText } from '../../operations/diagnose/problem.ts'
-import type { DiagnoseResult, LeaderlessPeriod, TimelineEvent } from '../../operations/diagnose/result.ts'
+
+import { listText, secondsText } from '../../operations/diagnose/problem.ts'
+import type {
+  DiagnoseResult,
+  DiagnosisFinding,
+  LeaderlessPeriod,
+  TimelineEvent,
+} from '../../operations/diagnose/result.ts'
+import { ELECTION_MS } from '../../operations/diagnose/waits.ts'
 import { isState } from '../../serverlog/events.ts'
 import { countOf, countText } from '../common/amounts.ts'
 import { clockText, spanText } from '../common/duration.ts'
@@ -131,6 +138,25 @@ export function failoverText({ events, leaderless }: DiagnoseResult): string | u
     start && `the old leader, ${start.serverName}, was stopped or killed, and started at ${clockText(start.time!)}`,
   ]
   return printable(`Latest failover: ${clockText(period.from)} UTC; ${parts.filter(Boolean).join('; ')}.`)
+}
+
+/** The longest time without a leader during an incident that is over, and the members whose start ended it. */
+export function outageLines(
+  { events, leaderless }: DiagnoseResult,
+  { time, until }: DiagnosisFinding,
+): readonly string[] {
+  const msOf = ({ from, to }: LeaderlessPeriod): number => Date.parse(to!) - Date.parse(from)
+  const during = leaderless.filter(({ from, to }) => to !== null && from <= until! && to >= time!)
+  const [period] = during.filter((one) => msOf(one) >= ELECTION_MS).sort((a, b) => msOf(b) - msOf(a))
+  if (period === undefined) return []
+  const starts = events.filter((one) => one.kind === 'start' && one.time! > period.from && one.time! < period.to!)
+  const ended =
+    starts.length === 0
+      ? ''
+      : `, until ${listText([...new Set(starts.map(({ serverName }) => serverName))])} had started`
+  return [
+    printable(`  outage:   no quorum for ${secondsText(msOf(period))} from ${clockText(period.from)} UTC${ended}`),
+  ]
 }
 
 /** Reports how much of the logs no rule recognized. Undefined if the rules recognized all. */

@@ -41,9 +41,15 @@ function sentence({ links, views, leader, findings }: NetworkCheck): string {
   const testedText = `${plural(links.length, 'port')} tested from ${from}`
   const lead = leader === null ? 'no stable leader' : `server ${printable(leader)} is the leader`
   const unreached = findings.filter(({ code }) => code === 'network.member-unreached').length
+  const silent = links.filter(
+    ({ verdict, port, outcome }) => verdict === 'unjudged' && port === 'election' && outcome !== 'open',
+  )
   const problems = [
     ...(faults === 0 ? [] : [`${faults} blocked`]),
     ...(unreached === 0 ? [] : [`${plural(unreached, 'member')} not reached`]),
+    ...(silent.length === 0 || unreached > 0 || links.some(({ from }) => from !== HERE)
+      ? []
+      : [`unknown: ${plural(silent.length, 'election port')} without an answer, which only the members can test`]),
   ]
   const idle = links.filter(
     ({ verdict, port, from }) => verdict === 'idle' && port === 'quorum' && from !== HERE,

@@ -112,7 +112,7 @@ const CONNECTION: readonly ClientFault[] = [
     code: 'server.session-expired',
     when: /session 0x\w+ has expired|(?<!except it is a )SessionExpired|Session (?:has )?expired|Session timeout has elapsed/,
     phrase: 'lost its session[ on {}], and with it its ephemeral znodes and watches',
-    remedy: `Look for a pause of the client (GC log) or a loss of its network that outlasted the session timeout. The application must open a new session. ${SERVER_LOGS}`,
+    remedy: `Look for a pause of the client (GC log) or a loss of its network that outlasted the session timeout. Servers lower a requested timeout to maxSessionTimeout (default: 20 ticks, 40 s). The application must open a new session. ${SERVER_LOGS}`,
     category: 'result',
   },
   {

@@ -104,3 +104,31 @@ test.each([
   const text = calmText(await diagnoseFiles({ 'zk.log': SERVING + expiries.join('') }))
   expect(/192\.0\.2\.9 returned 3 times .*4000 ms/.test(text), text).toBe(isNamed)
 })
+
+test('an outage that is over has its duration, and the start that ended it', async () => {
+  const refused = (time) =>
+    record(
+      time,
+      1,
+      'WARN',
+      'Cannot open channel to 2 at election address zk2/192.0.2.2:3888',
+      'java.net.ConnectException: Connection refused',
+    ) +
+    record(
+      time,
+      1,
+      'WARN',
+      'Cannot open channel to 3 at election address zk3/192.0.2.3:3888',
+      'java.net.ConnectException: Connection refused',
+    )
+  const joins = (id) =>
+    record(84, id, 'INFO', 'FOLLOWING') + record(85, id, 'INFO', 'Learner received UPTODATE message')
+  const result = await diagnoseFiles({
+    'zk1.log': SERVING + record(60, 1, 'INFO', 'LOOKING') + [61, 70, 80].map(refused).join('') + joins(1),
+    'zk2.log':
+      record(82, 2, 'INFO', 'Reading configuration from: /conf/zoo.cfg') + record(83, 2, 'INFO', 'LOOKING') + joins(2),
+  })
+  expect(diagnoseText(result, createStyle({ color: false, unicode: false }), false)).toMatch(
+    /outage: +no quorum for 2\d\.0 s from .* until server 2 had started/,
+  )
+})

@@ -377,6 +377,10 @@ describe('from members, through exec', () => {
     const firstLine = (check: typeof here) =>
       networkText(check, createStyle({ color: false, unicode: false })).split('\n')[0]
     expect(firstLine(good)).toContain('1 idle quorum port may also be rejected by a firewall')
+    const links = here.links.map((link) =>
+      link.port === 'election' ? { ...link, outcome: 'timeout', verdict: 'unjudged' } : link,
+    )
+    expect(firstLine({ ...here, links })).toMatch(/^e: unknown: 2 election ports without an answer/)
     const finding = (code: string) => ({ code, severity: 'error', message: '' }) as const
     expect(firstLine({ ...here, findings: [finding('network.member-unreached')] })).toMatch(/^e: 1 member not reached;/)
     expect(firstLine({ ...here, findings: [finding('network.cut-off')] })).toContain('the state is unknown')

@@ -37,9 +37,9 @@ export function lintBundle(bundle: Bundle, versions: readonly string[]): BundleL
       const { source } = collected.files.find(({ kind }) => kind === 'config')!
       const [next, nextHost] = [`zkops config lint ${quoted(source)}`, `server ${collected.id}`]
       const finding: DiagnosisFinding = { ...found, member: String(collected.id), source: 'lint', next, nextHost }
-      return isCause(finding) || found.code === 'config.server-lists-differ'
-        ? finding
-        : { ...finding, severity: 'info' }
+      // A fault that may prevent a start is the best lead for a server that does not run.
+      const mayBeCause = isCause(collected.process === 'absent' ? { ...finding, severity: 'error' } : finding)
+      return mayBeCause || found.code === 'config.server-lists-differ' ? finding : { ...finding, severity: 'info' }
     })
   return { configs: judged.map(({ member }) => member.file), findings }
 }

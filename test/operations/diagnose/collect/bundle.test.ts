@@ -24,6 +24,17 @@ test('a JVM argument with spaces stays one argument, although java.env joins the
 })
 
 test.each([
+  ['absent', 'warning'],
+  ['running', 'info'],
+])('a flag that some JVMs reject, with a process that is %s, is a %s', async (process, severity) => {
+  const files = { 'server-2/java.env': "SERVER_JVMFLAGS='-XX:+UseConcMarkSweepGC'\n" }
+  const { findings } = await diagnoseFiles(
+    bundle({ member: { process, jvmFlags: ['-XX:+UseConcMarkSweepGC'] }, files }),
+  )
+  expect(findings).toContainEqual(expect.objectContaining({ code: 'config.jvm-flag-invalid', severity }))
+})
+
+test.each([
   ['docker-compose logs', 'View output from containers.\n\nUsage: logs [options] [--] [SERVICE...]\n', true, 1],
   ['/logs/zookeeper.out', 'SLF4J: Defaulting to no-operation (NOP) logger implementation\n', false, 1],
   ['/logs/zookeeper.out', 'SLF4J: Class path contains multiple SLF4J bindings.\n', true, 0],
