@@ -4,6 +4,7 @@
  */
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import type { Refusal } from '../support/change.ts'
 import { fileError, systemErrorCode } from '../support/errors.ts'
 import { zxidFromName } from './names.ts'
 import { runningServer } from './running-server.ts'
@@ -83,4 +84,10 @@ async function entriesOf(path: string): Promise<readonly string[] | 'file' | und
     if (code === 'EACCES') return []
     throw fileError(error, path)
   }
+}
+
+/** The obstacle as the refusal of a plan. */
+export async function targetRefusal(directory: string): Promise<Refusal | undefined> {
+  const blocked = await obstacle(directory)
+  return blocked && { ...blocked, counterexample: null }
 }

@@ -30,6 +30,7 @@ import {
   LOSES_NOTHING,
   makePlan,
   type Refusal,
+  refusal,
   refusedChange,
   refusedPreview,
 } from '../../support/change.ts'
@@ -125,20 +126,17 @@ async function missingDirectories(dirPath: string): Promise<readonly string[]> {
 }
 
 async function inUseRefusal(data: string, logs: string, role: InitOptions['role']): Promise<Refusal | undefined> {
-  const refuse = (code: string, why: string): Refusal => ({ code, why, counterexample: null })
   for (const root of new Set([data, logs])) {
     const inside = (await entriesOf(root)) ?? []
     if (inside.includes('myid'))
-      return refuse('refused.exists', `${join(root, 'myid')} exists: the directory is already initialized`)
+      return refusal('exists', `${join(root, 'myid')} exists: the directory is already initialized`)
     const files = (await entriesOf(join(root, 'version-2'))) ?? []
-    if (files.length > 0)
-      return refuse('refused.exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
+    if (files.length > 0) return refusal('exists', `${join(root, 'version-2')} is not empty: it contains ${files[0]}`)
     if (role === 'joiner' && inside.includes('initialize')) {
-      return refuse('refused.exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
+      return refusal('exists', `${join(root, 'initialize')} exists: a joiner would vote without data`)
     }
     const server = inside.length === 0 ? undefined : await runningServer(root)
-    if (server !== undefined)
-      return refuse('refused.running-server', `a running server is using ${root}: ${server.why}`)
+    if (server !== undefined) return refusal('running-server', `a running server is using ${root}: ${server.why}`)
   }
   return undefined
 }

@@ -33,7 +33,7 @@ import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
-import { type Applied, idleChange, makePlan, type Refusal, refusedChange } from '../../support/change.ts'
+import { type Applied, idleChange, makePlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -172,7 +172,7 @@ function remedyFor(usable: number, { snapshots, logs }: DataLocation, { juteMaxb
 
 function noLogs({ logs }: DataLocation): Refusal {
   const why = `${logs} contains no transaction logs, so the purge cannot be verified as safe: pass the log directory with --log-dir, or pass --config`
-  return { code: 'refused.no-logs', why, counterexample: null }
+  return refusal('no-logs', why)
 }
 
 function foreignFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {

@@ -8,7 +8,7 @@ import { runningServerRefusal } from '../../change/files/guard.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import { numberIn } from '../../datadir/startup/epoch/files.ts'
 import { maxOf } from '../../support/bigint.ts'
-import type { Refusal } from '../../support/change.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -114,11 +114,8 @@ function noTruthRefusal({ why, directories }: CompareDataResult): Refusal {
   const seen = directories.map(({ directory, lastZxid, sound }) => {
     return `${directory} up to ${hex64(lastZxid)}${sound ? '' : ' (damaged)'}`
   })
-  return {
-    code: 'refused.no-truth',
-    why: `cannot determine which survivor to recover from: ${why}. Repair a damaged one (zkops data repair), or choose one with --truth`,
-    counterexample: { survivors: seen.join('; ') },
-  }
+  const reason = `cannot determine which survivor to recover from: ${why}. Repair a damaged one (zkops data repair), or choose one with --truth`
+  return refusal('no-truth', reason, { survivors: seen.join('; ') })
 }
 
 /** Refuses a survivor without logs: omitting a separate log directory would lose all writes since the snapshot. */
@@ -126,5 +123,5 @@ function missingLogsRefusal({ location, reach }: MemberEpochs): Refusal | null {
   if (reach.logs.length > 0) return null
   const since = `everything since ${reach.snapshot?.file ?? 'the first transaction'} may be missing`
   const why = `${location.logs} has no transaction logs that continue from the snapshot, so ${since}. Pass their directory with --log-dir, or --accept-loss to proceed without them`
-  return { code: 'refused.no-logs', why, counterexample: null }
+  return refusal('no-logs', why)
 }

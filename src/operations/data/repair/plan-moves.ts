@@ -5,7 +5,7 @@ import type { FileChange } from '../../../change/files/swap-files.ts'
 import { isDirectorySync, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING } from '../../../support/change.ts'
+import { LOSES_NOTHING, refusal } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { isShort } from '../doctor/reached.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
@@ -26,10 +26,7 @@ export async function planMoves(
   const { operation, after } = await includeOlderBadSnapshots(given, examination, work)
   const renames = operation.kind === 'rename' ? operation.moves : []
   const taken = renames.find(({ to }) => existsSync(to) && !renames.some(({ from }) => from === to))
-  if (taken !== undefined) {
-    const refused = { code: 'refused.target-exists', why: `${taken.to} already exists`, counterexample: null }
-    return refusedPlan(refused, LOSES_NOTHING)
-  }
+  if (taken !== undefined) return refusedPlan(refusal('target-exists', `${taken.to} already exists`), LOSES_NOTHING)
   const changes = changesOf(operation)
   const { start } = examination
   const wanted = await requiredZxid(operation, examination)
@@ -45,7 +42,7 @@ export async function planMoves(
     operation.kind === 'quarantine' && operation.files.every((file) => isShort({ file }) || isDirectorySync(file))
   if (!isFixed && !areAllEmpty) {
     const why = `a server would still not start after this repair: ${after.reason}${after.file === null ? '' : ` (${after.file})`}`
-    const refused = { code: 'refused.no-help', why, counterexample: { reason: after.reason, file: after.file } }
+    const refused = refusal('no-help', why, { reason: after.reason, file: after.file })
     return { ...common, loses: LOSES_NOTHING, refused, reaches: null, mustStartCleanly: false }
   }
   // Another fault prevents the start. It is reported after the repair.

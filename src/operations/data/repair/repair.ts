@@ -217,11 +217,8 @@ function noRepair(examination: Examination): Plan {
 
 /** Refuses a remedy that needs another command. */
 function externalCommandRefusal({ command, loses, why }: Proposal, examination: Examination): Change {
-  return refusedChange(noRepair(examination), {
-    code: 'refused.other-command',
-    why: `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`,
-    counterexample: null,
-  })
+  const reason = `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`
+  return refusedChange(noRepair(examination), refusal('other-command', reason))
 }
 
 /** Plans the remaining steps of an interrupted change, if there is one. */
@@ -252,7 +249,7 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const refused =
     staleFile === undefined
       ? await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
-      : { code: 'refused.changed', why: staleTargetReason(bundle, staleFile), counterexample: { file: staleFile } }
+      : refusal('changed', staleTargetReason(bundle, staleFile), { file: staleFile })
   if (refused !== undefined) return refusedChange(plan, refused, [finding])
   const apply = async () => {
     await requireNoServer(serverPaths)

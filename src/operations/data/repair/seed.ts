@@ -31,6 +31,7 @@ import {
   makePlan,
   type Plan,
   type Refusal,
+  refusal,
   refusedChange,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -79,7 +80,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
     if (!isIntact) continue
     const why = `${snapshot.file} is intact: there is nothing to seed`
-    return refuse({ code: 'refused.has-snapshot', why, counterexample: { file: snapshot.file } })
+    return refuse(refusal('has-snapshot', why, { file: snapshot.file }))
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refuse(unknown)
@@ -161,16 +162,10 @@ async function build({ location, zookeeper, ...work }: SeedOptions, output: stri
 
 /** Refuses logs that do not begin with the first transaction, because the resulting tree would be incomplete. */
 function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
-  if (fromZxid === null) {
-    return {
-      code: 'refused.no-logs',
-      why: `${logs} contains no transactions from which to build a snapshot`,
-      counterexample: null,
-    }
-  }
+  if (fromZxid === null) return refusal('no-logs', `${logs} contains no transactions from which to build a snapshot`)
   if (isInitialZxid(fromZxid)) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: earlier transactions are missing`
-  return { code: 'refused.incomplete', why, counterexample: { firstZxid: fromZxid } }
+  return refusal('incomplete', why, { firstZxid: fromZxid })
 }
 
 async function apply(

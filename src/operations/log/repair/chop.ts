@@ -16,13 +16,13 @@ import { headerFindings } from '../../../datadir/read/file-findings.ts'
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { decodeTxn } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
+import { type Change, makePlan, type Refusal, refusal, refusedChange } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { draftsChange, type LogDraft } from './drafts.ts'
@@ -102,8 +102,8 @@ export async function planChop(options: ChopOptions): Promise<Change> {
   findings.push(...headerFindings(headers), ...newerSnapshotFindings(snapshots, toZxid))
   // Damage takes precedence, because the record may be located after it.
   if (!found && refused?.code !== 'refused.damaged') refused = missingZxidRefusal(toZxid, nearest)
-  const blocked = await obstacle(output)
-  if (blocked !== undefined) refused ??= { code: blocked.code, why: blocked.why, counterexample: null }
+  const blocked = await targetRefusal(output)
+  refused ??= blocked
   const loses = dropped.loss()
   const plan = makePlan({
     kind: 'log chop',
@@ -174,47 +174,31 @@ function newerSnapshotFindings(snapshots: readonly bigint[], toZxid: bigint): Fi
 }
 
 function missingZxidRefusal(zxid: bigint, { below, above }: { below: bigint | null; above: bigint | null }): Refusal {
-  return {
-    code: 'refused.not-a-boundary',
-    why:
-      below === null
-        ? `${hex64(zxid)} is before the first record`
-        : `cannot truncate at ${hex64(zxid)}: no record has this zxid`,
-    counterexample: { before: below, behind: above },
-  }
+  const why =
+    below === null
+      ? `${hex64(zxid)} is before the first record`
+      : `cannot truncate at ${hex64(zxid)}: no record has this zxid`
+  return refusal('not-a-boundary', why, { before: below, behind: above })
 }
 
 function outOfOrder(batch: LogBatch, i: number): Refusal {
-  return {
-    code: 'refused.out-of-order',
-    why: `${batch.log.file} contains ${hex64(zxidAt(batch, i))} after records that would be dropped: the logs are out of order`,
-    counterexample: { zxid: zxidAt(batch, i), file: batch.log.file },
-  }
+  const why = `${batch.log.file} contains ${hex64(zxidAt(batch, i))} after records that would be dropped: the logs are out of order`
+  return refusal('out-of-order', why, { zxid: zxidAt(batch, i), file: batch.log.file })
 }
 
 function duplicateNameRefusal(name: string): Refusal {
-  return {
-    code: 'refused.same-name',
-    why: `two logs would be named ${name}: they start with the same zxid`,
-    counterexample: { name },
-  }
+  return refusal('same-name', `two logs would be named ${name}: they start with the same zxid`, { name })
 }
 
 function mixedHistoryRefusal({ log: { file } }: LogDone, { code, message }: Finding): Refusal {
-  return {
-    code: 'refused.out-of-order',
-    why: `${file}: ${message}. Pass the logs of one history only, without overlapping transactions`,
-    counterexample: { finding: code, file },
-  }
+  const why = `${file}: ${message}. Pass the logs of one history only, without overlapping transactions`
+  return refusal('out-of-order', why, { finding: code, file })
 }
 
 /** Refuses damage before the cut. A torn tail that a crash left before the next log does not count. */
 function damageBefore({ log: { file }, findings }: LogDone): Refusal | undefined {
   const problem = findings.find(({ severity }) => severity === 'error')
   if (problem === undefined) return undefined
-  return {
-    code: 'refused.damaged',
-    why: `cannot read ${file} up to the truncation point (${problem.message}): salvage it first`,
-    counterexample: { finding: problem.code, file, offset: problem.offset ?? null },
-  }
+  const why = `cannot read ${file} up to the truncation point (${problem.message}): salvage it first`
+  return refusal('damaged', why, { finding: problem.code, file, offset: problem.offset ?? null })
 }

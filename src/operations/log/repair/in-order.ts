@@ -8,7 +8,7 @@
  */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import type { Refusal } from '../../../support/change.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { noProgress } from '../../../support/progress.ts'
@@ -76,20 +76,14 @@ async function divergenceRefusal(
   const compared = await compareLogs([{ where: a }, { where: b }], { ...options, progress: noProgress })
   if (compared.compared.different === 0) return undefined
   const { zxid } = compared.firstDifference!
-  return {
-    code: 'refused.diverged',
-    why: `${a} and ${b} have different transactions at zxid ${hex64(zxid)}: the histories diverged; pass the logs of one history only`,
-    counterexample: { zxid, files: [a, b] },
-  }
+  const why = `${a} and ${b} have different transactions at zxid ${hex64(zxid)}: the histories diverged; pass the logs of one history only`
+  return refusal('diverged', why, { zxid, files: [a, b] })
 }
 
 function overlapRefusal(before: SalvagedLog, one: SalvagedLog): Refusal {
   const [a, b] = [before.survey.log.file, one.survey.log.file]
-  return {
-    code: 'refused.overlap',
-    why: `${b} starts at ${hex64(firstZxidOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`,
-    counterexample: { files: [a, b] },
-  }
+  const why = `${b} starts at ${hex64(firstZxidOf(one))} and partly overlaps ${a}, which ends at ${hex64(lastZxidOf(before))}: salvage them separately`
+  return refusal('overlap', why, { files: [a, b] })
 }
 
 function skippedLogFinding(before: SalvagedLog, one: SalvagedLog): Finding {

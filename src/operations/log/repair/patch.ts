@@ -11,7 +11,7 @@
 import { removalOf } from '../../../datadir/directory-change.ts'
 import { findLogs } from '../../../datadir/log-files.ts'
 import { type LogBatch, openLogs, type ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { OP } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
@@ -153,8 +153,7 @@ async function refusalOf(
       counterexample: { after: firstMissing.after, before: firstMissing.before },
     }
   }
-  const blocked = await obstacle(output)
-  return blocked === undefined ? undefined : { code: blocked.code, why: blocked.why, counterexample: null }
+  return targetRefusal(output)
 }
 
 /** Searches a peer's logs for each of `gaps`, which must be in zxid order. */

@@ -15,10 +15,10 @@ import { removalOf } from '../../../datadir/directory-change.ts'
 import { findLogs } from '../../../datadir/log-files.ts'
 import { nameFindings } from '../../../datadir/read/file-findings.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
-import { draftsChange, type LogDraft } from './drafts.ts'
+import { type Change, makePlan, refusal, refusedChange } from '../../../support/change.ts'
+import { draftsChange } from './drafts.ts'
 import { findGaps, isFirstRecordDamaged, isLost, lossOf, lostStart } from './gaps.ts'
 import { orderLogs } from './in-order.ts'
 import { findDamagedTail, lostEndFinding, withTailLoss } from './open-end.ts'
@@ -58,8 +58,9 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   const others = quarantineDrafts(salvaged)
   const damaged = salvaged.some(({ survey, rejected }) => !isIntactLog(survey) || rejected.length > 0)
   const needed = damaged || misnamed.length > 0 || ordered.skippedAny
-  const blocked = await obstacle(options.output)
-  const refused = ordered.refused ?? refusalOf(blocked, logDrafts, needed)
+  const blocked = await targetRefusal(options.output)
+  const unwritable = logDrafts.length === 0 ? refusal('nothing-valid', 'the input contains no valid records') : blocked
+  const refused = ordered.refused ?? (needed ? unwritable : undefined)
   const plan = makePlan({
     kind: 'log salvage',
     base: { logs: logs.map(({ file }) => file) },
@@ -69,20 +70,4 @@ export async function planSalvage(baseOptions: SalvageOptions): Promise<Change> 
   })
   if (refused !== undefined) return refusedChange(plan, refused, findings)
   return draftsChange({ plan, findings }, logDrafts, others, options)
-}
-
-function refusalOf(
-  blocked: { readonly code: string; readonly why: string } | undefined,
-  drafts: readonly LogDraft[],
-  needed: boolean,
-): Refusal | undefined {
-  if (!needed) return undefined
-  if (drafts.length === 0) {
-    return {
-      code: 'refused.nothing-valid',
-      why: 'the input contains no valid records',
-      counterexample: null,
-    }
-  }
-  return blocked === undefined ? undefined : { code: blocked.code, why: blocked.why, counterexample: null }
 }

@@ -9,7 +9,7 @@ import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
@@ -176,8 +176,8 @@ async function refusalOf(
   risks: readonly RestoreRisk[],
   line: Refusal | null,
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(options.output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
+  const blocked = await targetRefusal(options.output)
+  if (blocked !== undefined) return blocked
   if (line !== null) return line
   const risk = options.acceptLoss ? undefined : risks[0]
   if (risk === undefined) return null

@@ -18,7 +18,7 @@ import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
 import { SESSION_BYTES } from '../../../datadir/write/tree-bytes.ts'
@@ -26,7 +26,7 @@ import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusedChange, withNotes } from '../../../support/change.ts'
+import { type Change, makePlan, type Refusal, refusal, refusedChange, withNotes } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -88,7 +88,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
-  const refused = await refusalOf(options, { census, findings })
+  const refused = await refusalOf(options, census, findings)
   if (refused !== null) return refusedChange(plan, refused, findings)
   const planned = { output, sizes: [census.keptBytes + SESSION_BYTES * kept], isCompressed: compression !== 'none' }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
@@ -115,29 +115,21 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   })
 }
 
-interface RefusalContext {
-  readonly census: SelectionCounts
-  readonly findings: readonly Finding[]
-}
-
 async function refusalOf(
   { output, zookeeper }: ConvertOptions,
-  { census: { unmatchedPath, keptByKind }, findings }: RefusalContext,
+  { unmatchedPath, keptByKind }: SelectionCounts,
+  findings: readonly Finding[],
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
+  const blocked = await targetRefusal(output)
+  if (blocked !== undefined) return blocked
   if (unmatchedPath !== undefined) {
     const path = unmatchedPath || '/'
-    return { code: 'refused.no-such-znode', why: `the snapshot has no znode ${path}`, counterexample: { path } }
+    return refusal('no-such-znode', `the snapshot has no znode ${path}`, { path })
   }
   const firstError = findings.find(({ severity }) => severity === 'error')
   if (firstError !== undefined) {
     const why = `the tree at that point in time is unknown: ${firstError.message}`
-    return {
-      code: 'refused.not-proved',
-      why,
-      counterexample: { finding: firstError.code, file: firstError.file ?? null },
-    }
+    return refusal('not-proved', why, { finding: firstError.code, file: firstError.file ?? null })
   }
   return releaseRefusal(zookeeper, { containers: keptByKind.container, ttls: keptByKind.ttl })
 }

@@ -17,7 +17,7 @@ import { makeSnapshotName } from '../../../datadir/names.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../../datadir/write/tree-bytes.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
@@ -29,6 +29,7 @@ import {
   makePlan,
   type PlanStep,
   type Refusal,
+  refusal,
   refusedChange,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -135,21 +136,20 @@ async function refusalOf(
   undefinedAcls: ReadonlyMap<bigint, number>,
   { output, acceptLoss }: SalvageSnapshotOptions,
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
-  if (filled === null && survey.runs.length === 0) {
-    return { code: 'refused.nothing-valid', why: 'the snapshot contains no intact znodes', counterexample: null }
-  }
+  const blocked = await targetRefusal(output)
+  if (blocked !== undefined) return blocked
+  if (filled === null && survey.runs.length === 0)
+    return refusal('nothing-valid', 'the snapshot contains no intact znodes')
   if (acceptLoss) return null
   if (filled === null && !survey.hasRoot) {
     const why =
       'the root znode is lost, and a server cannot start without it: pass --accept-loss to create a default root'
-    return { code: 'refused.root-lost', why, counterexample: { path: '/' } }
+    return refusal('root-lost', why, { path: '/' })
   }
   if (undefinedAcls.size > 0) {
     const [ref] = undefinedAcls.keys()
     const why = `${undefinedAcls.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
-    return { code: 'refused.acls-lost', why, counterexample: { acl: ref } }
+    return refusal('acls-lost', why, { acl: ref })
   }
   return null
 }
