@@ -149,6 +149,22 @@ export async function newDirectory(directory: string, access?: Access): Promise<
   }
 }
 
+/** Commits the directory if `fill` succeeds, and discards it otherwise. */
+export async function fillDirectory<T>(
+  { output, signal }: { readonly output: string; readonly signal: AbortSignal },
+  access: Access | undefined,
+  fill: (directory: NewDirectory) => Promise<T>,
+): Promise<T> {
+  const directory = await newDirectory(output, access)
+  try {
+    const result = await fill(directory)
+    await directory.commit(signal)
+    return result
+  } finally {
+    await directory.dispose()
+  }
+}
+
 /** Returns false if the target has got other content in the meantime. */
 async function publish(staging: string, target: string): Promise<boolean> {
   if (dirname(staging) === target) {

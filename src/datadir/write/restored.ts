@@ -6,7 +6,7 @@ import { sameBytes } from '../../io/same-bytes.ts'
 import type { Check } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { PlannedDirectory } from '../directory-change.ts'
-import { accessOf, type NewDirectory, newDirectory } from '../new-directory.ts'
+import { accessOf, fillDirectory, type NewDirectory } from '../new-directory.ts'
 import type { VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
 import { compressPieces } from './compress.ts'
@@ -53,8 +53,7 @@ export async function writeRestored(
   options: WriteOptions,
 ): Promise<readonly Check[]> {
   const { signal } = options
-  const output = await newDirectory(options.output, accessOf(content.sources))
-  try {
+  return fillDirectory(options, accessOf(content.sources), async (output) => {
     const [first, ...others] = directories.map(({ subdirectory }) => join(subdirectory, 'version-2', name))
     const checks = await writeSnapshot(output, first!, content, options)
     const original = join(output.temporary, first!)
@@ -73,11 +72,8 @@ export async function writeRestored(
         await output.write(join(subdirectory, file.name), (write) => write(bytes), mode)
       }
     }
-    await output.commit(signal)
     return checks
-  } finally {
-    await output.dispose()
-  }
+  })
 }
 
 async function writeSnapshot(

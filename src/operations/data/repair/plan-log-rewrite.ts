@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import { logFile } from '../../../datadir/log-files.ts'
 import { makeLogName } from '../../../datadir/names.ts'
-import { newDirectory } from '../../../datadir/new-directory.ts'
+import { fillDirectory } from '../../../datadir/new-directory.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
@@ -136,13 +136,7 @@ function copies(
 ): RepairPlan['stageChanges'] {
   return async (stagingDir) => {
     const output = join(stagingDir, 'logs')
-    const directory = await newDirectory(output)
-    try {
-      await writePieces(drafts, directory, signal)
-      await directory.commit(signal)
-    } finally {
-      await directory.dispose()
-    }
+    await fillDirectory({ output, signal }, undefined, (directory) => writePieces(drafts, directory, signal))
     const names = drafts.map(({ name }) => name)
     return replacementChanges(logs, names, output, into)
   }

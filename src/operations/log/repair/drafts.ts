@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import { directoryChange } from '../../../datadir/directory-change.ts'
-import { accessOf, type NewDirectory, newDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf, fillDirectory, type NewDirectory } from '../../../datadir/new-directory.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
@@ -65,16 +65,11 @@ export async function writeDrafts(
   options: WriteOptions,
 ): Promise<readonly Check[]> {
   const sources = [...logs, ...others].flatMap(({ pieces }) => pieces.flatMap((one) => ('file' in one ? one.file : [])))
-  const directory = await newDirectory(options.output, accessOf([...new Set(sources)]))
-  try {
+  return fillDirectory(options, accessOf([...new Set(sources)]), async (directory) => {
     await writePieces(logs, directory, options.signal)
     await writePieces(others, directory, options.signal)
-    const check = await verifyDrafts(logs, directory.temporary, options)
-    await directory.commit(options.signal)
-    return [check]
-  } finally {
-    await directory.dispose()
-  }
+    return [await verifyDrafts(logs, directory.temporary, options)]
+  })
 }
 
 /** Writes the pieces without checking their content. */

@@ -12,7 +12,7 @@
 import { join } from 'node:path'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { accessOf, newDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
@@ -99,19 +99,14 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
       dropSessions: selection.dropSessions,
       blocks: (digest: bigint) => blocksOf(blocks, census.block, digest),
     }
-    const directory = await newDirectory(output, accessOf([snapshot.file, ...logs]))
-    try {
+    return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
       await directory.write(name, async (write) => {
         for await (const piece of compressPieces(convertedBytes(content, options), compression)) await write(piece)
       })
       const isAsPlanned = ({ nodes, sessions, nameZxid, digest }: VerifySnapshotResult) =>
         nodes === census.nodes && sessions === kept && nameZxid === zxid && digest?.match !== false
-      const verified = await verifyWritten(join(directory.temporary, name), isAsPlanned, options)
-      await directory.commit(options.signal)
-      return verified
-    } finally {
-      await directory.dispose()
-    }
+      return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
+    })
   })
 }
 

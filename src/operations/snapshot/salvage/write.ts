@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { accessOf, newDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import type { VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import type { MemberTextFile } from '../../../datadir/write/member-texts.ts'
@@ -29,8 +29,7 @@ export interface WriteOptions extends ReadSnapshotOptions {
 export async function writeSalvaged(draft: SalvageDraft, options: WriteOptions): Promise<readonly Check[]> {
   const { content, name, texts, quarantined, orphans } = draft
   const { output, signal, progress } = options
-  const directory = await newDirectory(output, accessOf([content.snapshot.file]))
-  try {
+  return fillDirectory(options, accessOf([content.snapshot.file]), async (directory) => {
     const snapshot = join('version-2', name)
     progress.start(join(output, snapshot), undefined, 'bytes')
     let bytes = 0
@@ -53,10 +52,6 @@ export async function writeSalvaged(draft: SalvageDraft, options: WriteOptions):
     }
     const isAsPlanned = ({ digest, nodes, nameZxid }: VerifySnapshotResult) =>
       nodes === draft.nodes && nameZxid === draft.zxid && digest?.match !== false
-    const checks = await verifyWritten(join(directory.temporary, snapshot), isAsPlanned, options)
-    await directory.commit(signal)
-    return checks
-  } finally {
-    await directory.dispose()
-  }
+    return verifyWritten(join(directory.temporary, snapshot), isAsPlanned, options)
+  })
 }
