@@ -18,6 +18,10 @@ export interface PlanStep {
   readonly reversible: boolean
 }
 
+export function reversibleStep(action: string, target: string, detail: string): Omit<PlanStep, 'n'> {
+  return { action, target, detail, reversible: true }
+}
+
 /** The exact data that a change discards. */
 export interface Loss {
   readonly txns: Count

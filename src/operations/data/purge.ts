@@ -33,7 +33,15 @@ import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
-import { type Applied, idleChange, makePlan, type Refusal, refusal, refusedChange } from '../../support/change.ts'
+import {
+  type Applied,
+  emptyPlan,
+  idleChange,
+  makePlan,
+  type Refusal,
+  refusal,
+  refusedChange,
+} from '../../support/change.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -81,22 +89,22 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
     logs: logs.length,
     anchor: anchor?.file ?? null,
   }
-  const noOpPlan = { kind: 'data purge', base, steps: [], loses: lossOf([], undefined), undo: 'Nothing is changed.' }
+  const noOpPlan = emptyPlan('data purge', base)
   const unfinished = await unfinishedRefusal(root)
-  if (unfinished !== undefined) return refusedChange(makePlan(noOpPlan), unfinished)
+  if (unfinished !== undefined) return refusedChange(noOpPlan, unfinished)
   // A server writes a snapshot when it starts an epoch, and its first log only with the first transaction.
   const isUnused =
     location.layout?.dataLogDir.status === 'given' && snapshots.every(({ nameZxid }) => counterOf(nameZxid!) === 0n)
   if (live.length === 0 && snapshots.length > 0) {
-    if (!isUnused) return refusedChange(makePlan(noOpPlan), noLogs(location), findings)
-    return idleChange(makePlan(noOpPlan), findings)
+    if (!isUnused) return refusedChange(noOpPlan, noLogs(location), findings)
+    return idleChange(noOpPlan, findings)
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
-  if (unknown !== undefined) return refusedChange(makePlan(noOpPlan), unknown, findings)
+  if (unknown !== undefined) return refusedChange(noOpPlan, unknown, findings)
   const unchanged = (message: string, remedy?: string): PurgeChange => {
     const finding: Finding = { code: 'purge.keeps-all', severity: 'warning', message, file: location.directory }
-    if (remedy === undefined) return idleChange(makePlan(noOpPlan), [...findings, finding])
-    return { ...idleChange(makePlan(noOpPlan), [...findings, { ...finding, remedy }]), blocked: true }
+    if (remedy === undefined) return idleChange(noOpPlan, [...findings, finding])
+    return { ...idleChange(noOpPlan, [...findings, { ...finding, remedy }]), blocked: true }
   }
   if (anchor === undefined) {
     // The damaged snapshots block the purge only if it would otherwise have deleted something.
@@ -107,7 +115,7 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
   const needed = logsFrom(live, anchor.nameZxid! + 1n)
   const chain = await verifyLogs({ ...options, logPaths: needed.map(({ file }) => file) })
   const damaged = damageRefusal(chain)
-  if (damaged !== undefined) return refusedChange(makePlan(noOpPlan), damaged, [...findings, ...chain.findings])
+  if (damaged !== undefined) return refusedChange(noOpPlan, damaged, [...findings, ...chain.findings])
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const lastGap = gaps.at(-1)
   if (lastGap !== undefined) {
@@ -176,17 +184,9 @@ function noLogs({ logs }: DataLocation): Refusal {
 }
 
 function foreignFindings(files: readonly (SnapshotFile | LogFile)[]): Finding[] {
-  return files.flatMap(({ file, stray }) => {
-    if (stray === false) return []
-    return [
-      {
-        code: 'purge.foreign',
-        severity: 'info',
-        message: 'kept: not named by a server',
-        file,
-      } as const,
-    ]
-  })
+  return files
+    .filter(({ stray }) => stray !== false)
+    .map(({ file }) => ({ code: 'purge.foreign', severity: 'info', message: 'kept: not named by a server', file }))
 }
 
 function lossOf(toDelete: readonly FileToDelete[], dropped: VerifyLogResult | undefined) {

@@ -21,7 +21,16 @@ import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { requirementNotes } from '../../datadir/write/server-needs.ts'
 import { resolveAllServerDirectories } from '../../input/directories.ts'
 import { openInput } from '../../input/open.ts'
-import { type Change, emptyPlan, makePlan, type Refusal, refusedChange, withNotes } from '../../support/change.ts'
+import { ascending } from '../../support/bigint.ts'
+import {
+  type Change,
+  emptyPlan,
+  makePlan,
+  type Refusal,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Progress } from '../../support/progress.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
@@ -150,20 +159,19 @@ function stepsOf(
   known: bigint,
   output: string,
 ) {
-  const step = (action: string, target: string, detail: string) => ({ action, target, detail, reversible: true })
   return [
     ...generated.map(({ own }, i) => {
       const target = join(output, String(own.id), 'version-2', tree.name)
-      return step('write', target, i === 0 ? tree.detail : 'identical copy')
+      return reversibleStep('write', target, i === 0 ? tree.detail : 'identical copy')
     }),
-    step(
+    reversibleStep(
       'raise epoch',
       join(output, '*', 'version-2/acceptedEpoch'),
       `${accepted}: the highest epoch known to the survivors is ${known}, and no lost member can have reached the new one`,
     ),
     ...generated.map(({ own, files }) => {
       const names = files.map(({ name }) => name).join(', ')
-      return step('configure', join(output, String(own.id)), `server.${own.id}=${own.value} (${names})`)
+      return reversibleStep('configure', join(output, String(own.id)), `server.${own.id}=${own.value} (${names})`)
     }),
   ]
 }
@@ -184,11 +192,10 @@ function lossOf(
     lastZxids.push(loses.lastZxid!)
   }
   if (!majority) firstZxids.push(content.zxid + 1n)
-  const order = (a: bigint, b: bigint) => (a < b ? -1 : 1)
   return {
     ...loses,
     txns,
-    firstZxid: firstZxids.sort(order)[0] ?? null,
-    lastZxid: majority ? (lastZxids.sort(order).at(-1) ?? null) : null,
+    firstZxid: firstZxids.sort(ascending)[0] ?? null,
+    lastZxid: majority ? (lastZxids.sort(ascending).at(-1) ?? null) : null,
   }
 }

@@ -20,7 +20,14 @@ import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
-import { type Check, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
+import {
+  type Check,
+  LOSES_NOTHING,
+  makePlan,
+  type Refusal,
+  refusedChange,
+  reversibleStep,
+} from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { accessChecks } from '../access-check.ts'
@@ -57,12 +64,7 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     base: {
       directories: members.map(({ location, reach }) => ({ directory: location.directory, lastZxid: reach.lastZxid })),
     },
-    steps: targets.map(({ file, value, why }) => ({
-      action: 'write',
-      target: file,
-      detail: `${value}: ${why}`,
-      reversible: true,
-    })),
+    steps: targets.map(({ file, value, why }) => reversibleStep('write', file, `${value}: ${why}`)),
     loses: LOSES_NOTHING,
     undo: 'The original files are kept in zkops-undo in the data directory; zkops data undo restores them.',
   })

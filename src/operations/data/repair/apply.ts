@@ -87,7 +87,11 @@ export async function applyPlan(
 }
 
 /** Throws `refused.running-server`. */
-export async function requireNoServer({ dir, snapshots, logs }: ServerPaths): Promise<void> {
+export async function requireNoServer({
+  dir,
+  snapshots,
+  logs,
+}: Pick<ServerPaths, 'dir' | 'snapshots' | 'logs'>): Promise<void> {
   const server = await runningServerRefusal(dir, [snapshots, logs])
   if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
 }

@@ -7,7 +7,7 @@ import { makeLogName } from '../../../datadir/names.ts'
 import { fillDirectory } from '../../../datadir/new-directory.ts'
 import type { ByteFix } from '../../../formats/txnlog/wrong-byte.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, reversibleStep } from '../../../support/change.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { type FileDraft, type Piece, writeDrafts, writePieces } from '../../log/repair/drafts.ts'
 import { planPatch } from '../../log/repair/patch.ts'
@@ -17,7 +17,7 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
 import { namedZxids } from './named-zxids.ts'
-import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan } from './plan.ts'
+import { lossOf, quarantineStep, type RepairContext, type RepairPlan, refusedPlan, writingPlan } from './plan.ts'
 
 /** Replaces the old logs with the new ones, and removes the old logs whose names are not reused. */
 export function replacementChanges(
@@ -59,20 +59,16 @@ export async function planFraming(
   const names = drafts.map(({ name }) => name)
   const other = findNameConflict(names, logs, serverPaths.logs)
   if (other !== undefined) return nameTaken(other)
-  return {
+  return writingPlan({
     steps: stepsOf(drafts, [], serverPaths.logs),
-    loses: LOSES_NOTHING,
     findings: salvaged.flatMap(salvageFindings).filter(({ code }) => code === 'log.mended'),
-    refused: null,
     reaches: drafts.at(-1)?.lastZxid ?? null,
-    mustStartCleanly: true,
-    writes: true,
     stageChanges: async (stagingDir) => {
       const output = join(stagingDir, 'logs')
       await writeDrafts(drafts, [], { ...work, output })
       return replacementChanges(logs, names, output, serverPaths.logs)
     },
-  }
+  })
 }
 
 /** Replaces the logs with copies that have the corrected bytes. */
@@ -82,21 +78,15 @@ export function planByteFixes(
   { signal }: RepairContext,
 ): RepairPlan {
   const drafts = [...fixes].map(([file, bytes]) => ({ name: basename(file), pieces: piecesWith(file, bytes) }))
-  return {
+  return writingPlan({
     steps: [...fixes].flatMap(([target, bytes]) =>
       bytes.map(({ offset, value }) => {
         const detail = `byte ${offset} becomes 0x${value.toString(16).padStart(2, '0')}`
-        return { action: 'write', target, detail, reversible: true }
+        return reversibleStep('write', target, detail)
       }),
     ),
-    loses: LOSES_NOTHING,
-    findings: [],
-    refused: null,
-    reaches: null,
-    mustStartCleanly: true,
-    writes: true,
     stageChanges: copies(drafts, [...fixes.keys()], serverPaths.logs, signal),
-  }
+  })
 }
 
 /** Removes the beginning of a log that the snapshot covers. Every later byte is kept, even if it is damaged. */
@@ -109,22 +99,16 @@ export function planTrim(
   if (findNameConflict([name], [file], serverPaths.logs) !== undefined) return nameTaken(name)
   const pieces: readonly Piece[] = [HEADER, { kind: 'range', file, from: offset, to: statSync(file).size }]
   const detail = `${basename(file)} from ${hex64(firstZxid)} on (byte ${offset})`
-  return {
+  return writingPlan({
     steps: [
-      { action: 'write', target: join(serverPaths.logs, name), detail, reversible: true },
+      reversibleStep('write', join(serverPaths.logs, name), detail),
       ...(name === basename(file)
         ? []
         : [quarantineStep(file, `the snapshot contains everything before ${hex64(firstZxid)}`)]),
     ],
-    loses: LOSES_NOTHING,
-    findings: [],
-    refused: null,
-    reaches: null,
-    mustStartCleanly: true,
     mayLeaveDamage: true,
-    writes: true,
     stageChanges: copies([{ name, pieces }], [file], serverPaths.logs, signal),
-  }
+  })
 }
 
 /** Returns a step that writes the replacements for `logs` in the directory `into`. */
@@ -175,21 +159,18 @@ export async function planLogPatch(
   const { loses } = change.plan
   const open = loses.firstZxid !== null && loses.lastZxid === null
   const known = open ? cutLoss(loses.firstZxid - 1n, loses, await namedZxids(examination)) : loses
-  return {
+  return writingPlan({
     steps: writeSteps.map(({ n: _, ...step }) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
     // Dropping bytes that are not records loses nothing.
     loses: isLossless ? LOSES_NOTHING : known,
     findings: change.findings.filter(({ code }) => code === 'log.patched' || code === 'log.lost'),
-    refused: null,
-    reaches: null,
     mustStartCleanly: isLossless,
-    writes: true,
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       await (await plan(output)).apply()
       return replacementChanges(logs, names, output, serverPaths.logs)
     },
-  }
+  })
 }
 
 /** The loss of every transaction that is known to have existed after the truncation point. */

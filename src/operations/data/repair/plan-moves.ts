@@ -4,8 +4,8 @@ import { basename, join } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import { isDirectorySync, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
-import { maxOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, refusal } from '../../../support/change.ts'
+import { ascending, maxOf } from '../../../support/bigint.ts'
+import { LOSES_NOTHING, refusal, reversibleStep } from '../../../support/change.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { isShort } from '../doctor/reached.ts'
 import type { RepairOperation } from '../doctor/remedy.ts'
@@ -53,7 +53,7 @@ export async function planMoves(
   const added = after.losses.filter(isNew)
   const lossBounds = added.flatMap(({ firstZxid, lastZxid }) => (firstZxid === null ? [] : [firstZxid, lastZxid!]))
   const unreachedRange = last < wanted ? [last + 1n, wanted] : []
-  const lostZxids = [...lossBounds, ...unreachedRange].sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  const lostZxids = [...lossBounds, ...unreachedRange].sort(ascending)
   const lossless = lostZxids.length === 0 && added.length === 0
   const loses = lossless ? LOSES_NOTHING : lossOf(lostZxids[0] ?? 0n, lostZxids.at(-1) ?? wanted)
   return {
@@ -108,7 +108,7 @@ async function requiredZxid(operation: MoveOperation, examination: Examination):
 }
 
 function renameStep({ from, to }: { from: string; to: string }): Step {
-  return { action: 'rename', target: from, detail: `to ${to}`, reversible: true }
+  return reversibleStep('rename', from, `to ${to}`)
 }
 
 function sizeOf(file: string): string {

@@ -7,7 +7,7 @@ import { LEFTOVER, UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { logsIn, snapshotsIn } from '../../../datadir/startup/listing.ts'
 import { lastIntactZxid } from '../../../datadir/startup/unread-logs.ts'
 import { maxOf, minOf } from '../../../support/bigint.ts'
-import { LOSES_NOTHING, type Loss } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, reversibleStep } from '../../../support/change.ts'
 import { isKind } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
@@ -24,6 +24,7 @@ import {
   type RepairPlan,
   recheckProof,
   refusedPlan,
+  writingPlan,
 } from './plan.ts'
 
 /** Replaces a broken chain with one snapshot of the state that a replay reaches. */
@@ -54,17 +55,13 @@ export async function planRebuild(
   const highestKnownZxid = (await namedZxids(examination)).reduce(maxOf, highestIntactZxid(start))
   const old = [...snapshotsIn(start.listings.snapshots, true), ...logsIn(start.listings.logs, true)]
   const toQuarantine = old.map(({ file }) => file).filter((file) => basename(file) !== name)
-  return {
+  return writingPlan({
     steps: [
-      { action: 'write', target: join(serverPaths.snapshots, name), detail: steps[0]!.detail, reversible: true },
+      reversibleStep('write', join(serverPaths.snapshots, name), steps[0]!.detail),
       ...toQuarantine.map((file) => quarantineStep(file, `replaced by ${name}`)),
     ],
     loses: mergeLosses(missing, result.loss, zxid < highestKnownZxid ? [zxid + 1n, highestKnownZxid] : []),
-    findings: [],
-    refused: null,
     reaches: zxid,
-    mustStartCleanly: true,
-    writes: true,
     stageChanges: async (directory) => {
       const output = join(directory, 'built')
       await (await plan(output)).apply()
@@ -76,7 +73,7 @@ export async function planRebuild(
       }
       return [put, ...toQuarantine.map((target): FileChange => ({ kind: 'remove', target }))]
     },
-  }
+  })
 }
 
 /** Everything in version-2 counts as data. In any other directory, only files with server-generated names do. */

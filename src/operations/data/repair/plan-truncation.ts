@@ -11,7 +11,7 @@ import { lossAfter, omittedRecords } from '../../log/repair/omitted.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { highestIntactZxid, lastVerifiedZxid } from '../doctor/reached.ts'
 import { namedZxids } from './named-zxids.ts'
-import { quarantineStep, type RepairContext, type RepairPlan, refusedPlan } from './plan.ts'
+import { quarantineStep, type RepairContext, type RepairPlan, refusedPlan, writingPlan } from './plan.ts'
 import { cutLoss, findNameConflict, nameTaken, replacementChanges } from './plan-log-rewrite.ts'
 
 /** Truncates the logs after the last verified record. Newer snapshots are quarantined, as they would undo that. */
@@ -66,7 +66,7 @@ export async function planTruncation(
     ...copies.values(),
     ...(covered.length === 0 ? [] : [highestIntactZxid(start)]),
   ]
-  return {
+  return writingPlan({
     steps: [
       ...writeSteps.map((step) => ({ ...step, target: join(serverPaths.logs, basename(step.target)) })),
       ...[...copies.keys()].map((file) =>
@@ -80,12 +80,8 @@ export async function planTruncation(
       ...snapshots.map(({ file }) => quarantineStep(file, `contains transactions after ${hex64(cut)}`)),
     ],
     loses: cutLoss(cut, { ...loses, txns: Math.max(loses.txns, lossAfter(cut, known).txns), znodes }, known),
-    findings: [],
-    refused: null,
     reaches: cut,
     mustReachExactly: true,
-    mustStartCleanly: true,
-    writes: true,
     stageChanges: async (stagingPath) => {
       const output = join(stagingPath, 'logs')
       if (truncatedLogs.length > 0) await (await plan(truncatedLogs, output)).apply()
@@ -94,7 +90,7 @@ export async function planTruncation(
         ...snapshots.map(({ file }): FileChange => ({ kind: 'remove', target: file })),
       ]
     },
-  }
+  })
 }
 
 function isCopy({ stray, nameZxid }: NamedLog, logs: readonly NamedLog[]): boolean {

@@ -1,7 +1,7 @@
 import type { FileChange } from '../../../change/files/swap-files.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
-import type { Loss, PlanStep, Refusal } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, type PlanStep, type Refusal, reversibleStep } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Progress } from '../../../support/progress.ts'
 import type { MissingWrite } from '../../../tree/verdict/history.ts'
@@ -38,13 +38,26 @@ export interface RepairPlan {
   stageChanges(stagingDir: string): Promise<readonly FileChange[]>
 }
 
+/** A plan that writes new files. Unless `parts` differs, it loses nothing and the server must start cleanly after it. */
+export function writingPlan(parts: Pick<RepairPlan, 'steps' | 'stageChanges'> & Partial<RepairPlan>): RepairPlan {
+  return {
+    loses: LOSES_NOTHING,
+    findings: [],
+    refused: null,
+    reaches: null,
+    mustStartCleanly: true,
+    writes: true,
+    ...parts,
+  }
+}
+
 export function refusedPlan(refused: Refusal, loses: Loss, findings: readonly Finding[] = []): RepairPlan {
   const none = { steps: [], reaches: null, mustStartCleanly: false, writes: false } as const
   return { ...none, loses, findings, refused, stageChanges: () => Promise.resolve([]) }
 }
 
 export function quarantineStep(file: string, why: string): Step {
-  return { action: 'move away', target: file, detail: why, reversible: true }
+  return reversibleStep('move away', file, why)
 }
 
 /** Builds the loss of a zxid range. The number of transactions is known only within one epoch. */

@@ -24,6 +24,7 @@ import {
   type Plan,
   refusal,
   refusedChange,
+  reversibleStep,
   withNotes,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -230,12 +231,9 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const plan = makePlan({
     kind: 'data repair',
     base: { ...baseOf(examination, UNFINISHED, { reaches: null }), bundle: bundle.id, state },
-    steps: bundle.entries.map(({ target, fresh }) => ({
-      action: fresh === null ? 'move away' : 'write',
-      target,
-      detail: `part of the interrupted ${bundle.kind}`,
-      reversible: true,
-    })),
+    steps: bundle.entries.map(({ target, fresh }) =>
+      reversibleStep(fresh === null ? 'move away' : 'write', target, `part of the interrupted ${bundle.kind}`),
+    ),
     loses: LOSES_NOTHING,
     undo: undoCommand(bundle),
   })

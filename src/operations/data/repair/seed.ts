@@ -33,6 +33,7 @@ import {
   type Refusal,
   refusal,
   refusedChange,
+  reversibleStep,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -43,9 +44,9 @@ import { planBuild } from '../../snapshot/build/build.ts'
 import type { BuildProof } from '../../snapshot/build/proof.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { stagingDirectory } from './apply.ts'
+import { requireNoServer, stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import type { RepairContext } from './plan.ts'
+import { quarantineStep, type RepairContext } from './plan.ts'
 import { scratchDirectory } from './simulate.ts'
 
 export interface SeedOptions extends RepairContext {
@@ -103,13 +104,8 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     kind: 'data seed',
     base: { ...baseOf(location), proof: built.plan.base.proof },
     steps: [
-      { action: 'write', target: join(location.snapshots, name), detail: step!.detail, reversible: true },
-      ...toQuarantine.map((file) => ({
-        action: 'move away',
-        target: file,
-        detail: 'no server can read this snapshot',
-        reversible: true,
-      })),
+      reversibleStep('write', join(location.snapshots, name), step!.detail),
+      ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
     ],
     loses,
     undo: 'The logs are not changed; zkops data undo removes the new snapshot.',
@@ -176,10 +172,7 @@ async function apply(
   { unchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { location, signal } = options
-  const noServer = async () => {
-    const server = await runningServerRefusal(location.directory, [location.snapshots, location.logs])
-    if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
-  }
+  const noServer = () => requireNoServer({ ...location, dir: location.directory })
   await noServer()
   const dirPath = stagingDirectory(root)
   await removeLeftovers(dirname(dirPath))

@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path'
 import { makeLogName } from '../../../datadir/names.ts'
 import { writeLogHeader } from '../../../formats/txnlog/header.ts'
-import type { PlanStep } from '../../../support/change.ts'
+import { type PlanStep, reversibleStep } from '../../../support/change.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { FileDraft, LogDraft, Piece } from './drafts.ts'
 import type { LocatedGap } from './gaps.ts'
@@ -90,17 +90,15 @@ export function stepsOf(
   output: string,
 ): Omit<PlanStep, 'n'>[] {
   return [
-    ...logs.map(({ name, records, firstZxid, lastZxid }) => ({
-      action: 'write',
-      target: join(output, name),
-      detail: `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`,
-      reversible: true,
-    })),
-    ...others.map(({ name, pieces }) => ({
-      action: 'quarantine',
-      target: join(output, name),
-      detail: `${pieces.reduce((sum, piece) => sum + (piece.kind === 'range' ? piece.to - piece.from : 0), 0)} B of invalid or misplaced records`,
-      reversible: true,
-    })),
+    ...logs.map(({ name, records, firstZxid, lastZxid }) =>
+      reversibleStep('write', join(output, name), `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`),
+    ),
+    ...others.map(({ name, pieces }) =>
+      reversibleStep(
+        'quarantine',
+        join(output, name),
+        `${pieces.reduce((sum, piece) => sum + (piece.kind === 'range' ? piece.to - piece.from : 0), 0)} B of invalid or misplaced records`,
+      ),
+    ),
   ]
 }

@@ -20,7 +20,15 @@ import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-
 import { plannedRestore, writeRestored } from '../../../datadir/write/restored.ts'
 import { requirementNotes } from '../../../datadir/write/server-needs.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
-import { type Change, emptyPlan, makePlan, type Refusal, refusedChange, withNotes } from '../../../support/change.ts'
+import {
+  type Change,
+  emptyPlan,
+  makePlan,
+  type Refusal,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../../support/change.ts'
 import { type DraftOptions, draftTree } from './draft.ts'
 import { checkEdits } from './edits.ts'
 import { type EpochChoice, restoredMember } from './restore-epoch.ts'
@@ -60,21 +68,11 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
       proof,
     },
     steps: [
-      { action: 'write', target: join(output, 'version-2', built.name), detail: built.detail, reversible: true },
-      ...files.map(({ name, text }) => {
-        return {
-          action: 'write',
-          target: join(output, name),
-          detail: text.trim().split('\n').at(-1)!,
-          reversible: true,
-        }
-      }),
-      ...markers.map(({ name }) => ({
-        action: 'write',
-        target: join(output, name),
-        detail: 'copy it next to version-2: it tells backups of the edit',
-        reversible: true,
-      })),
+      reversibleStep('write', join(output, 'version-2', built.name), built.detail),
+      ...files.map(({ name, text }) => reversibleStep('write', join(output, name), text.trim().split('\n').at(-1)!)),
+      ...markers.map(({ name }) =>
+        reversibleStep('write', join(output, name), 'copy it next to version-2: it tells backups of the edit'),
+      ),
     ],
     loses,
     undo: `The input files are not changed; ${removalOf(output)}.`,

@@ -26,7 +26,15 @@ import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusal, refusedChange, withNotes } from '../../../support/change.ts'
+import {
+  type Change,
+  makePlan,
+  type Refusal,
+  refusal,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -77,14 +85,7 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const plan = makePlan({
     kind: 'snapshot convert',
     base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
-    steps: [
-      {
-        action: 'write',
-        target: join(output, name),
-        detail: detailOf(census, blocks, { given: original, kept, minor }),
-        reversible: true,
-      },
-    ],
+    steps: [reversibleStep('write', join(output, name), detailOf(census, blocks, { given: original, kept, minor }))],
     loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })

@@ -27,10 +27,10 @@ import {
   idleChange,
   LOSES_NOTHING,
   makePlan,
-  type PlanStep,
   type Refusal,
   refusal,
   refusedChange,
+  reversibleStep,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -159,12 +159,8 @@ function stepsOf(
   { proof }: Choice,
   output: string,
 ) {
-  const write = (target: string, detail: string, action = 'write'): Omit<PlanStep, 'n'> => ({
-    action,
-    target: join(output, target),
-    detail,
-    reversible: true,
-  })
+  const write = (target: string, detail: string, action = 'write') =>
+    reversibleStep(action, join(output, target), detail)
   const summary = `${nodes} znodes, ${plural(content.sessions.length, 'session')}, as of ${hex64(zxid)}; ${proof.text}`
   return [
     write(join('version-2', name), summary),
