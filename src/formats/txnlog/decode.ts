@@ -5,7 +5,9 @@
  */
 import { FormatError } from '../errors.ts'
 import { type JuteReader, juteReader } from '../jute/reader.ts'
+import { FIELD } from './fields.ts'
 import { OP } from './ops.ts'
+import type { RecordBatch } from './scan.ts'
 import { readCreate, readCreateContainer, readCreateTtl } from './txn/create.ts'
 import { readMulti } from './txn/multi.ts'
 import { readCheck, readSetAcl, readSetData } from './txn/node.ts'
@@ -25,6 +27,12 @@ export function decodeTxn(input: Uint8Array, from = 0, to = input.length): Txn {
   const body = topLevelBody(header.type, input, reader, to)
   const digest = reader.remaining < DIGEST_BYTES ? null : { version: reader.int(), value: reader.long() }
   return { header, body, digest, trailing: reader.bytes(reader.remaining) }
+}
+
+/** Decodes a record of a batch. */
+export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
+  const payload = table[2 * row]! + FIELD.session
+  return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
 }
 
 function readHeader(input: JuteReader): TxnHeader {

@@ -7,8 +7,7 @@ import { type FetchContext, materialize } from '../../backup/materialize.ts'
 import type { Repository } from '../../backup/repository.ts'
 import { restoreVerified } from '../../datadir/read/proved-restore.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import type { Tree } from '../../tree/tree.ts'
@@ -51,8 +50,7 @@ export async function findMixture(
     const replay = new StrictReplay(tree)
     for await (const batch of (await openLogs({ ...options, logPaths: [directory] })).read()) {
       for (let row = 0; batch.kind === 'records' && row < batch.count; row++) {
-        const at = batch.table[2 * row]! + FIELD.session
-        const txn = decodeTxn(batch.bytes, at, at + batch.table[2 * row + 1]!)
+        const txn = txnAt(batch, row)
         const { zxid } = txn.header
         if (zxid <= base.fromZxid) continue
         const conflict = replay.apply(txn)

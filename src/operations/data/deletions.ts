@@ -3,7 +3,7 @@
 import { listLogs } from '../../datadir/log-files.ts'
 import { openLogs } from '../../datadir/read/read-logs.ts'
 import { orderCheck } from '../../datadir/read/zxid-order.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
@@ -63,7 +63,7 @@ async function readDeletions(
     for (let i = 0; i < part.count; i++) {
       const at = part.table[2 * i]!
       if (!DELETE_OPS.has(part.view.getInt32(at + FIELD.type))) continue
-      const { header, body } = decodeTxn(part.bytes, at + 12, at + 12 + part.table[2 * i + 1]!)
+      const { header, body } = txnAt(part, i)
       for (const write of appliedWrites(body)) {
         const path = write.kind === 'delete' && write.path !== null ? textOf(write.path) : ''
         if (paths.has(path)) logged.set(path, header.zxid)

@@ -11,7 +11,7 @@ import { crc32 } from '../../formats/checksum/crc32.ts'
 import { juteReader } from '../../formats/jute/reader.ts'
 import { OPEN_ACL_REF } from '../../formats/snapshot/acls.ts'
 import { nodeKind } from '../../formats/snapshot/owner.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf, writesOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { readAcls } from '../../formats/txnlog/txn/acl.ts'
@@ -189,10 +189,9 @@ async function withLaterWrites(base: Znodes, location: MemberDirectories, given:
   let { zxid } = base
   for (const { survey, chain } of all) {
     for (const run of chain.filter(({ lastZxid }) => lastZxid > zxid)) {
-      for await (const { bytes, table, count } of readRun(survey.log.file, run, options)) {
-        for (let i = 0; i < count; i++) {
-          const start = table[2 * i]! + 12
-          const txn = decodeTxn(bytes, start, start + table[2 * i + 1]!)
+      for await (const batch of readRun(survey.log.file, run, options)) {
+        for (let i = 0; i < batch.count; i++) {
+          const txn = txnAt(batch, i)
           if (txn.header.zxid > zxid) applyWrites(txn, get, later, laterDeletions)
           zxid = maxOf(zxid, txn.header.zxid)
         }

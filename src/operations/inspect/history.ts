@@ -14,8 +14,7 @@ import { readLogHistory } from '../../datadir/history/read-history.ts'
 import { highestReflectedZxid } from '../../datadir/read/restore.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
 import { findSnapshots } from '../../datadir/snapshot-files.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
@@ -91,8 +90,7 @@ export async function readHistory(tree: DataInput, scope: HistoryScope): Promise
         segment = await startSegment(start, zxid, startReplay(trackers, events.add), report)
       }
       if (zxid <= segment.after) continue
-      const at = part.table[2 * row]! + FIELD.session
-      segment.replay.apply(decodeTxn(part.bytes, at, at + part.table[2 * row + 1]!))
+      segment.replay.apply(txnAt(part, row))
       range.fromZxid ??= zxid
       range.toZxid = zxid
     }

@@ -22,7 +22,7 @@ import { type SessionEnd, sessionEnd } from '../../datadir/history/session-end.t
 import { mayDelete } from '../../datadir/history/walk-ops.ts'
 import type { LogBatch, ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { isFailedMulti } from '../../formats/txnlog/applied.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { OP, opName } from '../../formats/txnlog/ops.ts'
 import type { Txn } from '../../formats/txnlog/types.ts'
@@ -112,7 +112,7 @@ function selectSessionRows(
     const at = table[2 * row]!
     const own = view.getUint32(at + FIELD.session + 4) === low && view.getInt32(at + FIELD.session) === high
     if (!own && !mayDeleteEphemeral(batch, row, tracker)) continue
-    const txn = decodeTxn(batch.bytes, at + 12, at + 12 + table[2 * row + 1]!)
+    const txn = txnAt(batch, row)
     tracker.apply(txn, { file: batch.log.file, offset: at + batch.base }, own)
     if (!own || !isInWindow(txn.header.zxid, txn.header.timeMs)) continue
     table[2 * kept + 1] = table[2 * row + 1]!

@@ -4,7 +4,7 @@
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'
 import { permsText } from '../../formats/txnlog/perms.ts'
@@ -34,13 +34,11 @@ interface BodyOptions extends TxnJsonOptions {
 }
 
 export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions): TxnJson {
-  const at = batch.table[2 * row]!
-  const length = batch.table[2 * row + 1]!
-  const txn = decodeTxn(batch.bytes, at + 12, at + 12 + length)
+  const txn = txnAt(batch, row)
   return {
     file: batch.log.file,
-    offset: at + batch.base,
-    bytes: length + 13,
+    offset: batch.table[2 * row]! + batch.base,
+    bytes: batch.table[2 * row + 1]! + 13,
     ...headerJson(txn),
     ...bodyJson(txn.header.type, txn.body, { ...options, decode: batch.decode }),
     ...digestJson(txn),

@@ -14,7 +14,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { publicFields } from '../../formats/payload/secrets.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'
@@ -62,8 +62,7 @@ export function txnTextForm(textOptions: TxnTextOptions): LineForm {
       changedHeader(dayAndClock(log.file, view.getBigInt64(table[2 * row]! + FIELD.timeMs)).head),
     line: (batch, row) => {
       const options: LineOptions = { ...textOptions, decode: batch.decode }
-      const at = batch.table[2 * row]! + 12
-      const { header, body } = decodeTxn(batch.bytes, at, at + batch.table[2 * row + 1]!)
+      const { header, body } = txnAt(batch, row)
       const { head, clock } = dayAndClock(batch.log.file, header.timeMs)
       const left = `${clock} ${hex64(header.zxid).padEnd(11)} ${hex64(header.session).padEnd(18)} `
       const name = typeName(header.type, body)

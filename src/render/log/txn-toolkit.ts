@@ -10,7 +10,7 @@
  * Dates match a JVM up to 19 with an English locale, in the local time zone. Like the tool, this stops at an
  * undecodable record, and prints as much of a record as the tool does before it detects a bad end-of-record marker.
  */
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import { logEndsLikeFile } from '../../formats/txnlog/tail.ts'
 import type { Acl, AclList, Text, TxnBody } from '../../formats/txnlog/types.ts'
@@ -52,9 +52,8 @@ export function toolkitRenderer(write: WriteBytes): {
 }
 
 /** Formats one transaction, including its newline. */
-function toolkitLine({ bytes, table }: DumpBatch, row: number): string {
-  const at = table[2 * row]! + 12
-  const { header, body } = decodeTxn(bytes, at, at + table[2 * row + 1]!)
+function toolkitLine(batch: DumpBatch, row: number): string {
+  const { header, body } = txnAt(batch, row)
   const hex = (value: bigint) => BigInt.asUintN(64, value).toString(16)
   const text = `${javaDate(Number(header.timeMs))} session 0x${hex(header.session)} cxid 0x${hex(BigInt(header.cxid))} zxid 0x${hex(header.zxid)} ${typeName(header.type)} ${bodyText(body)}`
   return text.endsWith('\n') ? text : `${text}\n`

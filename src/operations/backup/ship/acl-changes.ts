@@ -1,9 +1,10 @@
 /* An ACL change leaves no zxid in a stat. Without a digest, the logs are needed to detect one in a fuzzy snapshot. */
 import { createKernel } from '../../../formats/kernel/create.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
 import { OP } from '../../../formats/txnlog/ops.ts'
 import type { Source } from '../source/source.ts'
-import { openLog, txnAt } from './records.ts'
+import { openLog } from './records.ts'
 
 /** Limits memory use. Once the limit is reached, every unlisted znode is treated as changed. */
 const MAX_PATHS = 50_000

@@ -3,10 +3,9 @@ import { type Mark, treeTag } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
-import { decodeTxn } from '../../../formats/txnlog/decode.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
 import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
-import type { Txn } from '../../../formats/txnlog/types.ts'
 import { isCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import { LiveLog } from '../../log/tail/live-log.ts'
@@ -63,11 +62,6 @@ export function runsOf(batch: RecordBatch): Run[] {
     row = end
   }
   return runs
-}
-
-export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
-  const payload = table[2 * row]! + FIELD.session
-  return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
 }
 
 export function markAt(batch: RecordBatch, row: number): Mark {

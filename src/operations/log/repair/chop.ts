@@ -17,7 +17,7 @@ import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { orderCheck } from '../../../datadir/read/zxid-order.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
-import { decodeTxn } from '../../../formats/txnlog/decode.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, type LogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
@@ -133,11 +133,9 @@ function droppedTxns() {
     txns: () => txns,
     add(batch: LogBatch, from: number) {
       for (let i = from; i < batch.count; i++) {
-        const at = batch.table[2 * i]! + 12
-        const length = batch.table[2 * i + 1]!
-        bytes += length + 13
+        bytes += batch.table[2 * i + 1]! + 13
         if (znodes.size < MAX_ZNODES) {
-          for (const path of writtenPaths(decodeTxn(batch.bytes, at, at + length).body)) {
+          for (const path of writtenPaths(txnAt(batch, i).body)) {
             if (path !== null && znodes.size < MAX_ZNODES) znodes.add(textOf(path))
           }
         }

@@ -2,11 +2,10 @@
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
-import { decodeTxn } from '../../../formats/txnlog/decode.ts'
-import { FIELD } from '../../../formats/txnlog/fields.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { textOf, writtenPaths } from '../../../formats/txnlog/filter.ts'
 import { LOG_HEADER_BYTES, readLogHeader, writeLogHeader } from '../../../formats/txnlog/header.ts'
-import { payloadLimit, type RecordBatch, scanLog } from '../../../formats/txnlog/scan.ts'
+import { payloadLimit, type RecordBatch, scanLog, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import type { Run } from './runs.ts'
 
@@ -22,16 +21,13 @@ export async function addPaths(
   options: Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'>,
 ): Promise<number> {
   let keptBytes = 0
-  for await (const { bytes, view, table, count } of readRun(file, run, options)) {
-    for (let i = 0; i < count; i++) {
-      const start = table[2 * i]! + 12
-      const length = table[2 * i + 1]!
-      if (view.getBigInt64(table[2 * i]! + FIELD.zxid) <= cut) {
-        keptBytes += length + 13
+  for await (const batch of readRun(file, run, options)) {
+    for (let i = 0; i < batch.count; i++) {
+      if (zxidAt(batch, i) <= cut) {
+        keptBytes += batch.table[2 * i + 1]! + 13
         continue
       }
-      const { body } = decodeTxn(bytes, start, start + length)
-      for (const path of writtenPaths(body)) {
+      for (const path of writtenPaths(txnAt(batch, i).body)) {
         if (path !== null && znodes.size < maxPaths) znodes.add(textOf(path))
       }
     }

@@ -1,5 +1,5 @@
 import type { LogBatch } from '../../../datadir/read/read-logs.ts'
-import { decodeTxn } from '../../../formats/txnlog/decode.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../../formats/txnlog/filter.ts'
 import { isRecordType, opName } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
@@ -45,14 +45,12 @@ export function largestRecords(limit: number): { add(batch: LogBatch): void; res
 }
 
 function largeRecord(batch: LogBatch, row: number): LargeRecord {
-  const at = batch.table[2 * row]!
-  const length = batch.table[2 * row + 1]!
-  const { header, body } = decodeTxn(batch.bytes, at + 12, at + 12 + length)
+  const { header, body } = txnAt(batch, row)
   const path = mainPath(body)
   return {
     file: batch.log.file,
-    offset: at + batch.base,
-    bytes: length + 13,
+    offset: batch.table[2 * row]! + batch.base,
+    bytes: batch.table[2 * row + 1]! + 13,
     zxid: zxidAt(batch, row),
     type: isRecordType(header.type) ? opName(header.type)! : 'unknown',
     path: path === null ? null : textOf(path),

@@ -2,7 +2,7 @@ import { findLogs } from '../../../datadir/log-files.ts'
 import { type ReadLogsOptions, readLogFiles } from '../../../datadir/read/read-logs.ts'
 import { logsFrom } from '../../../datadir/snapshot-files.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
-import { decodeTxn } from '../../../formats/txnlog/decode.ts'
+import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 
 /** The tree digest after a transaction, as logged by 3.6 and later. */
@@ -21,9 +21,8 @@ export async function logDigest(zxid: bigint, options: ReadLogsOptions): Promise
     for (let i = 0; i < part.count; i++) {
       const currentZxid = zxidAt(part, i)
       if (currentZxid < wanted) continue
-      const at = part.table[2 * i]! + 12
-      const digest = currentZxid > wanted ? null : decodeTxn(part.bytes, at, at + part.table[2 * i + 1]!).digest
-      if (currentZxid > wanted || digest?.version !== 2) return null
+      const digest = currentZxid > wanted ? null : txnAt(part, i).digest
+      if (digest?.version !== 2) return null
       return { value: BigInt.asUintN(64, digest.value), file: part.log.file }
     }
   }
