@@ -24,7 +24,7 @@ export async function* convertedBytes(
   { snapshot, selector, dropSessions, blocks }: ConvertedContent,
   options: ReadSnapshotOptions,
 ): AsyncGenerator<Uint8Array> {
-  let pieces: Uint8Array[] = []
+  const pieces: Uint8Array[] = []
   const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece))
   const gather = keptNodeCollector(selector)
   let header: SnapshotHeader | undefined
@@ -43,8 +43,7 @@ export async function* convertedBytes(
       requireIntact(part, snapshot.file)
       writer.end(blocks(writer.digest()))
     }
-    yield* pieces
-    pieces = []
+    yield* pieces.splice(0)
   }
 }
 

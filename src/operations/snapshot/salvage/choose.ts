@@ -26,7 +26,7 @@ import {
   type OlderReplay,
   olderTree,
 } from './older.ts'
-import { filledParts, treeParts } from './parts.ts'
+import { filledParts, runParts } from './parts.ts'
 import { type Preview, previewOf } from './preview.ts'
 
 export interface Proof {
@@ -72,28 +72,24 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
     snapshot,
     sessions: sessionsOf(front.sessionBytes),
     lists: front.lists,
-    parts: [...(survey.hasRoot ? [] : [{ kind: 'bytes', bytes: FRESH_ROOT } as const]), ...treeParts(survey.runs)],
+    parts: [
+      ...(survey.hasRoot ? [] : [{ kind: 'bytes', bytes: FRESH_ROOT } as const]),
+      ...runParts(survey.runs, 'tree'),
+    ],
     older: null,
     blocks: NO_BLOCKS,
   }
   const preview = await previewOf(intactOnly, options)
   const loggedDigest = checksums.tree ? null : await logDigest(zxid, { ...options, logPaths: options.logs })
   const proof = proofOf(intact, preview, zxid, loggedDigest)
-  const wanted = options.from.length > 0
-  if (proof.verdict === 'complete' || !wanted) {
-    return {
-      content: withBlocks(intactOnly, intact, preview, proof, zxid),
-      preview,
-      proof,
-      filled: null,
-      notFilled: null,
-    }
+  const unfilled = { content: intactOnly, preview, proof, filled: null, notFilled: null }
+  if (proof.verdict === 'complete' || options.from.length === 0) {
+    return { ...unfilled, content: withBlocks(intactOnly, intact, preview, proof, zxid) }
   }
   const older = await olderTree(zxid, options)
   const filled =
     typeof older === 'string' ? older : await fill(intactOnly, intact, older, { zxid, ofLog: loggedDigest, options })
-  if (typeof filled !== 'string') return filled
-  return { content: intactOnly, preview, proof, filled: null, notFilled: filled }
+  return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : filled
 }
 
 interface FillContext {

@@ -44,12 +44,7 @@ export interface OlderTree {
 
 /** Each chunk is valid until the next one is requested. Throws `input.*` and `stopped.*`. */
 export async function* contentBytes(content: SalvagedContent, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-  let pieces: Uint8Array[] = []
-  const drain = (): Uint8Array[] => {
-    const drained = pieces
-    pieces = []
-    return drained
-  }
+  const pieces: Uint8Array[] = []
   const { sessions, lists, blocks } = content
   const kernel = acquireKernel()
   try {
@@ -57,10 +52,10 @@ export async function* contentBytes(content: SalvagedContent, signal: AbortSigna
     writer.begin({ sessions, sessionCount: sessions.length, acls: lists, aclCount: lists.length })
     for await (const nodes of partNodes(content, signal)) {
       writer.rawNodes(nodes)
-      yield* drain()
+      yield* pieces.splice(0)
     }
     writer.end(blocks)
-    yield* drain()
+    yield* pieces.splice(0)
   } finally {
     releaseKernel(kernel)
   }
@@ -70,24 +65,17 @@ async function* partNodes(
   { snapshot, parts, older }: SalvagedContent,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  let ranges: Range[] = []
   const reader = await openRuns(snapshot, signal)
   try {
     for (const part of parts) {
-      if (part.kind === 'range') {
-        ranges.push(part)
-        continue
-      }
-      for (const range of ranges) yield* reader.nodes(range)
-      ranges = []
-      if (part.kind === 'bytes') yield part.bytes
+      if (part.kind === 'range') yield* reader.nodes(part)
+      else if (part.kind === 'bytes') yield part.bytes
       else if (older !== null) {
         const { tree, sources } = older
         const rows = part.rows === 'all' ? tree.walkRows() : part.rows
         yield* nodePieces(tree, rows, sources, signal, older.aclOf)
       }
     }
-    for (const range of ranges) yield* reader.nodes(range)
   } finally {
     await reader.close()
   }

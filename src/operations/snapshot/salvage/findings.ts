@@ -73,20 +73,11 @@ function frontFindings({ front, hasRoot, nodesAt }: SnapshotSurvey, file: string
     if (state === 'whole') continue
     const message = `${PARTS[part]} ${STATES[state]}`
     if (state === 'mended') findings.push(repairedFinding(file, 16, message, part))
-    else
-      findings.push({ code: 'snapshot.lost', severity: 'error', message, file, offset: 16, evidence: { part, state } })
+    else findings.push({ ...lostFinding(file, 16, message), evidence: { part, state } })
   }
   if (!hasRoot) {
     const message = 'the root znode is lost, including its counters, value and ACL'
-    findings.push({
-      code: 'snapshot.lost',
-      severity: 'error',
-      message,
-      file,
-      offset: nodesAt,
-      path: '/',
-      remedy: REMEDY,
-    })
+    findings.push({ ...lostFinding(file, nodesAt, message), path: '/', remedy: REMEDY })
   }
   return findings
 }
@@ -97,11 +88,7 @@ function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
     const pathNote = claimedPath === null ? '' : `; the damaged record has the path ${claimedPath}`
     const summary = from === to ? 'data is missing' : `bytes ${from} to ${to} contain no intact znodes`
     return {
-      code: 'snapshot.lost',
-      severity: 'error',
-      message: `${summary}, between ${between}${pathNote}`,
-      file,
-      offset: from,
+      ...lostFinding(file, from, `${summary}, between ${between}${pathNote}`),
       ...(claimedPath === null ? {} : { path: claimedPath }),
       evidence: { from, to, after, before },
       remedy: REMEDY,
@@ -110,8 +97,7 @@ function lostFindings({ lost }: SnapshotSurvey, file: string): Finding[] {
   const more = lost.length - reported.length
   if (more === 0) return reported
   const bytes = lost.slice(MAX_REPORTED).reduce((sum, { from, to }) => sum + to - from, 0)
-  const message = `${more} more ranges are lost, ${bytes} B`
-  return [...reported, { code: 'snapshot.lost', severity: 'error', message, file, offset: lost[MAX_REPORTED]!.from }]
+  return [...reported, lostFinding(file, lost[MAX_REPORTED]!.from, `${more} more ranges are lost, ${bytes} B`)]
 }
 
 function orphanFindings({ runs, lostParents }: SnapshotSurvey, { filled }: Choice, file: string): Finding[] {
@@ -220,4 +206,8 @@ function filledFindings({ filled, notFilled }: Choice): Finding[] {
 
 function repairedFinding(file: string, offset: number, message: string, wrong: string): Finding {
   return { code: 'snapshot.mended', severity: 'info', message, file, offset, evidence: { wrong } }
+}
+
+function lostFinding(file: string, offset: number, message: string): Finding {
+  return { code: 'snapshot.lost', severity: 'error', message, file, offset }
 }

@@ -12,12 +12,8 @@ export interface ReplacementRows {
 }
 
 /** The intact znodes, excluding orphans. */
-export function treeParts(runs: readonly NodeRun[]): readonly Part[] {
-  return runs.filter(({ kind }) => kind === 'tree').map(({ from, to }) => ({ kind: 'range', from, to }))
-}
-
-export function orphanParts(runs: readonly NodeRun[]): readonly Part[] {
-  return runs.filter(({ kind }) => kind === 'orphans').map(({ from, to }) => ({ kind: 'range', from, to }))
+export function runParts(runs: readonly NodeRun[], wanted: NodeRun['kind']): readonly Part[] {
+  return runs.filter(({ kind }) => kind === wanted).map(({ from, to }) => ({ kind: 'range', from, to }))
 }
 
 /** All intact nodes, interleaved with rows of the older tree. */

@@ -40,7 +40,7 @@ import { type Choice, choose, restrictLostAcls } from './choose.ts'
 import { salvageFindings } from './findings.ts'
 import { findIntactParts, type Intact } from './intact.ts'
 import type { OlderOptions } from './older.ts'
-import { orphanParts } from './parts.ts'
+import { runParts } from './parts.ts'
 import { quarantineOf } from './quarantine.ts'
 import { type SalvageDraft, writeSalvaged } from './write.ts'
 
@@ -124,7 +124,7 @@ function lostAcls({ survey }: Intact, { preview }: Choice, zxid: bigint): Readon
 }
 
 function orphansOf({ snapshot, survey }: Intact, { content, filled }: Choice): SalvageDraft['orphans'] {
-  const parts = orphanParts(survey.runs)
+  const parts = runParts(survey.runs, 'orphans')
   if (filled !== null || parts.length === 0) return null
   const name = join('quarantine', `orphans.${snapshot.file === '-' ? 'stdin' : basename(snapshot.file)}`)
   return { name, content: { ...content, parts, sessions: [], blocks: { digest: null, lastZxid: null } } }
