@@ -6,7 +6,7 @@
  *    files in one step is unsafe, the command searches for a sequence that changes one server at a time.
  */
 import { type Counterexample, checkPlan, type Step, type StepOutcome, type Verdict } from '../../quorum/check-plan.ts'
-import { counterexampleText, type Names, neededText } from '../../quorum/counterexample.ts'
+import { counterexampleText, neededText } from '../../quorum/counterexample.ts'
 import { memberNames, type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
 import { oneByOne } from '../../quorum/one-by-one.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -102,7 +102,7 @@ export async function simulateQuorum(options: SimulateOptions): Promise<Simulate
     ...describeVerdict(verdict),
     example: verdict.counterexample === null ? null : exampleOf(verdict.counterexample),
     failures: verdict.failures,
-    names: namesOf(plan.memberships, names),
+    names: Object.fromEntries(serverIds(plan.memberships).map((id) => [String(id), names(id)])),
     steps: verdict.outcomes.map((rest, i) => stepOf(rest, i === 0 ? 'now' : plan.steps[i - 1]!.kind, plan)),
     method: plan.open ? options.method : null,
     methods,
@@ -123,12 +123,12 @@ async function loadPlan({ plan, servers, method }: SimulateOptions): Promise<Par
 
 /** A mistyped id would make a plan look safer than it is. */
 function refuseUnknown({ memberships, steps, down, behind, empty }: ParsedPlan): void {
-  const known = new Set(memberships.flatMap(({ servers }) => [...servers.keys()]))
+  const known = serverIds(memberships)
   const named = [...down, ...behind, ...empty, ...steps.flatMap((step) => ('ids' in step ? step.ids : []))]
-  const unknown = named.find((id) => !known.has(id))
+  const unknown = named.find((id) => !known.includes(id))
   if (unknown === undefined) return
   throw new ZkopsError('usage', `server ${unknown} is not in any membership of the plan`, {
-    hint: `Use one of these ids: ${[...known].sort((a, b) => a - b).join(', ')}.`,
+    hint: `Use one of these ids: ${known.join(', ')}.`,
   })
 }
 
@@ -136,16 +136,12 @@ function exampleOf({ kind, step, phase, lost, away, quorums }: Counterexample): 
   return { kind, step, phase, lost, away, quorums }
 }
 
-function namesOf(memberships: readonly ParsedMembership[], names: Names): Record<string, string> {
-  const ids = new Set(memberships.flatMap(({ servers }) => [...servers.keys()]))
-  return Object.fromEntries([...ids].sort((a, b) => a - b).map((id) => [String(id), names(id)]))
-}
-
 function stepOf({ step, membership, down, survives }: StepOutcome, action: SimulatedStep['action'], plan: ParsedPlan) {
-  const ids = new Set(plan.memberships.flatMap(({ servers }) => [...servers.keys()]))
-  const servers = [...ids]
-    .sort((a, b) => a - b)
-    .map((id) => ({ id, role: membership.servers.get(id) ?? null, runs: !down.includes(id) }))
+  const servers = serverIds(plan.memberships).map((id) => ({
+    id,
+    role: membership.servers.get(id) ?? null,
+    runs: !down.includes(id),
+  }))
   return { n: step, action, servers, needed: neededText(membership), survives }
 }
 
@@ -159,4 +155,9 @@ function stepwiseAlternative(plan: ParsedPlan): readonly string[] | null {
   const [from, ...path] = lists.map((list) => parseMembership(list))
   const { safe } = checkPlan({ ...plan, from: from!, steps: path.map((to) => ({ kind: 'files', to })) })
   return safe ? lists.map((list) => list.join(',')) : null
+}
+
+/** The ids in any of the memberships, in ascending order. */
+function serverIds(memberships: readonly ParsedMembership[]): readonly number[] {
+  return [...new Set(memberships.flatMap(({ servers }) => [...servers.keys()]))].sort((a, b) => a - b)
 }

@@ -15,6 +15,7 @@ import { planPurge } from '../purge.ts'
 import { type Access, readOnlyDirectory } from './access.ts'
 import { type RemedyContext, shellProposal } from './proposals.ts'
 import { NOTHING, type Proposal, SUDO_ZKOPS } from './remedy.ts'
+import { readOptions } from './repairable.ts'
 
 /** The space for the undo bundle of a repair that follows. */
 const REPAIR_BYTES = 64 * 1024
@@ -83,10 +84,9 @@ async function purgedBytes(
   device: number | undefined,
   { serverPaths, options }: RemedyContext,
 ): Promise<number> {
-  const { settings, signal, progress } = options
   const location = { directory: serverPaths.dataDir, logDir: serverPaths.logs }
   try {
-    const { plan } = await planPurge({ ...location, keep, juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
+    const { plan } = await planPurge({ ...location, keep, ...readOptions(options) })
     const files = plan.steps.flatMap(({ target }) => statOf(target) ?? [])
     // A file that an undo bundle links to stays on the disk.
     const freed = files.filter(({ dev, nlink }) => dev === device && nlink === 1)

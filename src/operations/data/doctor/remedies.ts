@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { DEFAULT_RELEASE_LINE, isSince } from '../../../config/release.ts'
 import { DENIED } from '../../../datadir/candidate-snapshot.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { myidFile } from '../../../datadir/resolve/configs.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import { logsFrom } from '../../../datadir/snapshot-files.ts'
@@ -42,7 +41,7 @@ import {
 } from './proposals.ts'
 import { damagedLogs, isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { isPatchable, isRepairable } from './repairable.ts'
+import { isPatchable, isRepairable, readOptions } from './repairable.ts'
 import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'
 import { trimProposals } from './trim-log.ts'
 import { withoutSnapshot } from './without-snapshot.ts'
@@ -210,7 +209,7 @@ async function framingRepairs(
   files: readonly string[],
   others: readonly string[] = [],
 ): Promise<readonly Proposal[]> {
-  if (files.length === 0 || !(await isRepairable(files, readOptions(one)))) return []
+  if (files.length === 0 || !(await isRepairable(files, readOptions(one.options)))) return []
   const logs = [...new Set([...others, ...files])]
   const why = 'checksums verify every record: only the framing around the records is repaired'
   return [repairProposal(one, 'log.mend', { kind: 'fix-framing', logs }, NOTHING, why)]
@@ -223,13 +222,9 @@ async function logsWithoutMagic(one: RemedyContext): Promise<readonly string[]> 
   for (const log of logs) {
     const isCopy = logs.some((other) => other !== log && other.nameZxid === log.nameZxid)
     if (isCopy || isLog(log) || isShort(log) || !statOf(log.file)?.isFile()) continue
-    if (await isRepairable([log.file], readOptions(one)).catch(() => false)) files.push(log.file)
+    if (await isRepairable([log.file], readOptions(one.options)).catch(() => false)) files.push(log.file)
   }
   return files
-}
-
-function readOptions({ options: { settings, signal, progress } }: RemedyContext): Omit<ReadLogsOptions, 'logPaths'> {
-  return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 
 async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -261,7 +256,7 @@ async function patchProposals(one: RemedyContext): Promise<readonly Proposal[]> 
   const logs = logsFrom(start.logs, from + 1n).map(({ file }) => file)
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
   for (const peer of given.peers) {
-    if (!(await isPatchable(logs, [peer], output, readOptions(one)))) continue
+    if (!(await isPatchable(logs, [peer], output, readOptions(one.options)))) continue
     const why = 'copies the missing records from a peer with the same history and verifies each one'
     return [repairProposal(one, 'log.patch', { kind: 'patch', logs, peers: [peer] }, NOTHING, why)]
   }

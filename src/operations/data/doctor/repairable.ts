@@ -1,6 +1,7 @@
 /* Checks whether damaged logs can be repaired without loss, from their own records or from other members. */
 import { logFile } from '../../../datadir/log-files.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { LOG_HEADER_BYTES } from '../../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
 import { findGaps } from '../../log/repair/gaps.ts'
@@ -43,4 +44,8 @@ export async function isPatchable(
   if (peers.length === 0 || files.length === 0) return false
   const { refused, plan, findings } = await planPatch({ ...options, logPaths: files, peers, output })
   return refused === null && plan.steps.length > 0 && !findings.some(({ code }) => code === 'log.lost')
+}
+
+export function readOptions({ settings, signal, progress }: JudgeOptions): Options {
+  return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }

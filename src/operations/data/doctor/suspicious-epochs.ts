@@ -8,6 +8,7 @@ import { maxOf } from '../../../support/bigint.ts'
 import { isKind } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type MemberEpochs, readMembers, suspiciousEpochs } from '../epoch/inspect.ts'
+import { readOptions } from './repairable.ts'
 
 /** `peers` are the paths as the user passed them. */
 export async function suspiciousEpochFindings(
@@ -23,15 +24,11 @@ export async function suspiciousEpochFindings(
 }
 
 /** Omits the peers for which only logs are available. */
-export async function membersAt(
-  peers: readonly string[],
-  { settings, signal, progress }: JudgeOptions,
-): Promise<readonly MemberEpochs[]> {
+export async function membersAt(peers: readonly string[], options: JudgeOptions): Promise<readonly MemberEpochs[]> {
   const members: MemberEpochs[] = []
   for (const peer of peers) {
-    const options = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress, directories: [peer] }
     try {
-      members.push(...(await readMembers(options, 'quick')))
+      members.push(...(await readMembers({ ...readOptions(options), directories: [peer] }, 'quick')))
     } catch (error) {
       if (!isKind(error, 'input')) throw error
     }

@@ -11,6 +11,7 @@ import { salvageAll } from '../../log/repair/salvaged.ts'
 import { type RemedyContext, repairProposal } from './proposals.ts'
 import { damagedLogs, isCovered } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
+import { readOptions } from './repairable.ts'
 
 /** Proposes trimming the first damaged log if the snapshot has everything that would be removed. Throws `input.*`. */
 export async function trimProposals(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -21,20 +22,12 @@ export async function trimProposals(one: RemedyContext): Promise<readonly Propos
   if (snapshotZxid === undefined || file === undefined || isDirectorySync(file) || isCovered(file, start)) return []
   // The replay reached the snapshot's zxid, so the damage is after it.
   if ((read!.lastZxid ?? read!.log.nameZxid - 1n) >= snapshotZxid) return []
-  const { signal, progress, settings } = options
-  const [salvaged] = await salvageAll([logFile(file)], { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
+  const [salvaged] = await salvageAll([logFile(file)], readOptions(options))
   // Servers cannot read a compressed log, and its record offsets are not file offsets.
   if (salvaged!.survey.bytes !== statSync(file).size) return []
   const run = salvaged!.chain.findLast(({ firstZxid }) => firstZxid <= snapshotZxid + 1n)
   if (run === undefined || run.from <= LOG_HEADER_BYTES || run.lastZxid < snapshotZxid) return []
   const why = 'removes the damaged start of the log: the loaded snapshot contains all of those transactions'
-  return [
-    repairProposal(
-      one,
-      'log.covered',
-      { kind: 'trim', file, offset: run.from, firstZxid: run.firstZxid },
-      NOTHING,
-      why,
-    ),
-  ]
+  const operation = { kind: 'trim', file, offset: run.from, firstZxid: run.firstZxid } as const
+  return [repairProposal(one, 'log.covered', operation, NOTHING, why)]
 }

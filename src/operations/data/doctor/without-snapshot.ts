@@ -20,7 +20,7 @@ import {
 } from './proposals.ts'
 import { isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal, seedCommand } from './remedy.ts'
-import { isRepairable } from './repairable.ts'
+import { isRepairable, readOptions } from './repairable.ts'
 
 /** Covers both unusable and missing snapshots. */
 export async function withoutSnapshot(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -72,8 +72,7 @@ async function fromDamagedLogs({
   serverPaths,
   options,
 }: RemedyContext): Promise<readonly Proposal[] | undefined> {
-  const { settings, signal, progress } = options
-  const common = { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
+  const common = readOptions(options)
   const logs = start.logs.map(({ file }) => file).filter((file) => !isDirectorySync(file))
   const { verdict, files, gaps } = await verifyLogs({ logPaths: logs, ...common })
   if (verdict !== 'damaged') return undefined
@@ -81,13 +80,8 @@ async function fromDamagedLogs({
   if (damaged.length > 0 && (await isRepairable(damaged, common))) {
     const why =
       'checksums verify every record: writes intact logs, from which zkops data seed can then build a snapshot'
-    return [
-      shellProposal(
-        `zkops log salvage ${quoted(serverPaths.logs)} --output ${quoted(restoredPath(serverPaths))}`,
-        NOTHING,
-        why,
-      ),
-    ]
+    const command = `zkops log salvage ${quoted(serverPaths.logs)} --output ${quoted(restoredPath(serverPaths))}`
+    return [shellProposal(command, NOTHING, why)]
   }
   const read = files.slice(0, damaged.length === 0 ? undefined : files.findIndex(({ file }) => file === damaged[0]) + 1)
   const last = read.findLast(({ lastZxid }) => lastZxid !== null)?.lastZxid ?? 0n
@@ -98,9 +92,8 @@ async function fromDamagedLogs({
 }
 
 async function forOldRelease({ serverPaths, options }: RemedyContext): Promise<readonly Proposal[]> {
-  const { settings, signal, progress } = options
-  const { line } = settings.release
-  const tree = await restoreTree(serverPaths, { juteMaxbuffer: settings.juteMaxbuffer, signal, progress })
+  const { line } = options.settings.release
+  const tree = await restoreTree(serverPaths, readOptions(options))
   if (tree === null) return []
   const why = `a newer release wrote the snapshots, and ${line} ignores them: builds a directory that ${line} can read, to replace this one`
   if (tree.isIntact) return [shellProposal(buildCommand(serverPaths, `--zookeeper ${line}`), NOTHING, why)]
