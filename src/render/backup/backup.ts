@@ -10,7 +10,7 @@ import { sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { checksText } from '../common/plan.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { headedColumns } from '../common/table.ts'
 
 function rangesText(
   timelines: readonly (Pick<TimelineSummary, 'timeline' | 'ranges'> & Partial<TimelineSummary>)[],
@@ -32,8 +32,8 @@ function rangesText(
     ]),
   )
   if (rows.length === 0) return 'No point is restorable.\n'
-  const [head, ...lines] = columns([['TIMELINE', 'FROM', 'TO', 'FROM TIME', 'TO TIME', 'CONFIRMED COMMITTED'], ...rows])
-  return `${[style.color.bold(head!), ...lines].join('\n')}\n`
+  const head = ['TIMELINE', 'FROM', 'TO', 'FROM TIME', 'TO TIME', 'CONFIRMED COMMITTED']
+  return `${headedColumns(head, rows, style).join('\n')}\n`
 }
 
 export function createdText({ store, recipients }: Repository): string {

@@ -1,4 +1,6 @@
 /* Human-readable counts, sizes, bars and sparklines. */
+
+import { hex64 } from '../../support/hex.ts'
 import type { Style } from './style.ts'
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
@@ -42,3 +44,9 @@ export function sparkline(values: readonly number[], { unicode }: Style): string
     .map((value) => (value === 0 ? ' ' : levels[Math.max(0, Math.ceil((value / highest) * levels.length) - 1)]))
     .join('')
 }
+
+/** Table cells for values that may be unknown. */
+export const orDash = (value: string | number | null): string => String(value ?? '-')
+export const countOrDash = (value: number | null): string => (value === null ? '-' : countText(value))
+export const sizeOrDash = (bytes: number | null): string => (bytes === null ? '-' : sizeText(bytes))
+export const hexOrDash = (value: bigint | null): string => (value === null ? '-' : hex64(value))

@@ -21,6 +21,23 @@ export function columns(rows: readonly Row[], right: readonly number[] = []): st
   return [...alignedLines(() => rows, right)]
 }
 
+/** The same as text, with a newline after each row. */
+export function columnsText(rows: readonly Row[], right: readonly number[] = [], indent = ''): string {
+  return columns(rows, right)
+    .map((line) => `${indent}${line}\n`)
+    .join('')
+}
+
+/** Like `columns`, with a bold header. */
+export function headedColumns(
+  head: Row,
+  rows: readonly Row[],
+  { color }: Style,
+  right: readonly number[] = [],
+): string[] {
+  return columns([head, ...rows], right).map((line, i) => (i === 0 ? color.bold(line) : line))
+}
+
 /** Like `columns`, for rows that do not fit in memory. `rows` is called twice: to measure and to print them. */
 export function* alignedLines(rows: () => Iterable<Row>, right: readonly number[]): Generator<string> {
   let widths: number[] | undefined

@@ -2,7 +2,7 @@ import type { DetectResult } from '../../operations/config/generate/detect.ts'
 import { bar, countText, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { columnsText } from '../common/table.ts'
 
 const BAR = 30
 
@@ -24,8 +24,8 @@ export function detectText(result: DetectResult, style: Style): string {
       ]
     }),
   ]
-  const lines = columns(rows.map((row) => row.map(printable))).map((line) => `${line}\n`)
-  return [...lines, fsyncText(result.fsync, style), findingsText(result.findings, style)].join('')
+  const facts = columnsText(rows.map((row) => row.map(printable)))
+  return facts + fsyncText(result.fsync, style) + findingsText(result.findings, style)
 }
 
 function fsyncText(fsync: DetectResult['fsync'], style: Style): string {
@@ -38,7 +38,5 @@ function fsyncText(fsync: DetectResult['fsync'], style: Style): string {
     bar(count, maxCount, BAR, style),
   ])
   const head = `fsync in ${printable(directory)}: ${countText(samples)} appends of 4 KB, p50 ${p50Ms} ms, p90 ${p90Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms\n`
-  return `${head}${columns(rows, [0, 1])
-    .map((line) => `  ${line}\n`)
-    .join('')}`
+  return head + columnsText(rows, [0, 1], '  ')
 }

@@ -1,20 +1,19 @@
 import type { ProfilesResult } from '../../operations/config/generate/profiles.ts'
 import type { TemplatesResult } from '../../operations/config/generate/templates.ts'
+import { plural } from '../../support/plural.ts'
 import { sizeText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { columns, columnsText } from '../common/table.ts'
 
 /** Lists the profiles, one per line. */
 export function profilesText({ profiles }: ProfilesResult): string {
   const rows = profiles.map(({ name, ramBytes, cores, summary }) => [
     printable(name),
     sizeText(ramBytes),
-    `${cores} ${cores === 1 ? 'core' : 'cores'}`,
+    plural(cores, 'core'),
     printable(summary),
   ])
-  return columns(rows, [1, 2])
-    .map((line) => `${line}\n`)
-    .join('')
+  return columnsText(rows, [1, 2])
 }
 
 /** Shows a profile in full. */
@@ -49,9 +48,7 @@ export function templatesText({ userFolder, templates }: TemplatesResult, style:
     printable(name),
     own ? printable(file) : style.color.dim('bundled'),
   ])
-  return `${columns(rows)
-    .map((line) => `${line}\n`)
-    .join('')}Put custom templates in ${printable(userFolder)}\n`
+  return `${columnsText(rows)}Put custom templates in ${printable(userFolder)}\n`
 }
 
 const LOG_DEVICE = {

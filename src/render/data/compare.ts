@@ -1,5 +1,6 @@
 import type { CompareDataResult } from '../../operations/data/compare.ts'
 import { hex64 } from '../../support/hex.ts'
+import { hexOrDash, orDash } from '../common/amounts.ts'
 import { COMPARISON_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -10,16 +11,14 @@ const HEAD = ['', 'directory', 'id', 'epoch', 'last zxid', 'records', 'agrees to
 /** Prints one row per directory, the differences, and then the verdict. */
 export function dataCompareText(result: CompareDataResult, style: Style): string {
   const { directories, data, verdict, common, firstDifference, trees, wouldWin, truth, why, findings } = result
-  const orDash = (value: number | bigint | null) =>
-    value === null ? '-' : typeof value === 'bigint' ? hex64(value) : `${value}`
   const rows = directories.map((row) => [
     row.directory === truth ? '*' : ' ',
     row.directory,
     row.role === 'observer' ? `${orDash(row.myid)} observer` : orDash(row.myid),
     orDash(row.currentEpoch),
-    orDash(row.lastZxid),
+    hexOrDash(row.lastZxid),
     orDash(row.loggedRecords),
-    orDash(row.agreedTo),
+    hexOrDash(row.agreedTo),
     row.tail === null ? '-' : `from ${hex64(row.tail.fromZxid)}`,
     row.sound ? 'yes' : 'no',
   ])
@@ -28,7 +27,7 @@ export function dataCompareText(result: CompareDataResult, style: Style): string
       ? 'no zxid is common to all logs'
       : `all contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
   const at = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
-  const digests = trees?.map(({ digest }) => orDash(digest)) ?? []
+  const digests = trees?.map(({ digest }) => hexOrDash(digest)) ?? []
   const same = new Set(digests).size === 1
   return [
     tableText(HEAD, rows, style),

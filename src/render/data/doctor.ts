@@ -7,7 +7,7 @@ import { hex64 } from '../../support/hex.ts'
 import { countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { columnsText } from '../common/table.ts'
 import { evidenceText } from './evidence.ts'
 
 /** Prints the recovery chain and the verdict first, then data loss, findings and remedies. */
@@ -54,7 +54,7 @@ function chainText({ chain, loss, prediction, evidence }: DoctorResult, style: S
     prediction.lastZxid === null || evidence.dataDir.status === 'unknown'
       ? []
       : [[`  ${marks.end}`, hex64(prediction.lastZxid), 'reached']]
-  return [...columns([...rows, ...reached])].map((line) => `${line}\n`).join('')
+  return columnsText([...rows, ...reached])
 }
 
 /** Merges consecutive logs that replay without errors into one link of the chain. */

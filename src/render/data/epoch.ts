@@ -1,18 +1,18 @@
 import type { EpochResult } from '../../operations/data/epoch/inspect.ts'
 import { hex64 } from '../../support/hex.ts'
+import { orDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import type { Style } from '../common/style.ts'
 import { tableText } from '../common/table.ts'
 
 /** Prints one row per member, then the findings. */
 export function epochText({ directories, findings }: EpochResult, style: Style): string {
-  const number = (value: number | null) => (value === null ? '-' : String(value))
   const rows = directories.map((row) => [
     row.directory,
-    number(row.currentEpoch),
-    number(row.acceptedEpoch),
+    orDash(row.currentEpoch),
+    orDash(row.acceptedEpoch),
     hex64(row.lastZxid),
-    number(row.lastZxidEpoch),
+    orDash(row.lastZxidEpoch),
     row.leftovers.length === 0 ? '-' : row.leftovers.join(' '),
     row.verdict,
   ])

@@ -2,7 +2,7 @@ import { basename } from 'node:path'
 import { epochOf } from '../../formats/zxid.ts'
 import type { DataLsResult, ListedFile } from '../../operations/data/ls.ts'
 import { hex64 } from '../../support/hex.ts'
-import { countText, sizeText } from '../common/amounts.ts'
+import { countOrDash, hexOrDash, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { columns } from '../common/table.ts'
@@ -31,14 +31,13 @@ const RIGHT = ['records', 'used', 'on disk']
 
 /** Omits the columns that are empty for every file. */
 function table(files: readonly ListedFile[]): string[] {
-  const zxid = (value: bigint | null) => (value === null ? '-' : hex64(value))
   const rows = files.map((file) => [
     file.loaded ? '>' : ' ',
     printable(basename(file.file)),
     file.misplaced ? `${file.kind}, misplaced` : file.kind,
-    zxid(file.firstZxid),
-    zxid(file.lastZxid),
-    file.records === null ? '-' : countText(file.records),
+    hexOrDash(file.firstZxid),
+    hexOrDash(file.lastZxid),
+    countOrDash(file.records),
     sizeText(file.usedBytes ?? file.bytes ?? 0),
     sizeText(file.allocatedBytes ?? 0),
     file.end ?? '-',

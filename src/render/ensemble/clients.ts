@@ -1,10 +1,10 @@
 import type { ClientMember } from '../../ensemble/clients/query-all.ts'
 import type { Client, EnsembleConnections } from '../../operations/ensemble/clients/connections.ts'
 import { hostText } from '../../support/host-port.ts'
-import { countOf, countText } from '../common/amounts.ts'
+import { countOf, countOrDash, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { columnsText } from '../common/table.ts'
 
 /** `id host state`. */
 export function memberHead({ id, host, clientPort, state }: ClientMember): readonly string[] {
@@ -12,12 +12,6 @@ export function memberHead({ id, host, clientPort, state }: ClientMember): reado
 }
 
 export const MEMBER_COLUMNS = ['id', 'host', 'state'] as const
-
-export const countOrDash = (value: number | null): string => (value === null ? '-' : countText(value))
-
-export function tableBlock(rows: readonly (readonly string[])[], right: readonly number[]): string {
-  return `${columns(rows, right).join('\n')}\n`
-}
 
 export function omittedText(omitted: number, { color }: Style): string {
   return omitted === 0 ? '' : `${color.dim(`and ${countText(omitted)} more (--top)`)}\n`
@@ -39,9 +33,8 @@ export function connectionsText(result: EnsembleConnections, style: Style): stri
   return [
     `${color.bold(printable(result.ensemble))}: ${countOf(result.connections, 'connection')} from ${countOf(result.clientCount, 'client')}\n`,
     findingsText(result.findings, style),
-    tableBlock([[...MEMBER_COLUMNS, 'connections', 'tls', 'per client'], ...memberRows], [3, 4, 5]),
-    clientRows.length === 0 ? '' : '\n',
-    clientRows.length === 0 ? '' : tableBlock([CLIENT_COLUMNS, ...clientRows], [1, 2, 3, 4]),
+    columnsText([[...MEMBER_COLUMNS, 'connections', 'tls', 'per client'], ...memberRows], [3, 4, 5]),
+    clientRows.length === 0 ? '' : `\n${columnsText([CLIENT_COLUMNS, ...clientRows], [1, 2, 3, 4])}`,
     omittedText(result.omittedClients, style),
   ].join('')
 }

@@ -3,12 +3,11 @@ import { groupBy } from '../../support/group.ts'
 import { hex64 } from '../../support/hex.ts'
 import { hostText } from '../../support/host-port.ts'
 import type { DifferingZnode, MemberCopy } from '../../znodes/members/differences.ts'
-import { countText } from '../common/amounts.ts'
+import { countOrDash, countText, hexOrDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'
 import { dataText } from '../log/txn-text.ts'
-import { countOrDash } from './clients.ts'
 import { colorByState } from './status.ts'
 
 const SENTENCES = {
@@ -104,5 +103,3 @@ function memberColumns(style: Style): readonly Column<Member>[] {
     { head: 'to', keep: 5, text: ({ toZxid }) => hexOrDash(toZxid) },
   ]
 }
-
-const hexOrDash = (value: bigint | null): string => (value === null ? '-' : hex64(value))

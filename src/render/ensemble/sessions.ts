@@ -1,10 +1,11 @@
 import type { EnsembleSessions, SessionInfo } from '../../operations/ensemble/clients/sessions.ts'
 import { hex64 } from '../../support/hex.ts'
-import { countOf, countText } from '../common/amounts.ts'
+import { countOf, countOrDash, countText } from '../common/amounts.ts'
 import { spanText } from '../common/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { countOrDash, MEMBER_COLUMNS, memberHead, omittedText, tableBlock } from './clients.ts'
+import { columnsText } from '../common/table.ts'
+import { MEMBER_COLUMNS, memberHead, omittedText } from './clients.ts'
 
 export function sessionsText(result: EnsembleSessions, style: Style): string {
   const { color } = style
@@ -14,8 +15,8 @@ export function sessionsText(result: EnsembleSessions, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${sentence(result)}\n`,
     findingsText(result.findings, style),
-    tableBlock([[...MEMBER_COLUMNS, 'sessions'], ...memberRows], [3]),
-    rows.length === 0 ? '' : `\n${tableBlock([SESSION_COLUMNS, ...rows], [3, 5, 6])}`,
+    columnsText([[...MEMBER_COLUMNS, 'sessions'], ...memberRows], [3]),
+    rows.length === 0 ? '' : `\n${columnsText([SESSION_COLUMNS, ...rows], [3, 5, 6])}`,
     sessions.length === 1 ? pathsText(sessions[0]!) : '',
     omittedText(result.omittedSessions, style),
     result.heavy ? '' : `${color.dim('Pass --heavy to list the ephemeral znodes of each session.')}\n`,

@@ -3,9 +3,8 @@ import { CUT_OFF, SINGLE_SERVER_UNRESPONSIVE } from '../../ensemble/outage.ts'
 import { neededText, type QuorumView } from '../../ensemble/quorum.ts'
 import type { EnsembleStatus } from '../../operations/ensemble/status.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { hostText } from '../../support/host-port.ts'
-import { countText, sizeText } from '../common/amounts.ts'
+import { countOrDash, hexOrDash, sizeOrDash } from '../common/amounts.ts'
 import { spanText } from '../common/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import type { Style } from '../common/style.ts'
@@ -91,11 +90,11 @@ function statusColumns(style: Style): readonly Column<StatusMember>[] {
       text: (member: StatusMember) => memberCells(member)[i]!,
       paint: (text: string, { state }: StatusMember) => (head === 'state' ? colorByState(state, text, style) : text),
     })),
-    { head: 'waiting', keep: keep.waiting, text: ({ outstanding }) => count(outstanding) },
-    { head: 'clients', keep: keep.clients, text: ({ connections }) => count(connections) },
-    { head: 'znodes', keep: 9, text: ({ znodes }) => count(znodes) },
-    { head: 'watches', keep: 10, text: ({ watches }) => count(watches) },
-    { head: 'data', keep: 11, text: ({ dataBytes }) => (dataBytes === null ? '-' : sizeText(dataBytes)) },
+    { head: 'waiting', keep: keep.waiting, text: ({ outstanding }) => countOrDash(outstanding) },
+    { head: 'clients', keep: keep.clients, text: ({ connections }) => countOrDash(connections) },
+    { head: 'znodes', keep: 9, text: ({ znodes }) => countOrDash(znodes) },
+    { head: 'watches', keep: 10, text: ({ watches }) => countOrDash(watches) },
+    { head: 'data', keep: 11, text: ({ dataBytes }) => sizeOrDash(dataBytes) },
     { head: 'up', keep: 12, text: ({ uptimeMs }) => (uptimeMs === null ? '-' : spanText(uptimeMs)) },
     { head: 'via', keep: 13, text: ({ via }) => via ?? '-' },
   ]
@@ -110,8 +109,8 @@ export function memberCells(member: MemberHealth): readonly string[] {
     role ?? '-',
     state,
     version ?? '-',
-    zxid === null ? '-' : hex64(zxid),
-    count(lag),
+    hexOrDash(zxid),
+    countOrDash(lag),
     latencyMs === null ? '-' : latencyText(latencyMs),
   ]
 }
@@ -123,16 +122,8 @@ export function latencyText(ms: number): string {
 
 export const MEMBER_HEAD = ['id', 'host', 'role', 'state', 'version', 'zxid', 'lag', 'latency'] as const
 
-const STATE_COLUMN = 3
-
-export function paintState(style: Style): (text: string, column: number) => string {
-  return (text, column) => (column === STATE_COLUMN ? colorByState(text, text, style) : text)
-}
-
 /** The colour shows whether a member in this state serves clients. */
 export function colorByState(state: string, text: string, { color }: Style): string {
   if (state === 'unknown') return color.yellow(text)
   return isGoodState(state) ? color.green(text) : color.red(text)
 }
-
-const count = (value: number | null): string => (value === null ? '-' : countText(value))

@@ -13,9 +13,8 @@ import { topKey } from '../../operations/ensemble/top/history.ts'
 import { type TopView, visibleClients, visibleMembers } from '../../operations/ensemble/top/view.ts'
 import type { TopMember, TopSample, TopUpdate } from '../../operations/ensemble/top/watch.ts'
 import type { Finding } from '../../support/finding.ts'
-import { hex64 } from '../../support/hex.ts'
 import { hostText } from '../../support/host-port.ts'
-import { countText, sizeText, sparkline } from '../common/amounts.ts'
+import { countText, hexOrDash, sizeOrDash, sparkline } from '../common/amounts.ts'
 import { spanText } from '../common/duration.ts'
 import { asciiText, type Style } from '../common/style.ts'
 import { type Column, fitted, fittedTable } from '../common/table.ts'
@@ -138,15 +137,10 @@ function memberColumns({ everyMs }: TopUpdate, { sort, reversed }: TopView, styl
     { head: head('clients', 'clients'), keep: 4, right: true, text: (one) => number(one.connections) },
     { head: head('lag', 'lag'), keep: 6, right: true, minWidth: 5, text: (one) => number(one.lag) },
     { head: 'version', keep: 8, text: ({ version }) => version ?? '-' },
-    { head: 'zxid', keep: 9, text: ({ zxid }) => (zxid === null ? '-' : hex64(zxid)) },
+    { head: 'zxid', keep: 9, text: ({ zxid }) => hexOrDash(zxid) },
     { head: 'znodes', keep: 10, right: true, text: (one) => number(one.znodes) },
     { head: 'watches', keep: 11, right: true, text: (one) => number(one.watches) },
-    {
-      head: 'data',
-      keep: 12,
-      right: true,
-      text: ({ dataBytes }) => (dataBytes === null ? '-' : sizeText(dataBytes)),
-    },
+    { head: 'data', keep: 12, right: true, text: ({ dataBytes }) => sizeOrDash(dataBytes) },
     { head: 'up', keep: 13, right: true, text: ({ uptimeMs }) => (uptimeMs === null ? '-' : spanText(uptimeMs)) },
   ]
 }

@@ -1,9 +1,10 @@
 import { CHANGES, type EnsembleWatches, type WatchesMember } from '../../operations/ensemble/clients/watches.ts'
 import { hex64 } from '../../support/hex.ts'
-import { countOf, countText } from '../common/amounts.ts'
+import { countOf, countOrDash, countText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { countOrDash, MEMBER_COLUMNS, memberHead, omittedText, tableBlock } from './clients.ts'
+import { columnsText } from '../common/table.ts'
+import { MEMBER_COLUMNS, memberHead, omittedText } from './clients.ts'
 
 export function watchesText(result: EnsembleWatches, style: Style): string {
   const { color } = style
@@ -19,15 +20,15 @@ export function watchesText(result: EnsembleWatches, style: Style): string {
   return [
     `${color.bold(printable(result.ensemble))}: ${sentence(members)}\n`,
     findingsText(result.findings, style),
-    tableBlock([head, ...memberRows], [3, 4, 5, 6, 7, 8]),
+    columnsText([head, ...memberRows], [3, 4, 5, 6, 7, 8]),
     listed,
     paths === null || paths.length === 0
       ? ''
-      : `\n${tableBlock([['watchers', 'path'], ...paths.map(({ path, sessions: watchers }) => [countText(watchers), printable(path)])], [0])}`,
+      : `\n${columnsText([['watchers', 'path'], ...paths.map(({ path, sessions: watchers }) => [countText(watchers), printable(path)])], [0])}`,
     omittedText(result.omittedPaths, style),
     sessions === null || sessions.length === 0
       ? ''
-      : `\n${tableBlock([SESSION_COLUMNS, ...sessions.map(sessionRow)], [1])}`,
+      : `\n${columnsText([SESSION_COLUMNS, ...sessions.map(sessionRow)], [1])}`,
     omittedText(result.omittedSessions, style),
     ...NOTES.map((note) => `${color.dim(note)}\n`),
     result.heavy ? '' : `${color.dim('Pass --heavy to list the watched paths and the watching sessions.')}\n`,

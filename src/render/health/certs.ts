@@ -1,6 +1,7 @@
 import type { CertificateView } from '../../ensemble/certificate.ts'
 import type { CertsResult, PortCertificates, StoreCertificates } from '../../operations/health/certs/check.ts'
 import { hostPort } from '../../support/host-port.ts'
+import { orDash } from '../common/amounts.ts'
 import { STATUS_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -24,16 +25,14 @@ export function certsText(result: CertsResult, style: Style): string {
 
 function portRows({ member, kind, host, port, state, reason, chain }: PortCertificates): readonly string[][] {
   const endpoint = `${kind} ${hostPort({ host, port })}`
-  if (state !== 'tls') return [[memberText(member), endpoint, state === 'closed' ? 'not listening' : (reason ?? state)]]
-  return chain.map((one, i) => [i === 0 ? memberText(member) : '', i === 0 ? endpoint : '', ...cells(one)])
+  if (state !== 'tls') return [[orDash(member), endpoint, state === 'closed' ? 'not listening' : (reason ?? state)]]
+  return chain.map((one, i) => [i === 0 ? orDash(member) : '', i === 0 ? endpoint : '', ...cells(one)])
 }
 
 function storeRows({ member, file, state, certificates }: StoreCertificates): readonly string[][] {
-  if (certificates.length === 0) return [[memberText(member), file, state === 'opened' ? 'empty' : state]]
-  return certificates.map((one, i) => [i === 0 ? memberText(member) : '', i === 0 ? file : '', ...cells(one)])
+  if (certificates.length === 0) return [[orDash(member), file, state === 'opened' ? 'empty' : state]]
+  return certificates.map((one, i) => [i === 0 ? orDash(member) : '', i === 0 ? file : '', ...cells(one)])
 }
-
-const memberText = (member: number | null): string => (member === null ? '-' : String(member))
 
 function cells({ subject, names, authority, validTo, daysLeft }: CertificateView): readonly string[] {
   const subjectText = authority && names.length < 2 ? 'CA' : names.join(', ')

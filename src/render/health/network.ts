@@ -1,6 +1,7 @@
 import { HERE, type JudgedLink, type PortKind } from '../../ensemble/network/model.ts'
 import { CUT_OFF } from '../../ensemble/outage.ts'
 import type { NetworkCheck } from '../../operations/health/network/check.ts'
+import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -87,15 +88,13 @@ function cellText({ outcome, verdict, ms }: JudgedLink): string {
 function namesText({ names }: NetworkCheck, { color }: Style): readonly string[] {
   if (names.length === 0) return []
   const rows = names.flatMap(({ name, seen }) => {
-    const kinds = new Map<string, string[]>()
-    for (const { from, addresses } of seen) {
-      const text = addresses === null ? 'not reported' : addresses.length === 0 ? 'not resolved' : addresses.join(' ')
-      kinds.set(text, [...(kinds.get(text) ?? []), from])
-    }
+    const kinds = groupBy(seen, ({ addresses }) =>
+      addresses === null ? 'not reported' : addresses.length === 0 ? 'not resolved' : addresses.join(' '),
+    )
     return [...kinds].map(([addresses, sources], i) => [
       `  ${i === 0 ? printable(name) : ''}`,
       printable(addresses),
-      kinds.size === 1 ? 'everywhere' : `from ${printable(sources.join(', '))}`,
+      kinds.size === 1 ? 'everywhere' : `from ${printable(sources.map(({ from }) => from).join(', '))}`,
     ])
   })
   return [`\n${color.bold('names')}\n`, `${columns(rows).join('\n')}\n`]

@@ -3,8 +3,8 @@ import type { HealthResult } from '../../operations/health/check.ts'
 import { STATUS_COLORS } from '../common/colors.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
-import { ensembleSentence, MEMBER_HEAD, memberCells, paintState } from '../ensemble/status.ts'
+import { columnsText } from '../common/table.ts'
+import { colorByState, ensembleSentence, MEMBER_HEAD, memberCells } from '../ensemble/status.ts'
 import { isSetupLimit, notCheckedLines, notCheckedSummary } from './not-checked.ts'
 
 export function healthText(result: HealthResult, style: Style): string {
@@ -29,9 +29,10 @@ export function healthText(result: HealthResult, style: Style): string {
 
 /** `tableText` gives the same layout, but its library would take a tenth of the time of a check. */
 function memberTable({ members }: HealthResult, style: Style): string {
-  const paint = paintState(style)
-  const rows = members.map((member) => memberCells(member).map((cell, column) => paint(printable(cell), column)))
-  return `${columns([MEMBER_HEAD.map((text) => style.color.bold(text)), ...rows]).join('\n')}\n`
+  const paint = (text: string, column: number) =>
+    MEMBER_HEAD[column] === 'state' ? colorByState(text, text, style) : text
+  const rows = members.map((member) => memberCells(member).map(printable).map(paint))
+  return columnsText([MEMBER_HEAD.map((text) => style.color.bold(text)), ...rows])
 }
 
 export function silenceText({ ensemble, silence }: SilenceResult): string {

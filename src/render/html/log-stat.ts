@@ -3,7 +3,7 @@
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { ErrorCount, Estimated, StatLogResult } from '../../operations/log/stat/result.ts'
 import { hex64 } from '../../support/hex.ts'
-import { countText, sizeText } from '../common/amounts.ts'
+import { countText, sizeOrDash, sizeText } from '../common/amounts.ts'
 import { clockText, spanText } from '../common/duration.ts'
 import { amplificationText, errorText } from '../log/stat.ts'
 import { barOf, histogram } from './charts.ts'
@@ -139,14 +139,13 @@ function largestTable({ largest }: StatLogResult): Content {
 }
 
 function fileTable({ files, amplification }: StatLogResult): readonly Content[] {
-  const disk = (bytes: number | null) => (bytes === null ? '-' : sizeText(bytes))
   const maxBytes = Math.max(...files.map(({ usedBytes }) => usedBytes))
   const rows = files.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
     [code(file), barOf(usedBytes, maxBytes)],
     countText(txns),
     sizeText(usedBytes),
-    disk(apparentBytes),
-    disk(allocatedBytes),
+    sizeOrDash(apparentBytes),
+    sizeOrDash(allocatedBytes),
   ])
   const head = ['file', 'transactions', 'used', 'size', 'on disk']
   const amplified = amplificationText(amplification)

@@ -4,7 +4,7 @@ import type { History } from '../../operations/inspect/history.ts'
 import { hex64 } from '../../support/hex.ts'
 import { spanText } from '../common/duration.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { headedColumns } from '../common/table.ts'
 
 const CAUSES: Readonly<Record<Cause, string>> = {
   released: 'released by its own session',
@@ -16,8 +16,6 @@ const CAUSES: Readonly<Record<Cause, string>> = {
 
 export function historyLines({ fromZxid, toZxid, events, locks }: History, style: Style): readonly string[] {
   const range = fromZxid === null || toZxid === null ? '' : ` from ${hex64(fromZxid)} to ${hex64(toZxid)}`
-  const table = (rows: readonly (readonly string[])[], right: readonly number[] = []): string[] =>
-    columns(rows, right).map((line, index) => (index === 0 ? style.color.bold(line) : line))
   const totals = locks.map(({ path, acquired, broken, expired, gaveUp, hold, wait }) => [
     printable(path),
     ...[acquired, broken, expired, gaveUp].map(String),
@@ -26,8 +24,8 @@ export function historyLines({ fromZxid, toZxid, events, locks }: History, style
   const head = ['LOCK', 'ACQUIRED', 'BROKEN', 'EXPIRED', 'GAVE UP', 'HOLD MEAN / MAX', 'WAIT MEAN / MAX']
   return [
     `History${range}:${events.length === 0 ? ' no events.' : ''}`,
-    ...(events.length === 0 ? [] : table([['TIME (UTC)', 'ZXID', 'PATH', 'EVENT'], ...events.map(eventRow)])),
-    ...(totals.length === 0 ? [] : ['', ...table([head, ...totals], [1, 2, 3, 4])]),
+    ...(events.length === 0 ? [] : headedColumns(['TIME (UTC)', 'ZXID', 'PATH', 'EVENT'], events.map(eventRow), style)),
+    ...(totals.length === 0 ? [] : ['', ...headedColumns(head, totals, style, [1, 2, 3, 4])]),
   ]
 }
 

@@ -2,7 +2,7 @@ import type { ApplicationSummary } from '../../operations/inspect/overview.ts'
 import { groupBy } from '../../support/group.ts'
 import { countText, sizeText } from '../common/amounts.ts'
 import { printable } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { headedColumns } from '../common/table.ts'
 import { MAX_ROWS, type Rows, type View } from './common.ts'
 
 export const OVERVIEW_VIEW: View<ApplicationSummary> = {
@@ -11,8 +11,7 @@ export const OVERVIEW_VIEW: View<ApplicationSummary> = {
     const large = [...groupBy(applications, ({ type }) => type).values()].filter(({ length }) => length > MAX_ROWS)
     const summarized = new Set(large.map(([first]) => first!.type))
     const rows = [...applications.filter(({ type }) => !summarized.has(type)).map(row), ...large.flatMap(summaryRows)]
-    const [head, ...lines] = columns([['PATH', 'KIND', 'ZNODES', 'DATA', 'APPLICATION'], ...rows], [2, 3])
-    return [style.color.bold(head!), ...lines]
+    return headedColumns(['PATH', 'KIND', 'ZNODES', 'DATA', 'APPLICATION'], rows, style, [2, 3])
   },
 }
 

@@ -4,7 +4,7 @@
  */
 import type { ErrorCount, Estimated, StatFile, StatLogResult } from '../../operations/log/stat/result.ts'
 import { hex64 } from '../../support/hex.ts'
-import { bar, countOf, countText, sizeText, sparkline } from '../common/amounts.ts'
+import { bar, countOf, countText, sizeOrDash, sizeText, sparkline } from '../common/amounts.ts'
 import { clockText, spanText } from '../common/duration.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
@@ -159,12 +159,11 @@ function wrapList(label: string, items: readonly string[]): string[] {
 function fileRows(files: readonly StatFile[], style: Style): string[] {
   const shown = [...files].sort((a, b) => b.usedBytes - a.usedBytes).slice(0, MAX_SLICES)
   const inOrder = files.filter((file) => shown.includes(file))
-  const disk = (bytes: number | null) => (bytes === null ? '-' : sizeText(bytes))
   const rows = inOrder.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
     countText(txns),
     sizeText(usedBytes),
-    disk(apparentBytes),
-    disk(allocatedBytes),
+    sizeOrDash(apparentBytes),
+    sizeOrDash(allocatedBytes),
     printable(file),
   ])
   const [head, ...rest] = columns([['txns', 'used', 'size', 'on disk', 'file'], ...rows], [0, 1, 2, 3])

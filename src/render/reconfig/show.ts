@@ -1,5 +1,6 @@
 import type { ReconfigShowResult } from '../../operations/reconfig/show.ts'
 import { hex64 } from '../../support/hex.ts'
+import { orDash } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { type Column, fittedTableText, type TableDisplay } from '../common/table.ts'
 
@@ -29,15 +30,10 @@ function serverColumns({ servers, byMember, version }: ReconfigShowResult): read
   const grouped = servers.some(({ group }) => group !== null)
   const agreement = (server: Server) => {
     const memberConfig = byMember.find(({ id }) => id === server.id)
-    return memberConfig === undefined
-      ? '-'
-      : memberConfig.agrees
-        ? 'same'
-        : memberConfig.version === null
-          ? 'unknown'
-          : memberConfig.version === version
-            ? 'differs'
-            : hex64(memberConfig.version)
+    if (memberConfig === undefined) return '-'
+    if (memberConfig.agrees) return 'same'
+    if (memberConfig.version === null) return 'unknown'
+    return memberConfig.version === version ? 'differs' : hex64(memberConfig.version)
   }
   return [
     { head: 'id', keep: 0, text: ({ id }) => String(id) },
@@ -45,7 +41,7 @@ function serverColumns({ servers, byMember, version }: ReconfigShowResult): read
     // Additional addresses include their ports, which may be the only difference between them.
     { head: 'host', keep: 0, text: ({ host, addresses }) => [host, ...addresses].join('|') },
     { head: 'quorum', keep: 5, text: ({ quorumPort }) => String(quorumPort) },
-    { head: 'election', keep: 6, text: ({ electionPort }) => text(electionPort) },
+    { head: 'election', keep: 6, text: ({ electionPort }) => orDash(electionPort) },
     {
       head: 'clients',
       keep: 4,
@@ -53,13 +49,11 @@ function serverColumns({ servers, byMember, version }: ReconfigShowResult): read
     },
     ...(grouped
       ? [
-          { head: 'group', keep: 7, text: ({ group }: Server) => text(group) },
-          { head: 'weight', keep: 7, text: ({ weight }: Server) => text(weight) },
+          { head: 'group', keep: 7, text: ({ group }: Server) => orDash(group) },
+          { head: 'weight', keep: 7, text: ({ weight }: Server) => orDash(weight) },
         ]
       : []),
     { head: 'state', keep: 2, text: ({ state, synced }) => (synced ? `${state}, synced` : state) },
     { head: 'version', keep: 3, text: agreement },
   ]
 }
-
-const text = (value: number | null): string => (value === null ? '-' : String(value))

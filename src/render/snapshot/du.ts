@@ -4,19 +4,15 @@
 import type { DiskUsage, Usage } from '../../znodes/disk-usage.ts'
 import { bar, countText, sizeText } from '../common/amounts.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { headedColumns } from '../common/table.ts'
 
 const BAR_WIDTH = 12
 /** Deeper levels are combined into one row. */
 const MAX_LEVELS = 12
 
 export function diskUsageText(usage: DiskUsage, style: Style): string {
-  const { color } = style
-  const section = (head: readonly string[], rows: readonly (readonly string[])[], right: readonly number[]) => {
-    if (rows.length === 0) return ''
-    const [title, ...lines] = columns([head, ...rows], right)
-    return `\n${color.bold(title)}\n${lines.map((line) => `${line}\n`).join('')}`
-  }
+  const section = (head: readonly string[], rows: readonly (readonly string[])[], right: readonly number[]) =>
+    rows.length === 0 ? '' : `\n${headedColumns(head, rows, style, right).join('\n')}\n`
   return [
     section(['DATA', 'ZNODES', '', 'PREFIX'], prefixRows(usage, usage, style), [0, 1]).slice(1),
     section(

@@ -8,7 +8,7 @@ import { plural } from '../../support/plural.ts'
 import { countText, sizeText } from '../common/amounts.ts'
 import { findingsText } from '../common/findings.ts'
 import { printable, type Style } from '../common/style.ts'
-import { columns } from '../common/table.ts'
+import { headedColumns } from '../common/table.ts'
 
 export type { PreparedZnodes, ZnodeChangeDetails }
 
@@ -69,11 +69,10 @@ export function exportText(
   ].join('')
 }
 
-export function changeListText({ recorded }: ChangeList, { color }: Style): string {
+export function changeListText({ recorded }: ChangeList, style: Style): string {
   if (recorded.length === 0) return 'No changes to znodes are recorded.\n'
   const rows = recorded.map(({ id, kind, state, ensemble, selected, path }) =>
     [id, kind, state, `${ensemble}${selected ? '' : ' (other)'}`, path].map(printable),
   )
-  const [head, ...lines] = columns([['ID', 'COMMAND', 'STATE', 'ENSEMBLE', 'PATH'], ...rows])
-  return `${[color.bold(head!), ...lines].join('\n')}\n`
+  return `${headedColumns(['ID', 'COMMAND', 'STATE', 'ENSEMBLE', 'PATH'], rows, style).join('\n')}\n`
 }
