@@ -45,35 +45,19 @@ export function laneChart(result: DiagnoseResult, { from, to }: TimeRange): Mark
   const reported = new Set(findings.flatMap(({ code, severity }) => (severity === 'info' ? [] : [code])))
   const ownerOf = (rate: WriteRate): DiagnosedServer | undefined =>
     servers.find(({ id }) => id === rate.server) ?? (servers.length === 1 ? servers[0] : undefined)
+  const eventsOf = (name: string) => events.filter(({ serverName }) => serverName === name)
+  const laneRow = (server: Parameters<typeof lane>[0]) => ({
+    height: LANE_HEIGHT,
+    content: lane(server, eventsOf(server.name), x, reported, start),
+  })
+  const rateRows = (owner: DiagnosedServer | undefined) =>
+    writeRates
+      .filter((rate) => ownerOf(rate) === owner)
+      .map((rate) => ({ height: RATE_HEIGHT, content: rateLane(rate, x, to - from) }))
   const rows = [
-    ...servers.flatMap((server) => [
-      {
-        height: LANE_HEIGHT,
-        content: lane(
-          server,
-          events.filter(({ serverName }) => serverName === server.name),
-          x,
-          reported,
-          start,
-        ),
-      },
-      ...writeRates
-        .filter((rate) => ownerOf(rate) === server)
-        .map((rate) => ({ height: RATE_HEIGHT, content: rateLane(rate, x, to - from) })),
-    ]),
-    ...clients.map(({ name }) => ({
-      height: LANE_HEIGHT,
-      content: lane(
-        { name, version: null, lastTime: null },
-        events.filter(({ serverName }) => serverName === name),
-        x,
-        reported,
-        start,
-      ),
-    })),
-    ...writeRates
-      .filter((rate) => ownerOf(rate) === undefined)
-      .map((rate) => ({ height: RATE_HEIGHT, content: rateLane(rate, x, to - from) })),
+    ...servers.flatMap((server) => [laneRow(server), ...rateRows(server)]),
+    ...clients.map(({ name }) => laneRow({ name, version: null, lastTime: null })),
+    ...rateRows(undefined),
   ]
   let height = 0
   const lanes = rows.map(
@@ -91,9 +75,7 @@ export function laneChart(result: DiagnoseResult, { from, to }: TimeRange): Mark
   })
   const legend = [
     ...STATE_LEGEND.filter((kind) =>
-      servers.some(({ name }) =>
-        statesOf(events.filter(({ serverName }) => serverName === name)).some((event) => event.kind === kind),
-      ),
+      servers.some(({ name }) => statesOf(eventsOf(name)).some((event) => event.kind === kind)),
     ).map((kind) => [kind, kind]),
     ...(leaderless.length > 0 ? [['leaderless', 'no leader']] : []),
     ['reported', 'symptom in a finding'],

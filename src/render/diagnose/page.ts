@@ -7,7 +7,7 @@ import { clockText } from '../common/duration.ts'
 import { findingLocations } from '../common/findings.ts'
 import { jsonText } from '../common/json.ts'
 import { type Content, html, type Markup } from '../html/markup.ts'
-import { code, type Page, pageText, section, type Tone, table } from '../html/page.ts'
+import { code, type Page, pageText, SEVERITY_TONES, section, table } from '../html/page.ts'
 import { fullRange, incidentRange } from './incident.ts'
 import { LANE_STYLE, laneChart } from './lanes.ts'
 import { currentStateText, routineCount } from './present.ts'
@@ -23,7 +23,6 @@ import {
 } from './timeline.ts'
 
 const MAX_ROWS = 1000
-const TONES: Readonly<Record<DiagnosisFinding['severity'], Tone>> = { error: 'bad', warning: 'warn', info: 'plain' }
 
 export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): string {
   // The page names archives instead of their temporary directories.
@@ -33,13 +32,8 @@ export function diagnosePage(original: DiagnoseResult, pageInfo: ReportOrigin): 
   const [full, incident] = [fullRange(result), incidentRange(result)]
   const rows = timelineRows(result)
   const start = incident && new Date(incident.from).toISOString()
-  const first =
-    start === undefined
-      ? 0
-      : Math.max(
-          0,
-          rows.findIndex(({ time }) => time !== null && time >= start),
-        )
+  const found = start === undefined ? 0 : rows.findIndex(({ time }) => time !== null && time >= start)
+  const first = Math.max(0, found)
   const members = currentStateText(result)?.members ?? []
   const isHistory = ({ past }: DiagnosisFinding): boolean => past === true && findings[0]!.past !== true
   const page: Page = {
@@ -86,7 +80,7 @@ function verdictOf(result: DiagnoseResult): Page['verdict'] {
           label: noCauseText(result) === NOTHING_EXAMINED ? 'No result.' : 'No cause found.',
           sentence: [noCauseText(result), unexplainedText(result), routine && `${routine}.`].filter(Boolean).join(' '),
         }
-      : { tone: TONES[first!.severity], label: `${causeHeading(result)}:`, sentence: first!.message }
+      : { tone: SEVERITY_TONES[first!.severity], label: `${causeHeading(result)}:`, sentence: first!.message }
   return now === undefined
     ? found
     : { tone: found.tone, label: now.verdict, sentence: `${found.label} ${found.sentence}` }
@@ -115,7 +109,7 @@ function findingItem(finding: DiagnosisFinding): Markup {
     source === 'log' ? [whenText(finding)] : findingLocations({ ...rest, severity, message, ...(file ? { file } : {}) })
   const detail = (label: string, content: Content | undefined): Content =>
     content === undefined ? null : html`<p class="remedy"><b>${label}</b> ${content}</p>`
-  return html`<li class="${TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
+  return html`<li class="${SEVERITY_TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
 <p>${message}</p>
 ${detail('Evidence', excerpt && code(`${file}:${line}: ${excerpt}`))}
 ${detail('Probably caused by', consequenceOf && code(consequenceOf))}

@@ -48,18 +48,9 @@ function sessionRow({ id, watches, client, member }: NonNullable<EnsembleWatches
 }
 
 function sentence(members: readonly WatchesMember[]): string {
-  const sum = (selectCount: (member: WatchesMember) => number | null) =>
-    members.reduce((total, member) => total + (selectCount(member) ?? 0), 0)
+  const sum = (field: 'all' | 'data' | 'children') => members.reduce((total, member) => total + (member[field] ?? 0), 0)
   if (members.every(({ all, data }) => all === null && data === null)) return 'no member reports its watches'
   if (members.every(({ all }) => all === null))
-    return `${countOf(
-      sum(({ data }) => data),
-      'watch',
-      'watches',
-    )} on data or existence`
-  return `${countOf(
-    sum(({ all }) => all),
-    'watch',
-    'watches',
-  )}, ${countText(sum(({ children }) => children))} of them on children`
+    return `${countOf(sum('data'), 'watch', 'watches')} on data or existence`
+  return `${countOf(sum('all'), 'watch', 'watches')}, ${countText(sum('children'))} of them on children`
 }

@@ -92,33 +92,35 @@ const NAMES: Readonly<Record<string, readonly [name: string, type: Family['type'
 }
 
 function memberFamilies({ ensemble, members, metrics }: HealthResult): readonly Family[] {
-  const labels = (id: number | null, host: string): Labels => ({ cluster: ensemble, sid: String(id ?? '?'), host })
+  const labels = (member: MemberHealth): Labels => ({
+    cluster: ensemble,
+    sid: String(member.id ?? '?'),
+    host: hostOf(member),
+  })
   const memberSamples = (value: (member: MemberHealth) => number | null) =>
     members.flatMap((member): Sample[] => {
       const one = value(member)
-      return one === null ? [] : [[labels(member.id, hostOf(member)), one]]
+      return one === null ? [] : [[labels(member), one]]
     })
   const families = Object.entries(NAMES).map(([metric, [name, type, help, per]]): Family => {
-    const samples = members.flatMap((member): Sample[] => {
+    const samples = memberSamples((member) => {
       const host = hostOf(member)
       const found = metrics.find((one) => one.name === metric && one.host === host && one.member === member.id)
-      return found === undefined ? [] : [[labels(member.id, hostOf(member)), found.value / per]]
+      return found === undefined ? null : found.value / per
     })
     return { name: `zkops_${name}`, type, help, samples }
   })
-  const states = members.map((member): Sample => [{ ...labels(member.id, hostOf(member)), state: member.state }, 1])
+  const zxidSamples = (part: (zxid: bigint) => bigint) =>
+    memberSamples(({ zxid }) => (zxid === null ? null : Number(part(zxid))))
+  const states = members.map((member): Sample => [{ ...labels(member), state: member.state }, 1])
   return [
     ...families,
     gauge('member_state', 'State of the member, in the state label.', states),
-    gauge(
-      'member_epoch',
-      'Epoch (upper 32 bits of the zxid).',
-      memberSamples(({ zxid }) => (zxid === null ? null : Number(epochOf(zxid)))),
-    ),
+    gauge('member_epoch', 'Epoch (upper 32 bits of the zxid).', zxidSamples(epochOf)),
     gauge(
       'member_epoch_transactions',
       'Transactions in the current epoch (lower 32 bits of the zxid).',
-      memberSamples(({ zxid }) => (zxid === null ? null : Number(counterOf(zxid)))),
+      zxidSamples(counterOf),
     ),
   ]
 }

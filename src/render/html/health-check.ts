@@ -99,12 +99,10 @@ function valueText({ unit }: HealthMetric, value: number): string {
   return unit === 'B' ? sizeText(value) : countText(value)
 }
 
-const CHECK_TONES = { ok: 'good', warning: 'warn', critical: 'bad', unknown: 'plain' } as const
-
 function checkList({ checks }: HealthResult): Content {
   if (checks.length === 0) return null
   return html`<ul class="checks">${checks.map(
     ({ code: name, status, notChecked }) =>
-      html`<li>${code(name)} <span class="state ${CHECK_TONES[status]}">${notChecked === undefined ? status : 'not checked'}</span></li>\n`,
+      html`<li>${code(name)} <span class="state ${TONES[status]}">${notChecked === undefined ? status : 'not checked'}</span></li>\n`,
   )}</ul>`
 }

@@ -66,23 +66,15 @@ function overTime({ rates }: StatLogResult): Markup | null {
   const bucketText = spanText(bucketSeconds * 1000)
   const end = new Date(Date.parse(buckets.at(-1)!.time) + bucketSeconds * 1000)
   const span = `from ${clockText(buckets[0]!.time)} to ${clockText(end.toISOString())} UTC`
-  const chart = (title: string, unit: 'count' | 'bytes', values: readonly number[]) => {
+  const chart = (title: string, unit: 'count' | 'bytes') => {
     const label = `${title} per ${bucketText}, ${span}`
-    const slices = buckets.map(({ time }, i) => ({ time, value: values[i]! }))
+    const slices = buckets.map(({ time, txns, bytes }) => ({ time, value: unit === 'count' ? txns : bytes }))
     return html`<figure><figcaption>${label}</figcaption>${histogram({ label, slices, sliceSeconds: bucketSeconds, unit })}</figure>`
   }
   return section(
     'Over time',
-    chart(
-      'Transactions',
-      'count',
-      buckets.map(({ txns }) => txns),
-    ),
-    chart(
-      'Bytes',
-      'bytes',
-      buckets.map(({ bytes }) => bytes),
-    ),
+    chart('Transactions', 'count'),
+    chart('Bytes', 'bytes'),
     outside === 0
       ? null
       : html`<p class="note">${countText(outside)} transactions are far outside this range or have no timestamp.</p>`,

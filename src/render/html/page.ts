@@ -88,14 +88,14 @@ export function table({ caption, head, rows, right = [] }: TableOptions): Markup
 /** Marks up an identifier from the data, such as a path, file name or zxid. */
 export const code = (text: string): Markup => html`<code>${text}</code>`
 
-const TONES: Readonly<Record<Severity, Tone>> = { error: 'bad', warning: 'warn', info: 'plain' }
+export const SEVERITY_TONES: Readonly<Record<Severity, Tone>> = { error: 'bad', warning: 'warn', info: 'plain' }
 
 export function findingsSection(findings: readonly Finding[]): Markup | null {
   if (findings.length === 0) return null
   const items = findings.map((finding) => {
     const locations = findingLocations(finding)
     const servers = serversOf(finding)
-    return html`<li class="${TONES[finding.severity]}"><p><strong>${finding.severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
+    return html`<li class="${SEVERITY_TONES[finding.severity]}"><p><strong>${finding.severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>
 <p>${finding.message}</p>
 ${servers === undefined ? null : html`<p>Servers: ${servers}</p>`}
 ${finding.remedy === undefined ? null : html`<p class="remedy"><b>Remedy</b> ${finding.remedy}</p>`}</li>

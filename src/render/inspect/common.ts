@@ -112,3 +112,8 @@ export function dataText(data: DataValue | null): string {
   if (data === null || data.value === '') return '-'
   return shortened(data.encoding === 'utf8' ? data.value : `base64:${data.value}`, 60)
 }
+
+/** Joins the parts that are present. */
+export function joined(...parts: readonly (string | false | null)[]): string {
+  return parts.filter((part) => part).join(', ')
+}

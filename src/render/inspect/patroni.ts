@@ -2,7 +2,7 @@ import type { PatroniCluster, PatroniMember } from '../../apps/patroni/cluster.t
 import type { Switchover } from '../../apps/patroni/formats.ts'
 import { hostText } from '../../support/host-port.ts'
 import { sizeText } from '../common/amounts.ts'
-import { blockView, firstRows, listRow, sinceText, timeText, type View } from './common.ts'
+import { blockView, firstRows, joined, listRow, sinceText, timeText, type View } from './common.ts'
 
 const SHOWN_PROMOTIONS = 3
 
@@ -33,18 +33,16 @@ export const PATRONI_VIEW: View<PatroniCluster> = blockView('Patroni clusters', 
 
 function memberText(member: PatroniMember): string {
   const { host, port, role, state, timeline, lagBytes, replayLagBytes } = member
-  return [
-    host === null ? '' : hostText(host, port),
-    member.synchronous ? 'synchronous standby' : (role ?? ''),
+  return joined(
+    host !== null && hostText(host, port),
+    member.synchronous ? 'synchronous standby' : role,
     state ?? 'not checked',
-    timeline === null ? '' : `timeline ${timeline}`,
-    lagBytes === null ? '' : `lag ${sizeText(lagBytes)}`,
-    replayLagBytes === null || replayLagBytes === lagBytes ? '' : `replay lag ${sizeText(replayLagBytes)}`,
-    member.noFailover ? 'nofailover' : '',
-    member.pendingRestart ? 'pending restart' : '',
-  ]
-    .filter((text) => text !== '')
-    .join(', ')
+    timeline !== null && `timeline ${timeline}`,
+    lagBytes !== null && `lag ${sizeText(lagBytes)}`,
+    replayLagBytes !== null && replayLagBytes !== lagBytes && `replay lag ${sizeText(replayLagBytes)}`,
+    member.noFailover && 'nofailover',
+    member.pendingRestart && 'pending restart',
+  )
 }
 
 function switchoverText({ from, to, scheduledAt }: Switchover): string {

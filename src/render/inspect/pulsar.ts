@@ -6,7 +6,7 @@ import type { Topic } from '../../apps/pulsar/topics.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { countText, sizeText } from '../common/amounts.ts'
-import { ageText, blockView, firstRows, listRow, type Rows, sinceText, type View } from './common.ts'
+import { ageText, blockView, firstRows, joined, listRow, type Rows, sinceText, type View } from './common.ts'
 
 interface Block {
   readonly title: string
@@ -16,10 +16,6 @@ interface Block {
 export const PULSAR_VIEW: View<PulsarEntry> = blockView('Pulsar or BookKeeper clusters', (entry) =>
   entry.kind === 'pulsar' ? pulsarBlock(entry) : bookKeeperBlock(entry),
 )
-
-function joined(...parts: readonly (string | false | null)[]): string {
-  return parts.filter((part) => part).join(', ')
-}
 
 function pulsarBlock(cluster: PulsarCluster): Block {
   const { store, brokers, leader, leaderSince, bundles, topics, namespaces, loadManager } = cluster
@@ -67,10 +63,8 @@ function topicRows(topics: readonly Topic[]): Rows {
   const ledgers = (topic: Topic): number => topic.ledgers?.length ?? 0
   const sum = (count: (topic: Topic) => number): number => topics.reduce((all, topic) => all + count(topic), 0)
   const unread = sum((topic) => (topic.ledgers === null ? 1 : 0))
-  const total = `${countText(topics.length)} with ${plural(sum(ledgers), 'ledger')} and ${plural(
-    sum(({ cursors }) => cursors.length),
-    'cursor',
-  )}`
+  const cursors = sum((topic) => topic.cursors.length)
+  const total = `${countText(topics.length)} with ${plural(sum(ledgers), 'ledger')} and ${plural(cursors, 'cursor')}`
   const largest = topics.filter((topic) => ledgers(topic) > 1).sort((a, b) => ledgers(b) - ledgers(a))
   return [
     ['topics', joined(total, unread > 0 && `${countText(unread)} not checked`)],

@@ -133,19 +133,10 @@ function* sessionsJsonl(sessions: Iterable<ListedSession>): Generator<string> {
 
 function* sessionsCsv(sessions: Iterable<ListedSession>): Generator<string> {
   yield CSV_HEADER
-  for (const { session, created, ended, txns, errors, ephemerals, first, last } of sessions) {
-    yield csvLine([
-      hex64(session),
-      ...zxidTimeFields(created),
-      created?.timeoutMs,
-      ...zxidTimeFields(ended),
-      ended && endReasonText(ended.how),
-      txns,
-      errors,
-      ephemerals,
-      ...zxidTimeFields(first),
-      ...zxidTimeFields(last),
-    ])
+  for (const listed of sessions) {
+    const { session, created, ended, txns, errors, ephemerals, first, last } = listedJson(listed)
+    const life = [created?.zxid, created?.time, created?.timeoutMs, ended?.zxid, ended?.time, ended?.how]
+    yield csvLine([session, ...life, txns, errors, ephemerals, first.zxid, first.time, last.zxid, last.time])
   }
 }
 
@@ -217,10 +208,6 @@ function ephemeralJson({ path, created, removed }: Ephemeral): EphemeralJson {
 
 function zxidTimeJson({ zxid, timeMs }: TxnPoint): ZxidTimeJson {
   return { zxid: hex64(zxid), time: timeText(timeMs) }
-}
-
-function zxidTimeFields(point: TxnPoint | null): readonly unknown[] {
-  return point === null ? [null, null] : [hex64(point.zxid), timeText(point.timeMs)]
 }
 
 function zxidTimeText({ zxid, timeMs }: TxnPoint): string {

@@ -29,12 +29,6 @@ export function statCsv(result: StatLogResult, options: CsvOptions = {}): string
     ...result.rates.buckets.map(({ time, txns, bytes }): Row => ['rate', time, '', txns, bytes]),
     ...result.files.map(({ file, txns, usedBytes }): Row => ['file', file, '', txns, usedBytes]),
   ]
-  return [HEADER, ...rows]
-    .map((row) =>
-      csvLine(
-        HEADER.map((_, i) => row[i]),
-        options,
-      ),
-    )
-    .join('')
+  const allColumns = (row: Row) => HEADER.map((_, i) => row[i])
+  return [HEADER, ...rows].map((row) => csvLine(allColumns(row), options)).join('')
 }

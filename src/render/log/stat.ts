@@ -91,15 +91,11 @@ function rateText({ rates }: StatLogResult, style: Style): string {
     ]),
     [1],
   )
+  const counts = buckets.map(({ txns }) => txns)
   const lines = [
     `${countText(mean >= 10 ? Math.round(mean) : mean)} per second on average; peak second: ${countText(peakSecond.txns)} at ${clockText(peakSecond.time)}`,
     `peak minute: ${countText(peakMinute.txns)} at ${clockText(peakMinute.time).slice(0, -3)}`,
-    `${style.color.cyan(
-      sparkline(
-        buckets.map(({ txns }) => txns),
-        style,
-      ),
-    )}  (${spanText(bucketSeconds * 1000)} each)`,
+    `${style.color.cyan(sparkline(counts, style))}  (${spanText(bucketSeconds * 1000)} each)`,
     ...rows,
     ...(outside === 0 ? [] : [`${countText(outside)} transactions are far outside this range or have no timestamp`]),
   ]
@@ -117,35 +113,22 @@ function typeRows({ byType, byOp, txns }: StatLogResult, style: Style): string[]
     ]),
     [1, 2, 3],
   )
-  if (byOp.length === 0) return rows
-  return [
-    ...rows,
-    ...wrapList(
-      'inside multi:',
-      byOp.map(({ type, count }) => `${type} ${countText(count)}`),
-    ),
-  ]
+  return [...rows, ...insideMulti(byOp.map(({ type, count }) => `${type} ${countText(count)}`))]
 }
 
 function errorRows({ errors, failedOps }: StatLogResult): string[] {
-  const errorCells = (counts: readonly ErrorCount[]) =>
-    counts.map((error) => [countText(error.count), errorText(error)])
-  const rows = columns(errorCells(errors), [0])
-  if (failedOps.length === 0) return rows
-  return [
-    ...rows,
-    ...wrapList(
-      'inside multi:',
-      errorCells(failedOps).map(([count, code]) => `${code}: ${count}`),
-    ),
-  ]
+  const rows = errors.map((error) => [countText(error.count), errorText(error)])
+  const inside = failedOps.map((error) => `${errorText(error)}: ${countText(error.count)}`)
+  return [...columns(rows, [0]), ...insideMulti(inside)]
 }
 
 export const errorText = ({ code, name }: ErrorCount): string =>
   code === null ? '(no code)' : `${name ?? 'unknown'} ${code}`
 
 /** Formats `label one, two, three`, wrapped to the line width. */
-function wrapList(label: string, items: readonly string[]): string[] {
+function insideMulti(items: readonly string[]): string[] {
+  if (items.length === 0) return []
+  const label = 'inside multi:'
   const lines = [label]
   for (const [i, item] of items.entries()) {
     const next = ` ${item}${i === items.length - 1 ? '' : ','}`

@@ -65,18 +65,11 @@ function bodyJson(type: number, body: TxnBody, options: BodyOptions): TxnBodyJso
   const name = opName(type) as never
   switch (body.kind) {
     case 'create':
-      return { type: name, ...nodeJson(body, options), ephemeral: body.ephemeral, parentCversion: body.parentCversion }
     case 'createContainer':
-      return { type: name, ...nodeJson(body, options), ephemeral: false, parentCversion: body.parentCversion }
+      return { type: name, ...createJson(body, options) }
     case 'createTTL':
-      return {
-        type: name,
-        ...nodeJson(body, options),
-        ephemeral: false,
-        parentCversion: body.parentCversion,
-        // A valid TTL is at most 2^40 ms. A larger value is corrupt, and is rounded to the nearest double.
-        ttlMs: Number(body.ttlMs),
-      }
+      // A valid TTL is at most 2^40 ms. A larger value is corrupt, and is rounded to the nearest double.
+      return { type: name, ...createJson(body, options), ttlMs: Number(body.ttlMs) }
     case 'delete':
       return { type: name, path: pathText(body.path) }
     case 'setData':
@@ -113,11 +106,10 @@ interface Payload {
   readonly data: Uint8Array | null
 }
 
-function nodeJson(
-  body: Payload & { readonly acl: AclList },
-  options: BodyOptions,
-): DataJson & { path: string | null; acl: AclJson } {
-  return { path: pathText(body.path), ...dataJson(body, options), acl: aclJson(body.acl) }
+function createJson(body: TxnBody & { kind: 'create' | 'createContainer' | 'createTTL' }, options: BodyOptions) {
+  const { path, acl, parentCversion } = body
+  const ephemeral = body.kind === 'create' && body.ephemeral
+  return { path: pathText(path), ...dataJson(body, options), acl: aclJson(acl), ephemeral, parentCversion }
 }
 
 /** Returns `data`, plus `decoded` if there is a decoder. Omitted or redacted data is replaced by its size. */

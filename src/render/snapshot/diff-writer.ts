@@ -4,10 +4,9 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { OnPair } from '../../operations/snapshot/diff/fast-compare.ts'
-import { jsonLine } from '../common/json.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import { changedAclText, changeLine, type SnapshotDiffOptions } from './diff.ts'
-import { nodeAclJson } from './json.ts'
+import { nodeAclFields } from './json.ts'
 import { nodeAclText } from './text.ts'
 
 export interface ChangeWriter {
@@ -23,10 +22,8 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
   const { format, data, dataWidth, showSecrets } = options
   const line = changeLine(options)
   const width = !data ? 0 : format === 'text' ? Math.min(dataWidth, MAX_WIDTH) : 1
-  // The JSON form is `{"acl":…}` without its braces.
-  const aclJson = (acls: AclTable, ref: bigint): string => `,${jsonLine(nodeAclJson(acls, ref)).slice(1, -2)}`
-  const formatAcl = format === 'text' ? nodeAclText : aclJson
-  const formatChangedAcl = format === 'text' ? changedAclText : aclJson
+  const formatAcl = format === 'text' ? nodeAclText : nodeAclFields
+  const formatChangedAcl = format === 'text' ? changedAclText : nodeAclFields
   const aclCaches = [formatAcl, formatAcl, formatChangedAcl, formatChangedAcl].map((text) => new AclTexts(text))
   let buffered: NodePair | undefined
   const flush = (): void => {

@@ -59,7 +59,7 @@ export function diffSummaryText(result: DiffSnapshotsResult, style: Style): stri
   ].join('')
 }
 
-const SIGNS = { added: ['+', 'green'], removed: ['-', 'red'], changed: ['~', 'yellow'] } as const
+export const SIGNS = { added: ['+', 'green'], removed: ['-', 'red'], changed: ['~', 'yellow'] } as const
 
 function changeText({ change, path, fields, before, after }: NodeChange, options: SnapshotDiffOptions): string {
   const [sign, color] = SIGNS[change]

@@ -12,7 +12,7 @@ import { printable } from '../common/style.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import type { TxnTextOptions } from '../log/txn-text.ts'
 import { snapshotCsv } from './csv.ts'
-import { digestJson, headerJson, nodeAclJson, nodeJson, sessionJson } from './json.ts'
+import { digestJson, headerJson, nodeAclFields, nodeJson, sessionJson } from './json.ts'
 import { nodeAclText, nodeText } from './text.ts'
 
 export type SnapshotDumpFormat = 'text' | 'jsonl' | 'csv'
@@ -66,37 +66,20 @@ function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsh
 }
 
 function jsonRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
-  const nodes = nodeWriter(
-    {
-      ...options,
-      format: options.decoded ? undefined : 'jsonl',
-      // The JSON form is `{"acl":…}` without its braces.
-      acl: (acls, ref) => `,${jsonLine(nodeAclJson(acls, ref)).slice(1, -2)}`,
-      line: (batch, row) => jsonLine(nodeJson(batch, row, options)),
-    },
-    write,
-  )
-  return (part) => {
-    if (part.kind === 'nodes') nodes(part)
-    else eachJson(part, (json) => write(jsonLine(json)))
-  }
+  const format = options.decoded ? undefined : 'jsonl'
+  const line: NodeForm['line'] = (batch, row) => jsonLine(nodeJson(batch, row, options))
+  const nodes = nodeWriter({ ...options, format, acl: nodeAclFields, line }, write)
+  return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(jsonLine(json))))
 }
 
 function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
   const csv = snapshotCsv(options)
-  const format = options.rawCsv ? 'rawCsv' : 'csv'
-  const nodes = nodeWriter(
-    { ...options, format: options.decoded ? undefined : format, acl: csv.acl, line: csv.node },
-    write,
-  )
+  const format = options.decoded ? undefined : options.rawCsv ? 'rawCsv' : 'csv'
+  const nodes = nodeWriter({ ...options, format, acl: csv.acl, line: csv.node }, write)
   write(csv.header)
-  return (part) => {
-    if (part.kind !== 'nodes') eachJson(part, (json) => write(csv.other(json)))
-    else nodes(part)
-  }
+  return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csv.other(json))))
 }
 
-/** Emits every entry except znodes. */
 function eachJson(part: SnapshotDumpPart, emit: (json: Record<string, unknown>) => void): void {
   if (part.kind === 'header') emit(headerJson(part.header))
   else if (part.kind === 'digest') emit(digestJson(part.digest))

@@ -13,6 +13,7 @@ import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/hex.ts'
+import { jsonLine } from '../common/json.ts'
 import type { Redaction } from '../common/redaction.ts'
 import { aclJson, dataJson, timeText } from '../log/txn-json.ts'
 import type { NodeAclJson, NodeFieldsJson, SnapshotLine, StatJson } from './json-types.ts'
@@ -64,6 +65,11 @@ export function nodeFields(
 export function nodeAclJson(acls: AclTable, aclRef: bigint): NodeAclJson {
   const list = acls.list(aclRef)
   return list === undefined ? { acl: null, aclRef: Number(aclRef) } : { acl: aclJson(list) }
+}
+
+/** `{"acl":…}` without its braces and after a comma, for the kernels to insert into a line. */
+export function nodeAclFields(acls: AclTable, ref: bigint): string {
+  return `,${jsonLine(nodeAclJson(acls, ref)).slice(1, -2)}`
 }
 
 function statJson(stat: NodeStat): StatJson {

@@ -10,6 +10,7 @@ import { printable, type Style } from '../common/style.ts'
 import type { AclJson, DataValue, OmittedDataJson } from '../log/json-types.ts'
 import { dataValue, permsText } from '../log/txn-json.ts'
 import { dataText, type TxnTextOptions } from '../log/txn-text.ts'
+import { SIGNS } from '../snapshot/diff.ts'
 import type { NodeType } from '../snapshot/json-types.ts'
 
 export interface ContentJson extends OmittedDataJson {
@@ -31,7 +32,6 @@ export interface DiffStyle extends TxnTextOptions {
   readonly showSecrets: boolean
 }
 
-const SIGNS = { added: ['+', 'green'], removed: ['-', 'red'], changed: ['~', 'yellow'] } as const
 const OPEN_ACL = 'world:anyone:cdrwa'
 
 export function differenceLine(difference: ZnodeDifference, options: DiffStyle): string {
