@@ -80,6 +80,7 @@ function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsho
   return (part) => (part.kind === 'nodes' ? nodes(part) : eachJson(part, (json) => write(csv.other(json))))
 }
 
+/** Emits every entry except znodes. */
 function eachJson(part: SnapshotDumpPart, emit: (json: Record<string, unknown>) => void): void {
   if (part.kind === 'header') emit(headerJson(part.header))
   else if (part.kind === 'digest') emit(digestJson(part.digest))

@@ -1,7 +1,7 @@
 /* Determines from logs and epoch files which member would win an election, and what was never committed. */
 
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
-import { maxOf, minOf } from '../../../support/bigint.ts'
+import { ascending, maxOf, minOf } from '../../../support/bigint.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { ComparedDirectory, ComparedMember, MemberPair } from '../compare.ts'
@@ -17,22 +17,16 @@ interface MemberAssessment {
 export function judgeMembers(members: readonly ComparedMember[], pairs: readonly MemberPair[]): MemberAssessment {
   const voters = votersAmong(members)
   const majority = Math.floor(voters.length / 2) + 1
-  const majorityOf = (reached: readonly bigint[]): bigint =>
-    [...reached].sort((x, y) => (x > y ? -1 : x < y ? 1 : 0))[majority - 1] ?? 0n
+  const majorityOf = (reached: readonly bigint[]): bigint => reached.toSorted(ascending).at(-majority) ?? 0n
   const rows = members.map((member): ComparedDirectory => {
     const { directory, myid, role, row, reach, location } = member
     const own = pairs.filter(({ a, b }) => a === member || b === member)
     const others = voters.filter((other) => other !== member)
     const pairWith = (other: ComparedMember) => own.find(({ a, b }) => a === other || b === other)
-    const agreed = [
-      ...(voters.includes(member) ? [reach.lastZxid] : []),
-      ...others.map(pairWith).flatMap((pair) => (pair === undefined ? [] : [agreement(pair)])),
-    ]
-    const agreedTo = majorityOf(agreed)
-    const sharedTo = majorityOf([
-      ...(voters.includes(member) ? [reach.lastZxid] : []),
-      ...others.map((other) => maxSharedZxid(member, other, pairWith(other))),
-    ])
+    const ownVote = voters.includes(member) ? [reach.lastZxid] : []
+    const agreed = others.map(pairWith).flatMap((pair) => (pair === undefined ? [] : [agreement(pair)]))
+    const agreedTo = majorityOf([...ownVote, ...agreed])
+    const sharedTo = majorityOf([...ownVote, ...others.map((other) => maxSharedZxid(member, other, pairWith(other)))])
     // A standalone server commits everything that it logs, in epoch 0.
     const committedTo =
       epochOf(sharedTo) === 0n ? maxOf(sharedTo, minOf(reach.lastZxid, LAST_STANDALONE_ZXID)) : sharedTo

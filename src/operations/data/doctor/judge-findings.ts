@@ -15,6 +15,7 @@ import type { LoaderSettings } from '../../../datadir/startup/settings.ts'
 import { riskFindings } from '../../../datadir/startup/tree-risks.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
+import { plural } from '../../../support/plural.ts'
 import { elsewhereFindings } from './ignored-data.ts'
 
 export function findingsOf(
@@ -79,25 +80,12 @@ function directoryListingFindings({ listings, empty }: Start): readonly Finding[
   const distinctListings =
     listings.logs.path === listings.snapshots.path ? [listings.snapshots] : [listings.snapshots, listings.logs]
   const hidden = distinctListings.filter(({ state, names }: DirectoryListing) => state === 'there' && names === null)
-  return [
-    ...hidden.map(({ path }) =>
-      dataFinding(
-        'data.unlistable',
-        'error',
-        'the directory cannot be listed: a server starts empty and overwrites its contents',
-        {
-          file: path,
-        },
-      ),
-    ),
-    ...(empty && hidden.length === 0
-      ? [
-          dataFinding('data.empty-start', 'warning', 'the server starts with an empty database', {
-            file: listings.snapshots.path,
-          }),
-        ]
-      : []),
-  ]
+  if (hidden.length > 0) {
+    const message = 'the directory cannot be listed: a server starts empty and overwrites its contents'
+    return hidden.map(({ path }) => dataFinding('data.unlistable', 'error', message, { file: path }))
+  }
+  const at = { file: listings.snapshots.path }
+  return empty ? [dataFinding('data.empty-start', 'warning', 'the server starts with an empty database', at)] : []
 }
 
 /** A compressed log makes the start fail only if the server opens it. */
@@ -117,23 +105,15 @@ const OUTCOME_MESSAGES = {
 } as const
 
 function unloadedSnapshotFinding({ file, nameZxid, how, why, nodes, requiredLength }: UnloadedSnapshot): Finding {
-  if (how === 'unreadable')
-    return dataFinding('data.unreadable', 'error', `${OUTCOME_MESSAGES[how]}: ${why}`, { file, zxid: nameZxid })
+  const at = { file, zxid: nameZxid }
+  const failure = `${OUTCOME_MESSAGES[how]}: ${why}`
+  if (how === 'unreadable') return dataFinding('data.unreadable', 'error', failure, at)
   if (requiredLength !== undefined) {
     const message = `the snapshot is intact, but a znode of ${requiredLength} bytes exceeds jute.maxbuffer: ${OUTCOME_MESSAGES[how]}`
-    return dataFinding('data.snapshot-oversized', 'error', message, {
-      file,
-      zxid: nameZxid,
-      evidence: { longest: requiredLength },
-    })
+    return dataFinding('data.snapshot-oversized', 'error', message, { ...at, evidence: { longest: requiredLength } })
   }
   const evidence = { server: how, nodesRead: nodes }
-  const severity = how === 'fails' ? 'error' : 'warning'
-  return dataFinding('data.snapshot-failed', severity, `${OUTCOME_MESSAGES[how]}: ${why}`, {
-    file,
-    zxid: nameZxid,
-    evidence,
-  })
+  return dataFinding('data.snapshot-failed', how === 'fails' ? 'error' : 'warning', failure, { ...at, evidence })
 }
 
 function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): readonly Finding[] {
@@ -174,30 +154,14 @@ function replayFindings({ replayed, refusal }: Start, losses: readonly Loss[]): 
 
 function deletedFindings({ deleted }: Start, { snapshots }: ServerPaths): readonly Finding[] {
   const { ephemerals, leaked, ttls } = deleted
-  const znodes = (count: number) => (count === 1 ? '1 znode' : `${count} znodes`)
-  const at = { file: snapshots }
+  const deletion = (code: keyof typeof DATA_FINDINGS, severity: Finding['severity'], count: number, why: string) =>
+    count > 0
+      ? [dataFinding(code, severity, `startup deletes ${plural(count, 'znode')} ${why}`, { file: snapshots })]
+      : []
   return [
-    ...(ephemerals > 0
-      ? [
-          dataFinding(
-            'data.dead-ephemerals',
-            'info',
-            `startup deletes ${znodes(ephemerals)} of sessions that no longer exist`,
-            at,
-          ),
-        ]
-      : []),
-    ...(ttls > 0 ? [dataFinding('data.ttl-lost', 'error', `startup deletes ${znodes(ttls)} with a TTL`, at)] : []),
-    ...(leaked > 0
-      ? [
-          dataFinding(
-            'data.leaked-ephemerals',
-            'error',
-            `startup deletes ${znodes(leaked)} because a snapshot failed to load`,
-            at,
-          ),
-        ]
-      : []),
+    ...deletion('data.dead-ephemerals', 'info', ephemerals, 'of sessions that no longer exist'),
+    ...deletion('data.ttl-lost', 'error', ttls, 'with a TTL'),
+    ...deletion('data.leaked-ephemerals', 'error', leaked, 'because a snapshot failed to load'),
   ]
 }
 

@@ -87,54 +87,32 @@ async function swappedLogs({ start, losses, serverPaths, options }: RemedyContex
 
 export async function logSwapProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const moves = await swappedLogs(one)
-  const why = "the logs have each other's names: each is renamed after its first record"
-  return moves.length === 0
-    ? []
-    : [repairProposal(one, 'log.swapped', { kind: 'rename', moves, toQuarantine: [] }, NOTHING, why)]
+  return renames(one, 'log.swapped', moves, "the logs have each other's names: each is renamed after its first record")
 }
 
 /** Proposes remedies for files that are misplaced in the chain, or wrongly part of it, because of their names. */
 export async function renameProposals(one: RemedyContext): Promise<readonly Proposal[]> {
   const copies = await strayCopies(one)
   const logs = [...misnamed(one.start, one.serverPaths), ...(await unopenedSuccessors(one))]
-  const namedTooHigh = snapshotsNamedTooHigh(one.start)
+  const { moves, blocked } = snapshotsNamedTooHigh(one.start)
   const files = copies.map(({ log }) => log.file)
   return [
-    ...(namedTooHigh.moves.length === 0
-      ? []
-      : [
-          repairProposal(
-            one,
-            'data.snapshot-name',
-            { kind: 'rename', moves: namedTooHigh.moves, toQuarantine: [] },
-            NOTHING,
-            'renames the snapshot to the zxid that it contains, so that no transaction is skipped',
-          ),
-        ]),
-    ...(namedTooHigh.blocked.length === 0
-      ? []
-      : [quarantineSnapshots(one, 'data.snapshot-name', namedTooHigh.blocked)]),
+    ...renames(one, 'data.snapshot-name', moves, REASONS.snapshot),
+    ...(blocked.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-name', blocked)]),
     ...(files.length === 0
       ? []
-      : [
-          repairProposal(
-            one,
-            'log.stray-copy',
-            { kind: 'quarantine', files },
-            NOTHING,
-            'quarantines the copy: the original log contains all of its records',
-          ),
-        ]),
-    ...(logs.length === 0
-      ? []
-      : [
-          repairProposal(
-            one,
-            'log.name-mismatch',
-            { kind: 'rename', moves: logs, toQuarantine: [] },
-            NOTHING,
-            'renames the log after its first record, because servers select logs by name',
-          ),
-        ]),
+      : [repairProposal(one, 'log.stray-copy', { kind: 'quarantine', files }, NOTHING, REASONS.copy)]),
+    ...renames(one, 'log.name-mismatch', logs, REASONS.log),
   ]
+}
+
+const REASONS = {
+  snapshot: 'renames the snapshot to the zxid that it contains, so that no transaction is skipped',
+  copy: 'quarantines the copy: the original log contains all of its records',
+  log: 'renames the log after its first record, because servers select logs by name',
+}
+
+function renames(one: RemedyContext, code: string, moves: readonly Move[], why: string): readonly Proposal[] {
+  const operation = { kind: 'rename', moves, toQuarantine: [] } as const
+  return moves.length === 0 ? [] : [repairProposal(one, code, operation, NOTHING, why)]
 }
