@@ -5,12 +5,21 @@
  */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
+import { withSession } from '../../net/client/session.ts'
 import { run, zkopsOutput } from './children.ts'
 import { showFiles } from './samples.ts'
 import type { Guide } from './steps.ts'
-import { CONFIG, type DemoEnsemble, write } from './write.ts'
 
-interface Sandbox extends DemoEnsemble {
+const TIMEOUT_MS = 15_000
+const CONFIG = '/demo/config'
+const WRITES: readonly (readonly [path: string, first: string, second: string])[] = [
+  ['/demo', 'made by zkops demo', 'changed by zkops demo'],
+  [CONFIG, '{"replicas":2}', '{"replicas":3}'],
+]
+const PATHS = WRITES.map(([path]) => path).join(', ')
+
+interface Sandbox {
+  readonly connect: string
   readonly servers: readonly {
     readonly id: number
     readonly state: string
@@ -82,4 +91,17 @@ async function damage({ root, signal, step }: Guide, logDir: string): Promise<vo
     await handle.write(Buffer.from('OOPS'), 0, 4, at).finally(() => handle.close())
     return 0
   })
+}
+
+async function write(guide: Guide, { connect }: Sandbox): Promise<void> {
+  const { signal } = guide
+  await guide.step('Write some data', `(a client of ${connect}) create and set ${PATHS}`, () =>
+    withSession({ connect, timeoutMs: TIMEOUT_MS, routes: null, signal }, async (session) => {
+      for (const [path, first, second] of WRITES) {
+        await session.create(path, Buffer.from(first))
+        await session.set(path, Buffer.from(second))
+      }
+      return 0
+    }),
+  )
 }

@@ -15,7 +15,6 @@ import type { Loss } from '../../../datadir/startup/loss.ts'
 import { isLog } from '../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { verifiedFixes } from './byte-fixes.ts'
-import { decompressProposals } from './compressed-logs.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
@@ -44,7 +43,7 @@ import { NOTHING, type Proposal } from './remedy.ts'
 import { isPatchable, isRepairable, readOptions } from './repairable.ts'
 import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'
 import { trimProposals } from './trim-log.ts'
-import { withoutSnapshot } from './without-snapshot.ts'
+import { buildCommand, withoutSnapshot } from './without-snapshot.ts'
 
 /** Throws `input.*` for an unreadable peer. */
 export async function proposalsFor(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -261,4 +260,19 @@ async function patchProposals(one: RemedyContext): Promise<readonly Proposal[]> 
     return [repairProposal(one, 'log.patch', { kind: 'patch', logs, peers: [peer] }, NOTHING, why)]
   }
   return []
+}
+
+/** For required logs that the server skips because a tool such as logrotate has compressed them. */
+function decompressProposals({ losses, start, serverPaths, options }: RemedyContext): readonly Proposal[] {
+  const files = losses.flatMap(({ file }) => {
+    const plain = /^((?:.*\/)?log\.[0-9a-f]+)\.(?:gz|snappy)$/.exec(file)?.[1]
+    return plain === undefined || existsSync(plain) || start.logs.some((log) => log.file === file) ? [] : [file]
+  })
+  if (files.length === 0) return []
+  if (files.every((file) => file.endsWith('.gz'))) {
+    const why = 'servers cannot read compressed logs; afterwards, run zkops data doctor again'
+    return [shellProposal(['gunzip', ...files.map(quoted)].join(' '), NOTHING, why)]
+  }
+  const why = 'servers cannot read compressed logs: builds a directory with all of the data, to replace this one'
+  return [shellProposal(buildCommand(serverPaths, `--zookeeper ${options.settings.release.line}`), NOTHING, why)]
 }

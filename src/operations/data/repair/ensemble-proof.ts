@@ -6,16 +6,17 @@
 
 import { type Ensemble, isQuorum, normalizeHost, similarity, votersOf } from '../../../config/ensemble.ts'
 import { readMemberFiles } from '../../../datadir/member-files.ts'
+import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { type LiveOptions, observeTarget } from '../../../ensemble/observe-target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { isKind } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
+import { configIn } from '../config-znode.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
-import { ownMembership } from './own-membership.ts'
 import type { RepairContext } from './plan.ts'
 
 /** Checks whether the rest of the ensemble has all of a member's writes. */
@@ -103,4 +104,18 @@ function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefi
   const port = answer.settings.get('quorumPort')
   if (port !== undefined) return addresses.some(({ quorumPort }) => quorumPort === Number(port))
   return addresses.some(({ host }) => normalizeHost(host) === normalizeHost(address.host)) || undefined
+}
+
+/**
+ * The member's view of its ensemble, from its zoo.cfg or, since 3.5, from its snapshots. Returns null if no file has the
+ * membership. Throws `input.*` if a snapshot cannot be read.
+ */
+async function ownMembership({ serverPaths, start }: Examination, work: RepairContext): Promise<Ensemble | null> {
+  const configured = serverPaths.config?.member.ensemble
+  if (configured !== undefined && configured.servers.size > 0) return configured
+  for (const snapshot of snapshotFilesIn(start.listings.snapshots)) {
+    const found = await configIn(snapshot, work)
+    if (found !== null) return found
+  }
+  return null
 }

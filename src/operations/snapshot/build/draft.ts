@@ -15,6 +15,7 @@ import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
+import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -22,11 +23,11 @@ import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
 import type { Progress } from '../../../support/progress.ts'
 import { isoTime } from '../../../support/time.ts'
+import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
 import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
-import { aclRisks, undefinedAcls } from './undefined-acls.ts'
 
 export interface DraftOptions extends TreeEdits {
   /** A data directory, its version-2 or a snapshot. */
@@ -204,4 +205,25 @@ function acceptedFinding({ why }: RestoreRisk): Finding {
     severity: 'warning',
     message: `${why}: the loss was accepted, so the result is not the exact tree at the restore point`,
   }
+}
+
+/** Maps each ACL reference that no file defines to the number of znodes that use it. */
+function undefinedAcls({ kernel }: Tree, aclOf: (row: number) => bigint): ReadonlyMap<bigint, number> {
+  const found = new Map<bigint, number>()
+  if (aclOf === kernel.aclId && !kernel.hasUndefinedAcl()) return found
+  const acls = kernel.acls()
+  for (const row of kernel.rows()) {
+    const ref = aclOf(row)
+    if (ref !== OPEN_ACL_REF && !acls.has(ref)) found.set(ref, (found.get(ref) ?? 0) + 1)
+  }
+  return found
+}
+
+/** Servers of 3.8.4, 3.9.2 and later exit with "Failed to fetch acls for" once a transaction touches such a znode. */
+function aclRisks(acls: ReadonlyMap<bigint, number>): readonly RestoreRisk[] {
+  return [...acls].map(([acl, znodes]) => {
+    const subject = znodes === 1 ? '1 znode has' : `${znodes} znodes have`
+    const why = `${subject} ACL ${acl}, which no file defines; servers fail on undefined ACLs`
+    return { code: 'refused.acls-lost', why, counterexample: { acl }, missing: null }
+  })
 }

@@ -15,11 +15,11 @@ import { spoolStdin } from '../../../io/stdin-copy.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
+import { quoted } from '../../../support/shell-words.ts'
 import { FindingCollector, type Omitted } from './collector.ts'
 import { NodeLint } from './node-lint.ts'
 import { Quotas } from './quotas.ts'
 import { readableSecrets } from './readable-secrets.ts'
-import { withRemedy } from './remedies.ts'
 
 /** The path is a file, `-` or a directory. For a directory, the latest tree is used. */
 export interface LintSnapshotOptions extends ReadSnapshotOptions, TreeLocation {}
@@ -99,4 +99,19 @@ export async function lintSnapshot(options: LintSnapshotOptions): Promise<LintSn
 
 function withoutOffset({ offset: _, ...finding }: Finding): Finding {
   return finding
+}
+
+/** Adds the commands that empty a parent with too many children. Other findings are returned unchanged. */
+function withRemedy(finding: Finding, { location, config, logDir }: TreeLocation): Finding {
+  const { code, path, remedy } = finding
+  if (code !== 'tree.children-near-limit' || path == null || path === '/') return finding
+  const source = [
+    ...(location === undefined ? [] : [quoted(location)]),
+    ...(config === undefined ? [] : ['--config', quoted(config)]),
+    ...(logDir === undefined ? [] : ['--log-dir', quoted(logDir)]),
+  ].join(' ')
+  const live = `zkops znode rm ${quoted(path)} --recursive --keep-root`
+  const offline = `zkops snapshot build ${source} --empty ${quoted(path)} --output emptied`
+  const fallback = location === '-' ? '' : `, or if the servers cannot start: ${offline}`
+  return { ...finding, remedy: `${remedy} To remove all of them: ${live}${fallback}` }
 }
