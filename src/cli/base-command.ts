@@ -127,6 +127,11 @@ export abstract class ZkopsCommand extends Command {
     return { ...inputOf(flags), signal: this.signal, progress: this.progress }
   }
 
+  /** The progress and cancellation options of an operation. */
+  protected get context(): { readonly progress: Progress; readonly signal: AbortSignal } {
+    return { progress: this.progress, signal: this.signal }
+  }
+
   protected get stdoutTerminal(): Terminal {
     return terminalOf(process.stdout, this.globals)
   }

@@ -1,7 +1,6 @@
 import { type PreChecks, prechecksText } from '../render/reconfig/change.ts'
 import { configDiffsText, rollTimingText } from '../render/roll/roll.ts'
 import type { Change, ChangeResult, PlanResult } from '../support/change.ts'
-import type { Progress } from '../support/progress.ts'
 import { ChangeCommand } from './change-command.ts'
 
 interface PreparedOnlineChange {
@@ -37,10 +36,5 @@ export abstract class OnlineChangeCommand extends ChangeCommand {
     this.setExitCodeFromChecks(result)
     this.print(rollTimingText(result, style))
     return { ...result, ...details }
-  }
-
-  protected get context(): { readonly progress: Progress; readonly signal: AbortSignal } {
-    const { progress, signal } = this
-    return { progress, signal }
   }
 }

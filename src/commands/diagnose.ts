@@ -68,7 +68,6 @@ export default class Diagnose extends ZkopsCommand {
 
   async run(): Promise<DiagnoseResult> {
     const { argv, flags } = await this.parse(Diagnose)
-    const { signal, progress } = this
     const zone = flags['time-zone']
     const timeZone = zone === undefined ? undefined : { name: zone, zone: parseTimeZone(zone) }
     const live = liveOptions({ ...flags, config: undefined })
@@ -76,7 +75,7 @@ export default class Diagnose extends ZkopsCommand {
     const paths = [...(argv as string[])]
     if (flags.collect) {
       const { collectBundle } = await import('../operations/diagnose/collect/collect.ts')
-      paths.push(await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, signal, progress }))
+      paths.push(await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, ...this.context }))
       if (flags.save !== undefined) this.note(`Saved the bundle as ${flags.save}.`)
     }
     const result = await diagnoseIncident({
@@ -85,8 +84,7 @@ export default class Diagnose extends ZkopsCommand {
       live: isLive && !flags.collect ? live : undefined,
       timeZone,
       withWriteRates: flags.html !== undefined,
-      signal,
-      progress,
+      ...this.context,
     })
     if (!this.jsonEnabled()) this.print(diagnoseText(result, this.stdoutTerminal.style, flags.all))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>

@@ -39,8 +39,7 @@ export default class BackupExpire extends ChangeCommand {
       repository: repositoryOptions(flags),
       keepForMs: flags['keep-for'],
       retireTimeline: flags['retire-timeline'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     }
     const result = await withExpiry(options, (change) => this.change(change, flags))
     this.setExitCodeFromChecks(result)

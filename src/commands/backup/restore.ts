@@ -76,8 +76,7 @@ export default class BackupRestore extends ChangeCommand {
       dataDir: flags['data-dir'],
       dataLogDir: flags['data-log-dir'],
       acceptLoss: flags['accept-loss'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     }
     return withRestore(options, (change) => this.change(change, flags))
   }

@@ -48,8 +48,7 @@ export default class BackupVerify extends ZkopsCommand {
     const result = await verifyBackups({
       repository: repositoryOptions(flags),
       drill: flags.drill ? { at, timeline, zookeeper, zookeeperHome } : undefined,
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     this.print(verifyText(result, this.stdoutTerminal.style))
     if (result.verdict === 'damaged') process.exitCode = ExitCode.Findings

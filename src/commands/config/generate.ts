@@ -84,8 +84,7 @@ export default class ConfigGenerate extends ChangeCommand {
       location: flags['from-data'],
       logDir: flags['from-logs'],
       juteMaxbuffer: flags['jute-maxbuffer'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     const { style } = this.stdoutTerminal
     if (flags.explain) this.print(explainedText(members, evidence, style))

@@ -41,8 +41,7 @@ export default class DataCompare extends ZkopsCommand {
       members: membersOf(flags),
       trees: flags.trees,
       juteMaxbuffer: flags['jute-maxbuffer'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     this.print(dataCompareText(result, this.stdoutTerminal.style))
     await writeHtmlReport(flags.html, this.config.version, async (pageInfo) =>

@@ -38,15 +38,13 @@ export default class DataDoctor extends ZkopsCommand {
 
   async run(): Promise<DoctorResult> {
     const { args, flags } = await this.parse(DataDoctor, expandJvmFlags(this.argv))
-    const { signal, progress } = this
     const member = await memberToExamine(this.input(flags), args.directory)
     const result = await diagnose({
       ...doctorOptions(member?.dir ?? args.directory, flags),
       ...member,
       assumeWritable: flags['assume-writable'],
       checkHistory: flags['check-history'],
-      signal,
-      progress,
+      ...this.context,
     })
     this.print(doctorText(result, this.stdoutTerminal.style))
     process.exitCode = isHealthyResult(result) ? ExitCode.Ok : ExitCode.Findings

@@ -1,7 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
-import { ExitCode } from '../../cli/exit-codes.ts'
+import { exitCodeOfFindings } from '../../cli/exit-codes.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
@@ -31,8 +31,7 @@ export default class DataLs extends ZkopsCommand {
     const { args, flags } = await this.parse(DataLs)
     const result = await listData({ directory: args.directory, verify: flags.verify, ...this.input(flags) })
     this.print(dataLsText(result, this.stdoutTerminal.style))
-    const hasProblems = result.findings.some(({ severity }) => severity !== 'info')
-    process.exitCode = hasProblems ? ExitCode.Findings : ExitCode.Ok
+    process.exitCode = exitCodeOfFindings(result.findings)
     return result
   }
 }

@@ -43,8 +43,7 @@ export default class DataRepair extends ChangeCommand {
       remedy: flags.remedy,
       acceptLoss: flags['accept-loss'],
       live: runningOptions(flags),
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     if (typed !== null && change.refused === null) checkConfirmed(flags, typed)
     const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? args.directory))

@@ -31,8 +31,7 @@ export default class EpochRepair extends ChangeCommand {
       config: flags.config,
       logDirs: flags['log-dir'],
       juteMaxbuffer: flags['jute-maxbuffer'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? (argv as string[])[0]))
     const result = await this.change(guarded, flags)

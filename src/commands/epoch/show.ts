@@ -29,8 +29,7 @@ export default class EpochShow extends ZkopsCommand {
       logDirs: flags['log-dir'],
       members: membersOf(flags),
       juteMaxbuffer: flags['jute-maxbuffer'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     this.print(epochText(result, this.stdoutTerminal.style))
     return result

@@ -56,8 +56,7 @@ export default class HealthForecast extends ZkopsCommand {
       state: flags.state,
       intervalMs: flags.interval,
       days: { warn: flags['warn-before'] / DAY_MS, critical: flags['critical-before'] / DAY_MS },
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     this.print(forecastText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOf(result)

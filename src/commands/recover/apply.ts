@@ -42,8 +42,7 @@ export default class RecoverApply extends ChangeCommand {
     const { change, next } = await planRecover({
       ...recoverOptions(flags),
       directories: argv as string[],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     const result = await this.change(change, flags, flags.output)
     this.print(stepsText('Next steps', next))

@@ -31,8 +31,7 @@ export default class RecoverPlan extends ZkopsCommand {
     const { change, next } = await planRecover({
       ...recoverOptions(flags),
       directories: argv as string[],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     })
     const { plan, refused, findings } = change
     this.print(planText(change, this.stdoutTerminal.style))

@@ -25,7 +25,7 @@ export default class SandboxInstall extends ZkopsCommand {
 
   async run(): Promise<VersionsResult> {
     const { argv } = await this.parse(SandboxInstall)
-    const result = await installVersions(argv as string[], { progress: this.progress, signal: this.signal })
+    const result = await installVersions(argv as string[], this.context)
     this.print(versionsText(result, this.stdoutTerminal.style))
     return result
   }

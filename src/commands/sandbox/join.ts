@@ -27,9 +27,8 @@ export default class SandboxJoin extends ZkopsCommand {
 
   async run(): Promise<SandboxStatus> {
     const { args, flags } = await this.parse(SandboxJoin)
-    const { progress, signal } = this
     const role = flags.observer ? 'observer' : 'participant'
-    const status = await sandboxJoin(args.name, role, { timeoutMs: flags.timeout, progress, signal })
+    const status = await sandboxJoin(args.name, role, { timeoutMs: flags.timeout, ...this.context })
     this.print(sandboxText(status, this.stdoutTerminal.style))
     return status
   }

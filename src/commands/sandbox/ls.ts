@@ -12,7 +12,7 @@ export default class SandboxLs extends ZkopsCommand {
 
   async run(): Promise<SandboxList> {
     await this.parse(SandboxLs)
-    const list = await sandboxLs({ progress: this.progress, signal: this.signal })
+    const list = await sandboxLs(this.context)
     this.print(sandboxListText(list, this.stdoutTerminal.style))
     return list
   }

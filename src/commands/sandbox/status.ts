@@ -19,7 +19,7 @@ export default class SandboxStatusCommand extends ZkopsCommand {
 
   async run(): Promise<SandboxStatus> {
     const { args } = await this.parse(SandboxStatusCommand)
-    const status = await sandboxStatus(args.name, { progress: this.progress, signal: this.signal })
+    const status = await sandboxStatus(args.name, this.context)
     this.print(sandboxText(status, this.stdoutTerminal.style))
     return status
   }

@@ -74,8 +74,7 @@ export default class SandboxUp extends ZkopsCommand {
       properties: flags.property ?? [],
       jvmFlags: flags['jvm-flag'] ?? [],
       timeoutMs: flags.timeout,
-      progress: this.progress,
-      signal: this.signal,
+      ...this.context,
     }
     const fromBackup = source && { ...options, source, at: flags.at, onFindings: this.report.bind(this) }
     const status =

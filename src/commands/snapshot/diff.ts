@@ -72,8 +72,7 @@ export default class SnapshotDiff extends ZkopsCommand {
       stat,
       ...(this.jsonEnabled() ? {} : { onChange: writer.onChange, onPair: writer.onPair }),
       juteMaxbuffer: flags['jute-maxbuffer'],
-      signal: this.signal,
-      progress: this.progress,
+      ...this.context,
     }).finally(writer.flush)
     if (format === 'jsonl' && !this.jsonEnabled()) this.reportAfterOutput(result.findings)
     else this.print(diffSummaryText(result, style))
