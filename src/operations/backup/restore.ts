@@ -18,7 +18,7 @@ import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { type DataDirectory, plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
 import { flagOf, requirementNotes } from '../../datadir/write/server-needs.ts'
 import { epochOf } from '../../formats/zxid.ts'
-import { type Change, emptyPlan, makePlan, refusedChange, withNotes } from '../../support/change.ts'
+import { type Change, emptyPlan, makePlan, refusedChange, reversibleStep, withNotes } from '../../support/change.ts'
 import { isKind, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
@@ -91,14 +91,9 @@ async function planRestore(
     wanted === undefined ? { generated: [], refused: null } : generateMembers(wanted, release, options, draft.required)
   const launcher = wanted === undefined ? launcherTexts(draft.required) : []
   const serverEntries = generatedMembers.map(({ own }) => `server.${own.id}=${own.value}`)
-  const step = (action: string, target: string, detail: string) => ({
-    action,
-    target: join(output, target),
-    detail,
-    reversible: true,
-  })
+  const step = (action: string, target: string, detail: string) => reversibleStep(action, join(output, target), detail)
   const subdirectories = wanted === undefined ? [''] : generatedMembers.map(({ own }) => String(own.id))
-  const timeMs = draft.source.timeMs
+  const acceptedEpoch = epoch === undefined ? null : Number(epoch.accepted)
   const plan = makePlan({
     kind: KIND,
     base: {
@@ -106,12 +101,12 @@ async function planRestore(
       timeline: fetched.timeline,
       moment: fetched.text,
       zxid,
-      timeMs,
+      timeMs: draft.source.timeMs,
       confirmedZxid: fetched.history.lastConfirmed(zxid),
       snapshot: fetched.base.snapshot?.key ?? null,
       objects: fetched.objects.length,
       sessions,
-      acceptedEpoch: epoch === undefined ? null : Number(epoch.accepted),
+      acceptedEpoch,
       jvmFlags: draft.required.map(flagOf),
       proof: draft.proof,
     },
@@ -169,7 +164,6 @@ async function planRestore(
         `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir}`,
     ),
   ]
-  const acceptedEpoch = epoch === undefined ? null : Number(epoch.accepted)
   const marker: RestoreMarker = {
     id: randomId(),
     repository: repository.id,

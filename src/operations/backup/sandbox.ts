@@ -15,7 +15,6 @@ import { locate } from '../../sandbox/locate.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
-import type { Progress } from '../../support/progress.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { type SandboxStatus, type SandboxUpOptions, sandboxUp } from '../sandbox/sandbox.ts'
 import { restoredTree, withMembership } from './restored-tree.ts'
@@ -23,8 +22,6 @@ import { restoredTree, withMembership } from './restored-tree.ts'
 export interface BackupSandboxOptions extends SandboxUpOptions {
   readonly source: RepositorySource
   readonly at: PointInTime | undefined
-  readonly signal: AbortSignal
-  readonly progress: Progress
   readonly onFindings: (findings: readonly Finding[]) => void
 }
 

@@ -45,37 +45,24 @@ export async function oldMembers(
     findings: (zxid, generated) => {
       const reused = generated.flatMap(({ own }) => (lost?.includes(own.id) ? [String(own.id)] : []))
       const voters = votersOf(ensemble).map(({ id }) => String(id))
-      return [
-        majority
-          ? recoverFinding(
-              'recover.has-majority',
-              'warning',
-              `servers ${[...survivorIds].join(', ')} are a majority of the voters ${voters.join(', ')}`,
-              {
-                evidence: { here: [...survivorIds].map(String), voters },
-              },
-            )
-          : recoverFinding(
-              'recover.unknown-loss',
-              'warning',
-              `transactions after ${hex64(zxid)} that only lost members acknowledged are lost; their number is unknown`,
-              { evidence: { lastZxid: zxid } },
-            ),
-        ...(known
-          ? []
-          : [
-              recoverFinding('recover.members-unknown', 'info', 'no survivor records the previous membership', {
-                evidence: {},
-              }),
-            ]),
-        ...(reused.length === 0
-          ? []
-          : [
-              recoverFinding('recover.reused-id', 'warning', `ids of lost members are reused: ${reused.join(', ')}`, {
-                evidence: { ids: reused },
-              }),
-            ]),
-      ]
+      const findings: Finding[] = []
+      if (majority) {
+        const here = [...survivorIds].map(String)
+        const message = `servers ${here.join(', ')} are a majority of the voters ${voters.join(', ')}`
+        findings.push(recoverFinding('recover.has-majority', 'warning', message, { evidence: { here, voters } }))
+      } else {
+        const message = `transactions after ${hex64(zxid)} that only lost members acknowledged are lost; their number is unknown`
+        findings.push(recoverFinding('recover.unknown-loss', 'warning', message, { evidence: { lastZxid: zxid } }))
+      }
+      if (!known) {
+        const message = 'no survivor records the previous membership'
+        findings.push(recoverFinding('recover.members-unknown', 'info', message, { evidence: {} }))
+      }
+      if (reused.length > 0) {
+        const message = `ids of lost members are reused: ${reused.join(', ')}`
+        findings.push(recoverFinding('recover.reused-id', 'warning', message, { evidence: { ids: reused } }))
+      }
+      return findings
     },
   }
 }

@@ -15,6 +15,7 @@ import { join } from 'node:path'
 import { modeForCopies } from '../../config/files/read-by-others.ts'
 import { hostFindings } from '../../config/joiner/host-settings.ts'
 import { directoryChange, removalOf } from '../../datadir/directory-change.ts'
+import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { epochTextFiles } from '../../datadir/write/member-texts.ts'
 import { raisedEpoch } from '../../datadir/write/raised-epoch.ts'
 import { plannedRestore, writeRestored } from '../../datadir/write/restored.ts'
@@ -32,7 +33,6 @@ import {
   withNotes,
 } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Progress } from '../../support/progress.ts'
 import { ownFiles } from '../config/joiner/member-files.ts'
 import { releaseFor } from '../config/lint.ts'
 import { draftTree, type TreeDraft } from '../snapshot/build/draft.ts'
@@ -42,7 +42,7 @@ import { nextSteps } from './next-steps.ts'
 import { type OldMembers, oldMembers, plainSettings } from './old-members.ts'
 import { readSurvivors, runningSurvivorRefusal, type Survivors } from './survivors.ts'
 
-export interface RecoverOptions extends MembersOptions {
+export interface RecoverOptions extends MembersOptions, Omit<ReadLogsOptions, 'logPaths'> {
   /** The survivors' data directories. */
   readonly directories: readonly string[]
   readonly config: string | undefined
@@ -53,9 +53,6 @@ export interface RecoverOptions extends MembersOptions {
   readonly sessions: 'keep' | 'drop'
   readonly zookeeper: string | undefined
   readonly acceptLoss: boolean
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface PlannedRecovery {

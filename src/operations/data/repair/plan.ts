@@ -1,17 +1,13 @@
 import type { FileChange } from '../../../change/files/swap-files.ts'
+import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { LOSES_NOTHING, type Loss, type PlanStep, type Refusal, reversibleStep } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { Progress } from '../../../support/progress.ts'
 import type { MissingWrite } from '../../../tree/verdict/history.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
 
-export interface RepairContext {
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
-}
+export type RepairContext = Omit<ReadLogsOptions, 'logPaths'>
 
 export type Step = Omit<PlanStep, 'n'>
 

@@ -7,6 +7,7 @@
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
+import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
@@ -21,7 +22,6 @@ import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../sup
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
-import type { Progress } from '../../../support/progress.ts'
 import { isoTime } from '../../../support/time.ts'
 import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
@@ -29,7 +29,7 @@ import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
 
-export interface DraftOptions extends TreeEdits {
+export interface DraftOptions extends TreeEdits, Omit<ReadLogsOptions, 'logPaths'> {
   /** A data directory, its version-2 or a snapshot. */
   readonly location: string
   /** The log files or directories. */
@@ -44,9 +44,6 @@ export interface DraftOptions extends TreeEdits {
   readonly acceptLoss: boolean
   /** The override instruction that ends a refusal, if it differs from `--accept-loss`. */
   readonly allTheSame?: string
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface TreeDraft {
