@@ -125,7 +125,7 @@ function errorRows({ errors, failedOps }: StatLogResult): string[] {
 export const errorText = ({ code, name }: ErrorCount): string =>
   code === null ? '(no code)' : `${name ?? 'unknown'} ${code}`
 
-/** Formats `label one, two, three`, wrapped to the line width. */
+/** Formats `inside multi: one, two, three`, wrapped to the line width. */
 function insideMulti(items: readonly string[]): string[] {
   if (items.length === 0) return []
   const label = 'inside multi:'

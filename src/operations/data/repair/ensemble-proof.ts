@@ -107,8 +107,9 @@ function isInEnsemble(member: ObservedMember, known: Ensemble): boolean | undefi
 }
 
 /**
- * The member's view of its ensemble, from its zoo.cfg or, since 3.5, from its snapshots. Returns null if no file has the
- * membership. Throws `input.*` if a snapshot cannot be read.
+ * The member's view of its ensemble, from its zoo.cfg or, since 3.5, from its snapshots. This distinguishes the
+ * directory's ensemble from another one with the same server ids. Returns null if no file has the membership. Throws
+ * `input.*` if a snapshot cannot be read.
  */
 async function ownMembership({ serverPaths, start }: Examination, work: RepairContext): Promise<Ensemble | null> {
   const configured = serverPaths.config?.member.ensemble

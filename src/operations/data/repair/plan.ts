@@ -34,7 +34,7 @@ export interface RepairPlan {
   stageChanges(stagingDir: string): Promise<readonly FileChange[]>
 }
 
-/** A plan that writes new files. Unless `parts` differs, it loses nothing and the server must start cleanly after it. */
+/** A plan that writes new files. By default it loses nothing, and the server must start cleanly after it. */
 export function writingPlan(parts: Pick<RepairPlan, 'steps' | 'stageChanges'> & Partial<RepairPlan>): RepairPlan {
   return {
     loses: LOSES_NOTHING,

@@ -11,7 +11,7 @@ export interface ReplacementRows {
   readonly root: number | null
 }
 
-/** The intact znodes, excluding orphans. */
+/** The intact znodes of one kind: those in the tree, or the orphans. */
 export function runParts(runs: readonly NodeRun[], wanted: NodeRun['kind']): readonly Part[] {
   return runs.filter(({ kind }) => kind === wanted).map(({ from, to }) => ({ kind: 'range', from, to }))
 }
