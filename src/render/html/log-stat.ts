@@ -3,7 +3,7 @@
 import type { ReportOrigin } from '../../datadir/write/write-page.ts'
 import type { ErrorCount, Estimated, StatLogResult } from '../../operations/log/stat/result.ts'
 import { hex64 } from '../../support/hex.ts'
-import { countText, sizeText } from '../common/amounts.ts'
+import { countText, sizeOrDash, sizeText } from '../common/amounts.ts'
 import { clockText, spanText } from '../common/duration.ts'
 import { amplificationText, errorText } from '../log/stat.ts'
 import { barOf, histogram } from './charts.ts'
@@ -66,23 +66,15 @@ function overTime({ rates }: StatLogResult): Markup | null {
   const bucketText = spanText(bucketSeconds * 1000)
   const end = new Date(Date.parse(buckets.at(-1)!.time) + bucketSeconds * 1000)
   const span = `from ${clockText(buckets[0]!.time)} to ${clockText(end.toISOString())} UTC`
-  const chart = (title: string, unit: 'count' | 'bytes', values: readonly number[]) => {
+  const chart = (title: string, unit: 'count' | 'bytes') => {
     const label = `${title} per ${bucketText}, ${span}`
-    const slices = buckets.map(({ time }, i) => ({ time, value: values[i]! }))
+    const slices = buckets.map(({ time, txns, bytes }) => ({ time, value: unit === 'count' ? txns : bytes }))
     return html`<figure><figcaption>${label}</figcaption>${histogram({ label, slices, sliceSeconds: bucketSeconds, unit })}</figure>`
   }
   return section(
     'Over time',
-    chart(
-      'Transactions',
-      'count',
-      buckets.map(({ txns }) => txns),
-    ),
-    chart(
-      'Bytes',
-      'bytes',
-      buckets.map(({ bytes }) => bytes),
-    ),
+    chart('Transactions', 'count'),
+    chart('Bytes', 'bytes'),
     outside === 0
       ? null
       : html`<p class="note">${countText(outside)} transactions are far outside this range or have no timestamp.</p>`,
@@ -139,14 +131,13 @@ function largestTable({ largest }: StatLogResult): Content {
 }
 
 function fileTable({ files, amplification }: StatLogResult): readonly Content[] {
-  const disk = (bytes: number | null) => (bytes === null ? '-' : sizeText(bytes))
   const maxBytes = Math.max(...files.map(({ usedBytes }) => usedBytes))
   const rows = files.map(({ file, txns, usedBytes, apparentBytes, allocatedBytes }) => [
     [code(file), barOf(usedBytes, maxBytes)],
     countText(txns),
     sizeText(usedBytes),
-    disk(apparentBytes),
-    disk(allocatedBytes),
+    sizeOrDash(apparentBytes),
+    sizeOrDash(allocatedBytes),
   ])
   const head = ['file', 'transactions', 'used', 'size', 'on disk']
   const amplified = amplificationText(amplification)

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { DEFAULT_RELEASE_LINE, isSince } from '../../../config/release.ts'
 import { DENIED } from '../../../datadir/candidate-snapshot.ts'
-import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { myidFile } from '../../../datadir/resolve/configs.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import { logsFrom } from '../../../datadir/snapshot-files.ts'
@@ -16,7 +15,6 @@ import type { Loss } from '../../../datadir/startup/loss.ts'
 import { isLog } from '../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { verifiedFixes } from './byte-fixes.ts'
-import { decompressProposals } from './compressed-logs.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
@@ -42,10 +40,10 @@ import {
 } from './proposals.ts'
 import { damagedLogs, isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
-import { isPatchable, isRepairable } from './repairable.ts'
+import { isPatchable, isRepairable, readOptions } from './repairable.ts'
 import { forDigestMismatch, forRisks, fromOlderSnapshot } from './risk-remedies.ts'
 import { trimProposals } from './trim-log.ts'
-import { withoutSnapshot } from './without-snapshot.ts'
+import { buildCommand, withoutSnapshot } from './without-snapshot.ts'
 
 /** Throws `input.*` for an unreadable peer. */
 export async function proposalsFor(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -210,7 +208,7 @@ async function framingRepairs(
   files: readonly string[],
   others: readonly string[] = [],
 ): Promise<readonly Proposal[]> {
-  if (files.length === 0 || !(await isRepairable(files, readOptions(one)))) return []
+  if (files.length === 0 || !(await isRepairable(files, readOptions(one.options)))) return []
   const logs = [...new Set([...others, ...files])]
   const why = 'checksums verify every record: only the framing around the records is repaired'
   return [repairProposal(one, 'log.mend', { kind: 'fix-framing', logs }, NOTHING, why)]
@@ -223,13 +221,9 @@ async function logsWithoutMagic(one: RemedyContext): Promise<readonly string[]> 
   for (const log of logs) {
     const isCopy = logs.some((other) => other !== log && other.nameZxid === log.nameZxid)
     if (isCopy || isLog(log) || isShort(log) || !statOf(log.file)?.isFile()) continue
-    if (await isRepairable([log.file], readOptions(one)).catch(() => false)) files.push(log.file)
+    if (await isRepairable([log.file], readOptions(one.options)).catch(() => false)) files.push(log.file)
   }
   return files
-}
-
-function readOptions({ options: { settings, signal, progress } }: RemedyContext): Omit<ReadLogsOptions, 'logPaths'> {
-  return { juteMaxbuffer: settings.juteMaxbuffer, signal, progress }
 }
 
 async function byteRepairs(one: RemedyContext): Promise<readonly Proposal[]> {
@@ -261,9 +255,24 @@ async function patchProposals(one: RemedyContext): Promise<readonly Proposal[]> 
   const logs = logsFrom(start.logs, from + 1n).map(({ file }) => file)
   const output = join(serverPaths.dataDir, UNDO_DIRECTORY, '.work')
   for (const peer of given.peers) {
-    if (!(await isPatchable(logs, [peer], output, readOptions(one)))) continue
+    if (!(await isPatchable(logs, [peer], output, readOptions(one.options)))) continue
     const why = 'copies the missing records from a peer with the same history and verifies each one'
     return [repairProposal(one, 'log.patch', { kind: 'patch', logs, peers: [peer] }, NOTHING, why)]
   }
   return []
+}
+
+/** For required logs that the server skips because a tool such as logrotate has compressed them. */
+function decompressProposals({ losses, start, serverPaths, options }: RemedyContext): readonly Proposal[] {
+  const files = losses.flatMap(({ file }) => {
+    const plain = /^((?:.*\/)?log\.[0-9a-f]+)\.(?:gz|snappy)$/.exec(file)?.[1]
+    return plain === undefined || existsSync(plain) || start.logs.some((log) => log.file === file) ? [] : [file]
+  })
+  if (files.length === 0) return []
+  if (files.every((file) => file.endsWith('.gz'))) {
+    const why = 'servers cannot read compressed logs; afterwards, run zkops data doctor again'
+    return [shellProposal(['gunzip', ...files.map(quoted)].join(' '), NOTHING, why)]
+  }
+  const why = 'servers cannot read compressed logs: builds a directory with all of the data, to replace this one'
+  return [shellProposal(buildCommand(serverPaths, `--zookeeper ${options.settings.release.line}`), NOTHING, why)]
 }

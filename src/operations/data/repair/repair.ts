@@ -24,6 +24,7 @@ import {
   type Plan,
   refusal,
   refusedChange,
+  reversibleStep,
   withNotes,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
@@ -217,11 +218,8 @@ function noRepair(examination: Examination): Plan {
 
 /** Refuses a remedy that needs another command. */
 function externalCommandRefusal({ command, loses, why }: Proposal, examination: Examination): Change {
-  return refusedChange(noRepair(examination), {
-    code: 'refused.other-command',
-    why: `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`,
-    counterexample: null,
-  })
+  const reason = `data repair cannot apply this remedy, which loses ${loses}. Run: ${command} (${why})`
+  return refusedChange(noRepair(examination), refusal('other-command', reason))
 }
 
 /** Plans the remaining steps of an interrupted change, if there is one. */
@@ -233,12 +231,9 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const plan = makePlan({
     kind: 'data repair',
     base: { ...baseOf(examination, UNFINISHED, { reaches: null }), bundle: bundle.id, state },
-    steps: bundle.entries.map(({ target, fresh }) => ({
-      action: fresh === null ? 'move away' : 'write',
-      target,
-      detail: `part of the interrupted ${bundle.kind}`,
-      reversible: true,
-    })),
+    steps: bundle.entries.map(({ target, fresh }) =>
+      reversibleStep(fresh === null ? 'move away' : 'write', target, `part of the interrupted ${bundle.kind}`),
+    ),
     loses: LOSES_NOTHING,
     undo: undoCommand(bundle),
   })
@@ -252,7 +247,7 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
   const refused =
     staleFile === undefined
       ? await runningServerRefusal(serverPaths.dir, [serverPaths.snapshots, serverPaths.logs])
-      : { code: 'refused.changed', why: staleTargetReason(bundle, staleFile), counterexample: { file: staleFile } }
+      : refusal('changed', staleTargetReason(bundle, staleFile), { file: staleFile })
   if (refused !== undefined) return refusedChange(plan, refused, [finding])
   const apply = async () => {
     await requireNoServer(serverPaths)

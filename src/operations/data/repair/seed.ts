@@ -31,7 +31,9 @@ import {
   makePlan,
   type Plan,
   type Refusal,
+  refusal,
   refusedChange,
+  reversibleStep,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -42,9 +44,9 @@ import { planBuild } from '../../snapshot/build/build.ts'
 import type { BuildProof } from '../../snapshot/build/proof.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
-import { stagingDirectory } from './apply.ts'
+import { requireNoServer, stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
-import type { RepairContext } from './plan.ts'
+import { quarantineStep, type RepairContext } from './plan.ts'
 import { scratchDirectory } from './simulate.ts'
 
 export interface SeedOptions extends RepairContext {
@@ -79,7 +81,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })
     if (!isIntact) continue
     const why = `${snapshot.file} is intact: there is nothing to seed`
-    return refuse({ code: 'refused.has-snapshot', why, counterexample: { file: snapshot.file } })
+    return refuse(refusal('has-snapshot', why, { file: snapshot.file }))
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refuse(unknown)
@@ -102,13 +104,8 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
     kind: 'data seed',
     base: { ...baseOf(location), proof: built.plan.base.proof },
     steps: [
-      { action: 'write', target: join(location.snapshots, name), detail: step!.detail, reversible: true },
-      ...toQuarantine.map((file) => ({
-        action: 'move away',
-        target: file,
-        detail: 'no server can read this snapshot',
-        reversible: true,
-      })),
+      reversibleStep('write', join(location.snapshots, name), step!.detail),
+      ...toQuarantine.map((file) => quarantineStep(file, 'no server can read this snapshot')),
     ],
     loses,
     undo: 'The logs are not changed; zkops data undo removes the new snapshot.',
@@ -161,16 +158,10 @@ async function build({ location, zookeeper, ...work }: SeedOptions, output: stri
 
 /** Refuses logs that do not begin with the first transaction, because the resulting tree would be incomplete. */
 function incompleteLogsRefusal({ logs }: DataLocation, fromZxid: bigint | null): Refusal | undefined {
-  if (fromZxid === null) {
-    return {
-      code: 'refused.no-logs',
-      why: `${logs} contains no transactions from which to build a snapshot`,
-      counterexample: null,
-    }
-  }
+  if (fromZxid === null) return refusal('no-logs', `${logs} contains no transactions from which to build a snapshot`)
   if (isInitialZxid(fromZxid)) return undefined
   const why = `the logs begin with ${hex64(fromZxid)}, which is not the first transaction: earlier transactions are missing`
-  return { code: 'refused.incomplete', why, counterexample: { firstZxid: fromZxid } }
+  return refusal('incomplete', why, { firstZxid: fromZxid })
 }
 
 async function apply(
@@ -181,10 +172,7 @@ async function apply(
   { unchanged, ...options }: SeedOptions & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { location, signal } = options
-  const noServer = async () => {
-    const server = await runningServerRefusal(location.directory, [location.snapshots, location.logs])
-    if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
-  }
+  const noServer = () => requireNoServer({ ...location, dir: location.directory })
   await noServer()
   const dirPath = stagingDirectory(root)
   await removeLeftovers(dirname(dirPath))

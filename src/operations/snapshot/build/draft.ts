@@ -7,28 +7,29 @@
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { skippedSnapshots } from '../../../datadir/read/open-tree.ts'
 import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
+import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
 import { type RequiredProperty, requiredProperties, treeRequirements } from '../../../datadir/write/server-needs.ts'
 import { blocksOf, releaseRefusal, startsWithConfig } from '../../../datadir/write/target.ts'
 import type { SnapshotContent } from '../../../datadir/write/tree-bytes.ts'
+import { OPEN_ACL_REF } from '../../../formats/snapshot/acls.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { type Check, LOSES_NOTHING, type Loss, type Refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { plural } from '../../../support/plural.ts'
-import type { Progress } from '../../../support/progress.ts'
 import { isoTime } from '../../../support/time.ts'
+import type { Tree } from '../../../tree/tree.ts'
 import { joinLosses } from '../../log/repair/omitted.ts'
 import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
-import { aclRisks, undefinedAcls } from './undefined-acls.ts'
 
-export interface DraftOptions extends TreeEdits {
+export interface DraftOptions extends TreeEdits, Omit<ReadLogsOptions, 'logPaths'> {
   /** A data directory, its version-2 or a snapshot. */
   readonly location: string
   /** The log files or directories. */
@@ -43,9 +44,6 @@ export interface DraftOptions extends TreeEdits {
   readonly acceptLoss: boolean
   /** The override instruction that ends a refusal, if it differs from `--accept-loss`. */
   readonly allTheSame?: string
-  readonly juteMaxbuffer: number
-  readonly signal: AbortSignal
-  readonly progress: Progress
 }
 
 export interface TreeDraft {
@@ -176,8 +174,8 @@ async function refusalOf(
   risks: readonly RestoreRisk[],
   line: Refusal | null,
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(options.output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
+  const blocked = await targetRefusal(options.output)
+  if (blocked !== undefined) return blocked
   if (line !== null) return line
   const risk = options.acceptLoss ? undefined : risks[0]
   if (risk === undefined) return null
@@ -204,4 +202,25 @@ function acceptedFinding({ why }: RestoreRisk): Finding {
     severity: 'warning',
     message: `${why}: the loss was accepted, so the result is not the exact tree at the restore point`,
   }
+}
+
+/** Maps each ACL reference that no file defines to the number of znodes that use it. */
+function undefinedAcls({ kernel }: Tree, aclOf: (row: number) => bigint): ReadonlyMap<bigint, number> {
+  const found = new Map<bigint, number>()
+  if (aclOf === kernel.aclId && !kernel.hasUndefinedAcl()) return found
+  const acls = kernel.acls()
+  for (const row of kernel.rows()) {
+    const ref = aclOf(row)
+    if (ref !== OPEN_ACL_REF && !acls.has(ref)) found.set(ref, (found.get(ref) ?? 0) + 1)
+  }
+  return found
+}
+
+/** Servers of 3.8.4, 3.9.2 and later exit with "Failed to fetch acls for" once a transaction touches such a znode. */
+function aclRisks(acls: ReadonlyMap<bigint, number>): readonly RestoreRisk[] {
+  return [...acls].map(([acl, znodes]) => {
+    const subject = znodes === 1 ? '1 znode has' : `${znodes} znodes have`
+    const why = `${subject} ACL ${acl}, which no file defines; servers fail on undefined ACLs`
+    return { code: 'refused.acls-lost', why, counterexample: { acl }, missing: null }
+  })
 }

@@ -12,13 +12,13 @@
 import { join } from 'node:path'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
 import { makeSnapshotName } from '../../../datadir/names.ts'
-import { accessOf, newDirectory } from '../../../datadir/new-directory.ts'
+import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
 import { SESSION_BYTES } from '../../../datadir/write/tree-bytes.ts'
@@ -26,7 +26,15 @@ import { verifyWritten } from '../../../datadir/write/verify-written.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
-import { type Change, makePlan, type Refusal, refusedChange, withNotes } from '../../../support/change.ts'
+import {
+  type Change,
+  makePlan,
+  type Refusal,
+  refusal,
+  refusedChange,
+  reversibleStep,
+  withNotes,
+} from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -77,18 +85,11 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const plan = makePlan({
     kind: 'snapshot convert',
     base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
-    steps: [
-      {
-        action: 'write',
-        target: join(output, name),
-        detail: detailOf(census, blocks, { given: original, kept, minor }),
-        reversible: true,
-      },
-    ],
+    steps: [reversibleStep('write', join(output, name), detailOf(census, blocks, { given: original, kept, minor }))],
     loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
-  const refused = await refusalOf(options, { census, findings })
+  const refused = await refusalOf(options, census, findings)
   if (refused !== null) return refusedChange(plan, refused, findings)
   const planned = { output, sizes: [census.keptBytes + SESSION_BYTES * kept], isCompressed: compression !== 'none' }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`
@@ -99,45 +100,32 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
       dropSessions: selection.dropSessions,
       blocks: (digest: bigint) => blocksOf(blocks, census.block, digest),
     }
-    const directory = await newDirectory(output, accessOf([snapshot.file, ...logs]))
-    try {
+    return fillDirectory(options, accessOf([snapshot.file, ...logs]), async (directory) => {
       await directory.write(name, async (write) => {
         for await (const piece of compressPieces(convertedBytes(content, options), compression)) await write(piece)
       })
       const isAsPlanned = ({ nodes, sessions, nameZxid, digest }: VerifySnapshotResult) =>
         nodes === census.nodes && sessions === kept && nameZxid === zxid && digest?.match !== false
-      const verified = await verifyWritten(join(directory.temporary, name), isAsPlanned, options)
-      await directory.commit(options.signal)
-      return verified
-    } finally {
-      await directory.dispose()
-    }
+      return verifyWritten(join(directory.temporary, name), isAsPlanned, options)
+    })
   })
-}
-
-interface RefusalContext {
-  readonly census: SelectionCounts
-  readonly findings: readonly Finding[]
 }
 
 async function refusalOf(
   { output, zookeeper }: ConvertOptions,
-  { census: { unmatchedPath, keptByKind }, findings }: RefusalContext,
+  { unmatchedPath, keptByKind }: SelectionCounts,
+  findings: readonly Finding[],
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
+  const blocked = await targetRefusal(output)
+  if (blocked !== undefined) return blocked
   if (unmatchedPath !== undefined) {
     const path = unmatchedPath || '/'
-    return { code: 'refused.no-such-znode', why: `the snapshot has no znode ${path}`, counterexample: { path } }
+    return refusal('no-such-znode', `the snapshot has no znode ${path}`, { path })
   }
   const firstError = findings.find(({ severity }) => severity === 'error')
   if (firstError !== undefined) {
     const why = `the tree at that point in time is unknown: ${firstError.message}`
-    return {
-      code: 'refused.not-proved',
-      why,
-      counterexample: { finding: firstError.code, file: firstError.file ?? null },
-    }
+    return refusal('not-proved', why, { finding: firstError.code, file: firstError.file ?? null })
   }
   return releaseRefusal(zookeeper, { containers: keptByKind.container, ttls: keptByKind.ttl })
 }

@@ -17,7 +17,7 @@ import { makeSnapshotName } from '../../../datadir/names.ts'
 import { examineSnapshot } from '../../../datadir/read/examine-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { snapshotFile } from '../../../datadir/snapshot-files.ts'
-import { obstacle } from '../../../datadir/target-checks.ts'
+import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { memberTextFiles } from '../../../datadir/write/member-texts.ts'
 import { serializedSize } from '../../../datadir/write/tree-bytes.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
@@ -27,9 +27,10 @@ import {
   idleChange,
   LOSES_NOTHING,
   makePlan,
-  type PlanStep,
   type Refusal,
+  refusal,
   refusedChange,
+  reversibleStep,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -39,7 +40,7 @@ import { type Choice, choose, restrictLostAcls } from './choose.ts'
 import { salvageFindings } from './findings.ts'
 import { findIntactParts, type Intact } from './intact.ts'
 import type { OlderOptions } from './older.ts'
-import { orphanParts } from './parts.ts'
+import { runParts } from './parts.ts'
 import { quarantineOf } from './quarantine.ts'
 import { type SalvageDraft, writeSalvaged } from './write.ts'
 
@@ -123,7 +124,7 @@ function lostAcls({ survey }: Intact, { preview }: Choice, zxid: bigint): Readon
 }
 
 function orphansOf({ snapshot, survey }: Intact, { content, filled }: Choice): SalvageDraft['orphans'] {
-  const parts = orphanParts(survey.runs)
+  const parts = runParts(survey.runs, 'orphans')
   if (filled !== null || parts.length === 0) return null
   const name = join('quarantine', `orphans.${snapshot.file === '-' ? 'stdin' : basename(snapshot.file)}`)
   return { name, content: { ...content, parts, sessions: [], blocks: { digest: null, lastZxid: null } } }
@@ -135,21 +136,20 @@ async function refusalOf(
   undefinedAcls: ReadonlyMap<bigint, number>,
   { output, acceptLoss }: SalvageSnapshotOptions,
 ): Promise<Refusal | null> {
-  const blocked = await obstacle(output)
-  if (blocked !== undefined) return { code: blocked.code, why: blocked.why, counterexample: null }
-  if (filled === null && survey.runs.length === 0) {
-    return { code: 'refused.nothing-valid', why: 'the snapshot contains no intact znodes', counterexample: null }
-  }
+  const blocked = await targetRefusal(output)
+  if (blocked !== undefined) return blocked
+  if (filled === null && survey.runs.length === 0)
+    return refusal('nothing-valid', 'the snapshot contains no intact znodes')
   if (acceptLoss) return null
   if (filled === null && !survey.hasRoot) {
     const why =
       'the root znode is lost, and a server cannot start without it: pass --accept-loss to create a default root'
-    return { code: 'refused.root-lost', why, counterexample: { path: '/' } }
+    return refusal('root-lost', why, { path: '/' })
   }
   if (undefinedAcls.size > 0) {
     const [ref] = undefinedAcls.keys()
     const why = `${undefinedAcls.size} ACLs are lost, and a server fails on znodes that use them: pass --accept-loss to replace them with an ACL that admits only the superuser`
-    return { code: 'refused.acls-lost', why, counterexample: { acl: ref } }
+    return refusal('acls-lost', why, { acl: ref })
   }
   return null
 }
@@ -159,12 +159,8 @@ function stepsOf(
   { proof }: Choice,
   output: string,
 ) {
-  const write = (target: string, detail: string, action = 'write'): Omit<PlanStep, 'n'> => ({
-    action,
-    target: join(output, target),
-    detail,
-    reversible: true,
-  })
+  const write = (target: string, detail: string, action = 'write') =>
+    reversibleStep(action, join(output, target), detail)
   const summary = `${nodes} znodes, ${plural(content.sessions.length, 'session')}, as of ${hex64(zxid)}; ${proof.text}`
   return [
     write(join('version-2', name), summary),
