@@ -159,16 +159,6 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'oracle', first: ['oraclePath=/zk/oracle'] },
   { code: 'oracle', all: ['oraclePath=/zk/oracle'], members: MEMBERS.slice(0, 2), also: ['myid'] },
   { code: 'multi-address-old', release: '3.5', env: ['-Dzookeeper.multiAddress.enabled=true'], also: ['*'] },
-  {
-    code: 'multi-address-old',
-    all: ['multiAddress.enabled=true'],
-    facts: {
-      versions: new Map([
-        [1n, '3.5.9'],
-        [2n, '3.5.9'],
-      ]),
-    },
-  },
 
   { code: 'log-device', first: ['-dataLogDir'] },
   { code: 'log-device', facts: directories({ device: 7 }) },
@@ -202,7 +192,6 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'init-below-sync', all: ['initLimit=4'] },
   { code: 'sync-too-short', all: ['syncLimit=1'] },
   { code: 'sync-too-long', all: ['syncLimit=20', 'initLimit=30'] },
-  { code: 'session-timeout-cut', facts: { clientTimeoutMs: 60_000 } },
   { code: 'session-timeout-short', all: ['minSessionTimeout=2000'] },
   { code: 'session-timeout-short', all: ['minSessionTimeout=10', 'maxSessionTimeout=60'] },
   { code: 'tick-differs', first: ['tickTime=3000'] },
@@ -301,15 +290,6 @@ export const RULE_CASES: readonly RuleCase[] = [
   { code: 'release-loses-data', release: '3.9.3', also: ['release-cve'] },
   { code: 'release-diff-race', release: '3.8.4', also: ['release-cve'] },
   { code: 'release-cve', release: '3.8.5' },
-  {
-    code: 'versions-differ',
-    facts: {
-      versions: new Map([
-        [1n, '3.8.6'],
-        [2n, '3.9.5'],
-      ]),
-    },
-  },
   { code: 'reconfig-too-old', release: '3.5.4', also: ['*'] },
 ]
 

@@ -37,10 +37,6 @@ export interface Facts {
   readonly zones: ReadonlyMap<bigint, string>
   /** Addresses that host names resolve to. */
   readonly addresses: ReadonlyMap<string, readonly string[]>
-  /** The longest session timeout that a client requests. */
-  readonly clientTimeoutMs: number | null
-  /** The release that each running member reports, by id. */
-  readonly versions: ReadonlyMap<bigint, string>
 }
 
 export const NO_FACTS: Facts = {
@@ -48,6 +44,4 @@ export const NO_FACTS: Facts = {
   host: null,
   zones: new Map(),
   addresses: new Map(),
-  clientTimeoutMs: null,
-  versions: new Map(),
 }

@@ -4,11 +4,10 @@ import { rule as adminExposed } from './admin-exposed.ts'
 import { rule as adminOff } from './admin-off.ts'
 import { rule as adminRestore } from './admin-restore.ts'
 import { rule as auditOff } from './audit-off.ts'
+import { datadirAutocreate, dbAutocreate } from './autocreate.ts'
 import { rule as blockingGroup } from './blocking-group.ts'
 import { rule as closeSocket } from './close-socket.ts'
 import { rule as commentInValue } from './comment-in-value.ts'
-import { rule as datadirAutocreate } from './datadir-autocreate.ts'
-import { rule as dbAutocreate } from './db-autocreate.ts'
 import { rule as digestOff } from './digest-off.ts'
 import { rule as directMemory } from './direct-memory.ts'
 import { rule as directoryNotWritable } from './directory-not-writable.ts'
@@ -79,7 +78,6 @@ import { rule as releaseLosesData } from './release-loses-data.ts'
 import { rule as retainCount } from './retain-count.ts'
 import type { Rule } from './rule.ts'
 import { rule as serverListsDiffer } from './server-lists-differ.ts'
-import { rule as sessionTimeoutCut } from './session-timeout-cut.ts'
 import { rule as sessionTimeoutShort } from './session-timeout-short.ts'
 import { rule as sharedPort } from './shared-port.ts'
 import { rule as skipAcl } from './skip-acl.ts'
@@ -100,7 +98,6 @@ import { rule as twoDomains } from './two-domains.ts'
 import { rule as twoVoters } from './two-voters.ts'
 import { rule as unknownClass } from './unknown-class.ts'
 import { rule as unknownKey } from './unknown-key.ts'
-import { rule as versionsDiffer } from './versions-differ.ts'
 import { rule as wildcardHost } from './wildcard-host.ts'
 import { rule as wrongValue } from './wrong-value.ts'
 
@@ -163,7 +160,6 @@ export const RULES: readonly Rule[] = [
   initBelowSync,
   syncTooShort,
   syncTooLong,
-  sessionTimeoutCut,
   sessionTimeoutShort,
   tickDiffers,
   initWithoutConnectLimit,
@@ -203,7 +199,6 @@ export const RULES: readonly Rule[] = [
   releaseLosesData,
   releaseDiffRace,
   releaseCve,
-  versionsDiffer,
   reconfigTooOld,
   invalidJvmFlag,
   ignoredJvmFlag,

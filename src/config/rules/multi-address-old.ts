@@ -12,11 +12,10 @@ export const rule = memberRule(
     remedy: 'Keep it off until all members run 3.6 or later, then enable it in a second rolling restart.',
     source: 'QuorumCnxManager; ZOOKEEPER-3188',
   },
-  function* (member, { release, facts }) {
+  function* (member, { release }) {
     const setting = settingOf(member, 'multiAddress.enabled') ?? member.flags.get('zookeeper.multiAddress.enabled')
     const on = setting?.value.toLowerCase() === 'true'
-    const old = [...facts.versions].filter(([, version]) => /^3\.[45]\./.test(version)).map(([id]) => String(id))
-    if (on && (release.minor < 6 || old.length > 0))
-      yield { setting, message: 'multiAddress.enabled=true before all members run 3.6', evidence: { old } }
+    if (on && release.minor < 6)
+      yield { setting, message: 'multiAddress.enabled=true before all members run 3.6', evidence: { old: [] } }
   },
 )

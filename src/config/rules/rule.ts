@@ -55,7 +55,8 @@ export interface Rule {
 
 type RuleMetadata = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation
 
-function ruleOf({ id, code, level, ...explanation }: RuleMetadata, check: Rule['check']): Rule {
+/** Creates a rule that checks all files together, even if there is only one. */
+export function filesRule({ id, code, level, ...explanation }: RuleMetadata, check: Rule['check']): Rule {
   return { id, code, level, explanation, check }
 }
 
@@ -64,21 +65,16 @@ export function memberRule(
   metadata: RuleMetadata,
   check: (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>,
 ): Rule {
-  return ruleOf(metadata, function* (context) {
+  return filesRule(metadata, function* (context) {
     for (const member of context.members) {
       for (const issue of check(member, context)) yield { member, ...issue }
     }
   })
 }
 
-/** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule(metadata: RuleMetadata, check: Rule['check']): Rule {
-  return ruleOf(metadata, check)
-}
-
 /** Creates a rule that compares members, and therefore needs at least two. */
 export function ensembleRule(metadata: RuleMetadata, check: Rule['check']): Rule {
-  return ruleOf(metadata, (context) => (context.members.length < 2 ? [] : check(context)))
+  return filesRule(metadata, (context) => (context.members.length < 2 ? [] : check(context)))
 }
 
 /** Returns the members outside the largest group, each with its value. */
