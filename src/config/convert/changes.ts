@@ -28,3 +28,9 @@ export function recordChange(
 ): void {
   draft.changes.push({ takesEffect: false, ...change })
 }
+
+/** Sets a key in zoo.cfg to `after`, or removes it if that is null, and records the change. */
+export function setKey(draft: Draft, change: Omit<ConfigChange, 'takesEffect'>): void {
+  draft.zooCfg.set(change.key, change.after)
+  recordChange(draft, change)
+}

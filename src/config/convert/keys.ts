@@ -8,7 +8,7 @@ import { DEFAULT_PROMETHEUS_PORT, lacksPrometheusPort } from '../prometheus.ts'
 import { isSince, type Release } from '../release.ts'
 import { adminSettings, isAdminOptIn } from '../topology.ts'
 import { consumedAs } from '../verdict/static-keys.ts'
-import { type Draft, recordChange } from './changes.ts'
+import { type Draft, recordChange, setKey } from './changes.ts'
 
 /** Keys that were renamed in 3.6. */
 const RENAMED: Readonly<Record<string, string>> = { 'leader.maxConcurrentSnapshots': 'leader.maxConcurrentSnapSyncs' }
@@ -28,13 +28,7 @@ export function convertKeys(member: Member, release: Release, draft: Draft): voi
 function keepPrometheusPort(member: Member, draft: Draft): void {
   const key = 'metricsProvider.httpPort'
   const before = member.settings.get(key)?.value ?? null
-  draft.zooCfg.set(key, DEFAULT_PROMETHEUS_PORT)
-  recordChange(draft, {
-    key,
-    before,
-    after: DEFAULT_PROMETHEUS_PORT,
-    why: '3.10 and later have no default for this port',
-  })
+  setKey(draft, { key, before, after: DEFAULT_PROMETHEUS_PORT, why: '3.10 and later have no default for this port' })
 }
 
 /** Without any AdminServer setting the port may be closed on purpose, so it is not opened. */
@@ -43,8 +37,7 @@ function keepAdminServer(member: Member, draft: Draft): void {
   const before = settingOf(member, key)?.value ?? null
   if (draft.zooCfg.has(`zookeeper.${key}`)) return
   if (before === null ? adminSettings(member).length === 0 : /^(true|false)$/i.test(before)) return
-  draft.zooCfg.set(key, 'true')
-  recordChange(draft, { key, before, after: 'true', why: '3.10 and later start the AdminServer only with this value' })
+  setKey(draft, { key, before, after: 'true', why: '3.10 and later start the AdminServer only with this value' })
 }
 
 function convertKey(setting: Setting, member: Member, release: Release, draft: Draft): void {
@@ -123,8 +116,7 @@ function moveToFlags(
 }
 
 function drop({ key, value }: Setting, why: string, draft: Draft): void {
-  draft.zooCfg.set(key, null)
-  recordChange(draft, { key, before: value, after: null, why })
+  setKey(draft, { key, before: value, after: null, why })
 }
 
 /** Drops peerType if the server entry, which all members see, already specifies the role. */
@@ -141,12 +133,6 @@ const ALWAYS_STRICT = ['standaloneEnabled', 'reconfigEnabled']
 function convertBoolean({ key, value }: Setting, release: Release, draft: Draft): void {
   if (ALWAYS_STRICT.includes(key)) return
   if (release.minor < 7 || consumedAs(key, release) !== 'boolean' || /^(true|false)$/i.test(value)) return
-  const after = String(isTrue(value))
-  draft.zooCfg.set(key, after)
-  recordChange(draft, {
-    key,
-    before: value,
-    after,
-    why: '3.7 and later reject this value; earlier releases treat it as false',
-  })
+  const why = '3.7 and later reject this value; earlier releases treat it as false'
+  setKey(draft, { key, before: value, after: String(isTrue(value)), why })
 }

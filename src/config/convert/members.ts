@@ -3,12 +3,11 @@
  * address that 3.5 and later expect.
  */
 import { bracketed } from '../../support/host-port.ts'
-import type { ServerLine } from '../ensemble.ts'
 import { formatEntry } from '../java/properties.ts'
 import { type Member, memberId, type Setting } from '../member.ts'
 import type { Release } from '../release.ts'
 import { hostKind } from '../topology.ts'
-import { type Draft, recordChange } from './changes.ts'
+import { type Draft, recordChange, setKey } from './changes.ts'
 
 /** `as-is` keeps the membership in its current file. */
 export type Layout = 'static' | 'dynamic' | 'as-is'
@@ -64,25 +63,17 @@ function moveToDynamicFile(
     const why = `the membership moves to the dynamic file${after(setting) === value ? '' : `; ${CLIENT_ADDRESS_REASON}`}`
     recordChange(draft, { key, before: value, after: `${DYNAMIC}: ${key}=${after(setting)}`, why })
   }
-  draft.zooCfg.set('dynamicConfigFile', dynamicFile)
   const why = 'the membership file, which servers rewrite when the membership changes'
-  recordChange(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
+  setKey(draft, { key: 'dynamicConfigFile', before: null, after: dynamicFile, why })
   return lines.map((setting) => `${formatEntry(setting.key, after(setting))}\n`).join('')
 }
 
 function moveToStaticFile({ settings }: Member, lines: readonly Setting[], after: ConvertValue, draft: Draft): void {
-  draft.zooCfg.set('dynamicConfigFile', null)
   const before = settings.get('dynamicConfigFile')!.value
-  recordChange(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
+  setKey(draft, { key: 'dynamicConfigFile', before, after: null, why: 'the membership moves to zoo.cfg' })
   for (const setting of lines) {
     const { key, value } = setting
-    draft.zooCfg.set(key, after(setting))
-    recordChange(draft, {
-      key,
-      before: `${DYNAMIC}: ${value}`,
-      after: after(setting),
-      why: 'moved from the dynamic file',
-    })
+    setKey(draft, { key, before: `${DYNAMIC}: ${value}`, after: after(setting), why: 'moved from the dynamic file' })
   }
 }
 
@@ -104,19 +95,13 @@ function addClientAddresses(
     if (port === undefined || !/^[1-9]\d*$/.test(port)) continue
     if (own === undefined) assumed.push(server.id)
     const host = own?.settings.get('clientPortAddress')?.value
-    const value = appendClientAddress(
-      server,
-      host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`,
-    )
-    values.set(server.setting.key, value)
+    const client = host === undefined || hostKind(host) === 'wildcard' ? port : `${bracketed(host)}:${port}`
+    const { key, value: before } = server.setting
+    const after = `${before};${client}`
+    values.set(key, after)
     // An entry that moves is reported only once, as part of the move.
     if (layout !== 'dynamic' && member.dynamic === null) {
-      recordChange(draft, {
-        key: server.setting.key,
-        before: server.setting.value,
-        after: value,
-        why: CLIENT_ADDRESS_REASON,
-      })
+      recordChange(draft, { key, before, after, why: CLIENT_ADDRESS_REASON })
     }
   }
   // The member's own entry now has the client address, and a second setting could only conflict with it.
@@ -124,13 +109,8 @@ function addClientAddresses(
     for (const key of ['clientPort', 'clientPortAddress']) {
       const before = member.settings.get(key)?.value
       if (before === undefined) continue
-      draft.zooCfg.set(key, null)
-      recordChange(draft, { key, before, after: null, why: 'the server entry already specifies this' })
+      setKey(draft, { key, before, after: null, why: 'the server entry already specifies this' })
     }
   }
   return { values, assumed }
-}
-
-function appendClientAddress({ setting }: ServerLine, client: string): string {
-  return `${setting.value};${client}`
 }
