@@ -144,3 +144,17 @@ export function parseValue<T>(report: Report, path: string, value: Value, format
 export async function readParsed<T>(context: Context, path: string, format: Format<T>): Promise<T | null | undefined> {
   return parseValue(context.report, path, await context.values.one(path), format)
 }
+
+export function textFormat<T>(name: string, parse: (text: string) => T | null): Format<T> {
+  return { name, parse: (bytes) => parse(textOf(bytes)) }
+}
+
+export function jsonFormat<T>(name: string, read: (json: JsonObject) => T | null): Format<T> {
+  return {
+    name,
+    parse(bytes) {
+      const json = jsonObject(bytes)
+      return json && read(json)
+    },
+  }
+}

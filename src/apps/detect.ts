@@ -4,20 +4,19 @@ import type { Skip } from '../znodes/source.ts'
 import type { Application, Inspectable, Module } from './application.ts'
 import { createOwnerLookup, reportNotListed } from './claims.ts'
 import { type ClickHouseEntry, clickhouse } from './clickhouse/module.ts'
-import { type Election, electionAtRoot, elections } from './elections.ts'
+import { type Election, electionAtRoot, elections, unknownWaitQueue } from './elections.ts'
 import { type HbaseCluster, hbase } from './hbase.ts'
 import { hdfs, type Nameservice } from './hdfs.ts'
 import { type KafkaCluster, kafka } from './kafka/cluster.ts'
 import { type Lock, locks } from './locks.ts'
 import { compareText } from './node.ts'
-import { findGroups, findProducts } from './others.ts'
 import { type PatroniCluster, patroni } from './patroni/cluster.ts'
 import { type PulsarEntry, pulsar } from './pulsar/cluster.ts'
 import { type Queue, queues } from './queues.ts'
 import { createReport, type Report } from './report.ts'
 import { type Service, services } from './services.ts'
 import { type SolrCluster, solr } from './solr/cluster.ts'
-import type { Survey } from './survey.ts'
+import type { Marker, Survey } from './survey.ts'
 import { type YarnCluster, yarn } from './yarn.ts'
 
 export interface Entries {
@@ -125,4 +124,26 @@ const ITEM = /\/(queue-[^/]*|qn-|entry-\d{3}-)\d{10}$/
 export function skipRuleFor(kind: Kind): Skip {
   return (path, siblings) =>
     MODULES[kind].skips?.(path, siblings) ?? (PARTITIONS.test(path) || (kind !== 'queues' && ITEM.test(path)))
+}
+
+/** Finds products without a module. Their internal locks, elections and queues are not listed separately. */
+function findProducts(survey: Survey): readonly Application[] {
+  const store = (kind: string, type: string, marker: Marker, child: string): readonly Application[] =>
+    [...survey.named(marker), ...(survey.root.name === marker ? [survey.root] : [])]
+      .filter((root) => root.unreadable || root.has(child))
+      .map((root) => ({ kind, path: root.path, type, running: false, subtrees: [root] }))
+  return [
+    ...store('yarn-state-store', 'YARN state store', 'ZKRMStateRoot', 'RMAppRoot'),
+    ...store('hadoop-tokens', 'Hadoop delegation tokens', 'ZKDTSMRoot', 'ZKDTSMMasterKeyRoot'),
+  ]
+}
+
+/** kazoo's parties, and directories of ephemeral sequential znodes, which may be a lock, an election or a group. */
+function findGroups({ withSessions }: Survey): readonly Application[] {
+  return withSessions.flatMap((directory) => {
+    const isParty = directory.someChild(({ name }) => /^[0-9a-f]{32}__party__$/.test(name))
+    if (!isParty && unknownWaitQueue(directory).length === 0) return []
+    const [kind, type] = isParty ? ['party', 'kazoo Party'] : ['sequence', 'probable election, lock or group']
+    return [{ kind, path: directory.path, type, running: true, subtrees: [directory] }]
+  })
 }

@@ -2,14 +2,13 @@
 
 import { spanText } from '../../support/duration.ts'
 import { groupBy } from '../../support/group.ts'
-import { hostPort } from '../../support/host-port.ts'
+import { type HostPort, hostPort } from '../../support/host-port.ts'
 import type { Count } from '../../support/json-types.ts'
 import { plural } from '../../support/plural.ts'
 import { type Age, ageOf, type Context, parseValue } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 import { bytesOf } from '../values.ts'
-import { noteFailures } from './ddl-failures.ts'
-import { type Address, addressIn, DDL_ENTRY, type DdlEntry, parseHostId } from './formats.ts'
+import { addressIn, DDL_ENTRY, type DdlEntry, errorCodeIn, parseHostId } from './formats.ts'
 import { isHeld, pickReplica, pickStatus, TASK, type TableLayout } from './layout.ts'
 import { DDL_START_MS, DDL_TIMEOUT_MS } from './limits.ts'
 
@@ -141,7 +140,7 @@ async function checkHost({ queue, nodes, id, tasks, isDown }: Host, context: Con
 }
 
 interface Server {
-  readonly address: Address
+  readonly address: HostPort
   readonly active: boolean
 }
 
@@ -167,7 +166,32 @@ async function readServers(tables: readonly TableLayout[], { values }: Context):
 }
 
 /** A replica records its fully qualified host name, while a cluster definition often has the short one. */
-function isSameServer(a: Address, b: Address): boolean {
+function isSameServer(a: HostPort, b: HostPort): boolean {
   const [one, other] = [a, b].map(({ host }) => (host === 'localhost' ? '127.0.0.1' : host.toLowerCase()))
   return a.port === b.port && (one === other || one!.startsWith(`${other}.`) || other!.startsWith(`${one}.`))
+}
+
+/** The size of a successful result: the code 0 and a line feed. */
+const SUCCESS_BYTES = 2
+
+/** Adds one note for each host, without the error text, which can contain a password. `tasks` are oldest first. */
+async function noteFailures(queue: TreeNode, tasks: readonly TreeNode[], context: Context): Promise<void> {
+  const results = tasks.flatMap((task) =>
+    [...(pickStatus(task).finished?.children() ?? [])]
+      .filter(({ dataBytes }) => dataBytes > SUCCESS_BYTES)
+      .map((node) => ({ task: task.name, node, code: 0 })),
+  )
+  const paths = results.map(({ node }) => node.path)
+  await context.values.each(paths, (value, index) => {
+    results[index]!.code = errorCodeIn(bytesOf(value))
+  })
+  const failures = results.filter(({ code }) => code !== 0)
+  for (const [id, hostFailures] of groupBy(failures, ({ node }) => node.name)) {
+    const { task, code } = hostFailures.at(-1)!
+    const host = hostPort(parseHostId(id))
+    const earlier = hostFailures.length === 1 ? '' : `, as did ${plural(hostFailures.length - 1, 'earlier task')}`
+    const message = `ON CLUSTER task ${task} in ${queue.path} failed on ${host} with code ${code}${earlier}`
+    const evidence = { task, host, code, tasks: hostFailures.length }
+    context.report.add('clickhouse.ddl-failed', 'info', message, { path: queue.path, evidence })
+  }
 }

@@ -1,11 +1,8 @@
 /* The values that ClickHouse writes. Statements can contain passwords, so no parser returns their text. */
 import { textOf } from '../../formats/txnlog/filter.ts'
-import type { Format } from '../application.ts'
+import type { HostPort } from '../../support/host-port.ts'
+import { textFormat } from '../application.ts'
 import { hasPrefix, type TreeNode } from '../node.ts'
-
-function textFormat<T>(name: string, parse: (text: string) => T | null): Format<T> {
-  return { name, parse: (bytes) => parse(textOf(bytes)) }
-}
 
 /** Empty until the replica has read its first entry. */
 export const POINTER = textFormat('a log position', (text) => (/^\d{0,15}$/.test(text) ? Number(text) : null))
@@ -30,13 +27,8 @@ export function errorCodeIn(bytes: Uint8Array | null): number {
   return Number((bytes && /^-?\d{1,9}(?=\n)/.exec(textOf(bytes))?.[0]) ?? 0)
 }
 
-export interface Address {
-  readonly host: string
-  readonly port: number
-}
-
 /** The native address in ReplicatedMergeTreeAddress. Null for a replica that has never been active. */
-export function addressIn(bytes: Uint8Array | null): Address | null {
+export function addressIn(bytes: Uint8Array | null): HostPort | null {
   const match = bytes && /^host: (.+)\nport: \d+\ntcp_port: (\d{1,5})$/m.exec(textOf(bytes))
   return match ? { host: match[1]!, port: Number(match[2]) } : null
 }
@@ -73,7 +65,7 @@ export const DDL_ENTRY = textFormat<DdlEntry>('a DDL task with a list of hosts',
 })
 
 /** Reverses escapeForFileName in `HOST:PORT`. */
-export function parseHostId(id: string): Address {
+export function parseHostId(id: string): HostPort {
   const colon = id.lastIndexOf(':')
   const decode = (run: string): string => Buffer.from(run.replaceAll('%', ''), 'hex').toString()
   return { host: id.slice(0, colon).replaceAll(/(%[0-9a-f]{2})+/gi, decode), port: Number(id.slice(colon + 1)) }

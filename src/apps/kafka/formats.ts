@@ -1,27 +1,13 @@
 /* The values that Kafka stores in znodes. Unknown fields and versions are accepted.    Kafka: ZkData.scala */
-import { textOf } from '../../formats/txnlog/filter.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
-import { type Format, integerOrNull, type JsonObject, jsonObject, stringOrNull } from '../application.ts'
-
-function jsonFormat<T>(name: string, read: (json: JsonObject) => T | null): Format<T> {
-  return {
-    name,
-    parse(bytes) {
-      const json = jsonObject(bytes)
-      return json && read(json)
-    },
-  }
-}
+import { type Format, integerOrNull, jsonFormat, stringOrNull, textFormat } from '../application.ts'
 
 function isIdList(value: unknown): value is readonly number[] {
   return Array.isArray(value) && value.every(Number.isSafeInteger)
 }
 
-export const EPOCH: Format<number> = {
-  name: 'a decimal number',
-  parse: (bytes) => (/^\d{1,10}$/.test(textOf(bytes)) ? Number(textOf(bytes)) : null),
-}
+export const EPOCH = textFormat('a decimal number', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : null))
 
 export const CLUSTER_ID = jsonFormat('the JSON of a cluster id', (json) => stringOrNull(json.id))
 

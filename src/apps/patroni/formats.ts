@@ -4,7 +4,7 @@ import { textOf } from '../../formats/txnlog/filter.ts'
 import { attempt } from '../../support/attempt.ts'
 import { isRecord } from '../../support/is-record.ts'
 import type { Count } from '../../support/json-types.ts'
-import { dateOf, type Format, integerOrNull, jsonObject, stringOrNull } from '../application.ts'
+import { dateOf, type Format, integerOrNull, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
 
 export interface MemberRecord {
   readonly host: string | null
@@ -23,33 +23,28 @@ export interface MemberRecord {
 }
 
 /** Only the address is taken from conn_url, which had a password in Patroni 0. */
-export const MEMBER: Format<MemberRecord> = {
-  name: "a Patroni member's JSON with conn_url or api_url",
-  parse(bytes) {
-    const json = jsonObject(bytes)
-    if (json === null || !('conn_url' in json || 'api_url' in json)) return null
-    const [, host, port] =
-      /^postgres\w*:\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/@]+)(?::(\d{1,5}))?(?:\/|$)/.exec(
-        stringOrNull(json.conn_url) ?? '',
-      ) ?? []
-    const tags = isRecord(json.tags) ? json.tags : {}
-    const version = stringOrNull(json.version)
-    return {
-      host: host?.replace(/^\[|\]$/g, '') ?? null,
-      port: port === undefined ? null : Number(port),
-      role: json.role === 'master' ? 'primary' : stringOrNull(json.role),
-      state: stringOrNull(json.state),
-      replicationState: stringOrNull(json.replication_state),
-      reportsReplication: version !== null && version.localeCompare('3.0.4', 'en', { numeric: true }) >= 0,
-      timeline: positive(json.timeline),
-      lsn: positive(json.xlog_location),
-      replayLsn: positive(json.replay_lsn),
-      noFailover: isOn(tags.nofailover) || (numberOf(tags.failover_priority) ?? 1) <= 0,
-      pendingRestart: json.pending_restart === true,
-      version,
-    }
-  },
-}
+export const MEMBER = jsonFormat<MemberRecord>("a Patroni member's JSON with conn_url or api_url", (json) => {
+  if (!('conn_url' in json || 'api_url' in json)) return null
+  const [, host, port] =
+    /^postgres\w*:\/\/(?:[^/]*@)?(\[[^\]]*\]|[^:/@]+)(?::(\d{1,5}))?(?:\/|$)/.exec(stringOrNull(json.conn_url) ?? '') ??
+    []
+  const tags = isRecord(json.tags) ? json.tags : {}
+  const version = stringOrNull(json.version)
+  return {
+    host: host?.replace(/^\[|\]$/g, '') ?? null,
+    port: port === undefined ? null : Number(port),
+    role: json.role === 'master' ? 'primary' : stringOrNull(json.role),
+    state: stringOrNull(json.state),
+    replicationState: stringOrNull(json.replication_state),
+    reportsReplication: version !== null && version.localeCompare('3.0.4', 'en', { numeric: true }) >= 0,
+    timeline: positive(json.timeline),
+    lsn: positive(json.xlog_location),
+    replayLsn: positive(json.replay_lsn),
+    noFailover: isOn(tags.nofailover) || (numberOf(tags.failover_priority) ?? 1) <= 0,
+    pendingRestart: json.pending_restart === true,
+    version,
+  }
+})
 
 export const LEADER: Format<string> = {
   name: 'the name of a Patroni member',
@@ -82,24 +77,19 @@ export const DEFAULT_SETTINGS: Settings = {
   loopMs: 10_000,
 }
 
-export const CONFIG: Format<Settings> = {
-  name: "Patroni's dynamic configuration as JSON",
-  parse(bytes) {
-    const json = jsonObject(bytes)
-    if (json === null) return null
-    const { standby_cluster: source, synchronous_mode: mode } = json
-    const standbyCluster = isRecord(source) && Boolean(source.host || source.port || source.restore_command)
-    const synchronousMode = stringOrNull(mode)?.toLowerCase() === 'quorum' ? 'quorum' : isOn(mode) ? 'on' : 'off'
-    return {
-      paused: isOn(json.pause),
-      standbyCluster,
-      synchronousMode: standbyCluster ? 'off' : synchronousMode,
-      strict: isOn(json.synchronous_mode_strict),
-      maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? DEFAULT_SETTINGS.maxLagBytes,
-      loopMs: (numberOf(json.loop_wait) ?? DEFAULT_SETTINGS.loopMs / 1000) * 1000,
-    }
-  },
-}
+export const CONFIG = jsonFormat<Settings>("Patroni's dynamic configuration as JSON", (json) => {
+  const { standby_cluster: source, synchronous_mode: mode } = json
+  const standbyCluster = isRecord(source) && Boolean(source.host || source.port || source.restore_command)
+  const synchronousMode = stringOrNull(mode)?.toLowerCase() === 'quorum' ? 'quorum' : isOn(mode) ? 'on' : 'off'
+  return {
+    paused: isOn(json.pause),
+    standbyCluster,
+    synchronousMode: standbyCluster ? 'off' : synchronousMode,
+    strict: isOn(json.synchronous_mode_strict),
+    maxLagBytes: numberOf(json.maximum_lag_on_failover) ?? DEFAULT_SETTINGS.maxLagBytes,
+    loopMs: (numberOf(json.loop_wait) ?? DEFAULT_SETTINGS.loopMs / 1000) * 1000,
+  }
+})
 
 export interface Status {
   readonly lsn: number | null

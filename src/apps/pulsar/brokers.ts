@@ -12,6 +12,7 @@ import {
   type Context,
   type Format,
   type JsonObject,
+  jsonFormat,
   jsonObject,
   parseValue,
   readParsed,
@@ -50,13 +51,9 @@ export interface Coordination {
 const REGISTRATION: Format<JsonObject> = { name: 'the JSON of a Pulsar broker', parse: jsonObject }
 
 /** Before Pulsar 3.2, the value has only the broker's URL. */
-export const LEADER: Format<string> = {
-  name: 'the JSON of the leader broker',
-  parse(bytes) {
-    const json = jsonObject(bytes)
-    return stringOrNull(json?.brokerId) ?? authority(json?.serviceUrl)
-  },
-}
+export const LEADER = jsonFormat<string>('the JSON of the leader broker', (json) => {
+  return stringOrNull(json.brokerId) ?? authority(json.serviceUrl)
+})
 
 function authority(url: unknown): string | null {
   return /^[\w+]+:\/\/([^/]+)/.exec(stringOrNull(url) ?? '')?.[1] ?? null

@@ -7,23 +7,19 @@
  */
 import { exactInteger } from '../../formats/payload/integer.ts'
 import type { ExactInteger } from '../../formats/payload/types.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
-import { type Context, type Format, readParsed } from '../application.ts'
+import { type Context, readParsed, textFormat } from '../application.ts'
 import type { TreeNode } from '../node.ts'
 
 /** `other` is a layout that stores its ledgers outside ZooKeeper. */
 export type Layout = 'flat' | 'hierarchical' | 'longhierarchical' | 'other'
 
-export const LAYOUT: Format<Layout> = {
-  name: "BookKeeper's ledger layout",
-  parse(bytes) {
-    const manager = /^\d+\n([\w.$]+):\d+/.exec(textOf(bytes))?.[1]?.split('.').at(-1)
-    if (manager === undefined) return null
-    if (/^LongHierarchical/i.test(manager)) return 'longhierarchical'
-    if (/^((Legacy)?Hierarchical|Pulsar)/i.test(manager)) return 'hierarchical'
-    return /^flat/i.test(manager) ? 'flat' : 'other'
-  },
-}
+export const LAYOUT = textFormat<Layout>("BookKeeper's ledger layout", (text) => {
+  const manager = /^\d+\n([\w.$]+):\d+/.exec(text)?.[1]?.split('.').at(-1)
+  if (manager === undefined) return null
+  if (/^LongHierarchical/i.test(manager)) return 'longhierarchical'
+  if (/^((Legacy)?Hierarchical|Pulsar)/i.test(manager)) return 'hierarchical'
+  return /^flat/i.test(manager) ? 'flat' : 'other'
+})
 
 /** Pulsar's metadata driver stores no layout, and always uses the hierarchical one. Null if the layout is unknown. */
 export async function readLayout(root: TreeNode, context: Context): Promise<Layout | null> {

@@ -1,7 +1,7 @@
 /* The values and znode names that Solr 6 to 9 write. */
 import { inflateSync } from 'node:zlib'
 import { isRecord } from '../../support/is-record.ts'
-import { type Format, integerOrNull, type JsonObject, jsonObject, stringOrNull } from '../application.ts'
+import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
 import { compareText } from '../node.ts'
 
 export interface StoredReplica {
@@ -131,13 +131,10 @@ export interface LeaderRecord {
   readonly replica: string | null
 }
 
-export const LEADER: Format<LeaderRecord> = {
-  name: "a shard leader's JSON with node_name",
-  parse(bytes) {
-    const { node_name: node, core, core_node_name: replica } = jsonObject(bytes) ?? {}
-    return typeof node === 'string' ? { node, core: stringOrNull(core), replica: stringOrNull(replica) } : null
-  },
-}
+export const LEADER = jsonFormat<LeaderRecord>("a shard leader's JSON with node_name", (json) => {
+  const { node_name: node, core, core_node_name: replica } = json
+  return typeof node === 'string' ? { node, core: stringOrNull(core), replica: stringOrNull(replica) } : null
+})
 
 /** Contains a term for each replica, and an additional key `REPLICA_recovering` during a recovery. */
 export const TERMS: Format<ReadonlyMap<string, number>> = {
@@ -150,16 +147,12 @@ export const TERMS: Format<ReadonlyMap<string, number>> = {
 }
 
 /** The collections of each alias. */
-export const ALIASES: Format<ReadonlyMap<string, readonly string[]>> = {
-  name: "Solr's aliases as JSON",
-  parse(bytes) {
-    const json = jsonObject(bytes)
-    const aliases = json && (json.collection ?? {})
-    if (!isRecord(aliases)) return null
-    const namesIn = (list: unknown): string[] => stringOrNull(list)?.match(/[^,\s]+/g) ?? []
-    return new Map(Object.entries(aliases).map(([alias, list]) => [alias, namesIn(list)]))
-  },
-}
+export const ALIASES = jsonFormat<ReadonlyMap<string, readonly string[]>>("Solr's aliases as JSON", (json) => {
+  const aliases = json.collection ?? {}
+  if (!isRecord(aliases)) return null
+  const namesIn = (list: unknown): string[] => stringOrNull(list)?.match(/[^,\s]+/g) ?? []
+  return new Map(Object.entries(aliases).map(([alias, list]) => [alias, namesIn(list)]))
+})
 
 export interface ElectionName {
   /** The node name in an overseer election, or the replica name in a shard leader election. */
@@ -187,16 +180,12 @@ export interface Request {
 }
 
 /** The other parameters are not kept, because they can include credentials. */
-export const REQUEST: Format<Request> = {
-  name: 'a Collections API request as JSON',
-  parse(bytes) {
-    const json = jsonObject(bytes)
-    if (typeof json?.operation !== 'string') return null
-    return {
-      operation: json.operation.toLowerCase(),
-      collection: stringOrNull(json.collection ?? json.name),
-      shard: stringOrNull(json.shard),
-      asyncId: stringOrNull(json.async),
-    }
-  },
-}
+export const REQUEST = jsonFormat<Request>('a Collections API request as JSON', (json) => {
+  if (typeof json.operation !== 'string') return null
+  return {
+    operation: json.operation.toLowerCase(),
+    collection: stringOrNull(json.collection ?? json.name),
+    shard: stringOrNull(json.shard),
+    asyncId: stringOrNull(json.async),
+  }
+})
