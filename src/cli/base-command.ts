@@ -8,12 +8,12 @@ import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archi
 import type { Finding, Severity } from '../support/finding.ts'
 import { noProgress, type Progress } from '../support/progress.ts'
 import { shutDown } from '../support/shutdown.ts'
+import type { ParsedTime } from '../support/time.ts'
 import type { ValueKinds } from '../support/value-kinds.ts'
-import { onWarning } from '../support/warn.ts'
+import { onWarning, warn } from '../support/warn.ts'
 import { extractInputs, rewritingSink } from './archive/inputs.ts'
 import { describeError } from './error-text.ts'
 import { ExitCode } from './exit-codes.ts'
-import { warnAssumedUtc } from './flags/assumed-utc.ts'
 import { type InputFlags, inputOf } from './flags/input.ts'
 import { exitProcess, isAnyTerminalHungUp } from './terminal/exit.ts'
 import { plainProgress, terminalProgress } from './terminal/progress.ts'
@@ -231,5 +231,17 @@ export abstract class StreamCommand extends ZkopsCommand {
     if (!(end === -1 ? this.argv : this.argv.slice(0, end)).includes('--json')) return
     const name = this.id?.replaceAll(':', ' ')
     throw new ZkopsError('usage.stream', `${name} writes a stream, so it takes no --json: use ${this.jsonAlternative}`)
+  }
+}
+
+/** Warns about each flag whose time was read as UTC although this machine uses another zone. */
+function warnAssumedUtc(flags: Readonly<Record<string, unknown>>): void {
+  for (const [name, value] of Object.entries(flags)) {
+    const { timeMs, localMs } = (value ?? {}) as Partial<ParsedTime>
+    if (timeMs === undefined || localMs === undefined) continue
+    const [utc, local] = [timeMs, localMs].map((ms) => new Date(ms).toISOString())
+    warn(
+      `--${name} has no time zone and was read as UTC (${utc}). Pass --time-zone local for this machine's zone (${local}), or --time-zone UTC to confirm.`,
+    )
   }
 }

@@ -1,10 +1,9 @@
 import * as Flags from '@oclif/core/flags'
 import { changeText, planText } from '../render/common/plan.ts'
-import type { Style } from '../render/common/style.ts'
+import { printable, type Style } from '../render/common/style.ts'
 import { type Change, type ChangeResult, NOTHING_APPLIED, type PlanResult } from '../support/change.ts'
 import { ZkopsCommand } from './base-command.ts'
 import { ExitCode } from './exit-codes.ts'
-import { askConfirmation } from './terminal/confirm.ts'
 
 /**
  * A command that makes changes. It shows its plan, asks for confirmation, and reports what it applied and verified.
@@ -70,5 +69,20 @@ export abstract class ChangeCommand extends ZkopsCommand {
     const isConfirmed = await askConfirmation(typed, this.signal)
     if (!isConfirmed) this.note('No changes were made.')
     return isConfirmed
+  }
+}
+
+/** Prompts for "y" or "yes", or for exactly `expectedText` if that is set. An empty answer or end of input means no. */
+async function askConfirmation(expectedText: string | null, signal: AbortSignal): Promise<boolean> {
+  const question =
+    expectedText === null ? 'Apply this plan? [y/N] ' : `To apply this plan, type ${printable(expectedText)}: `
+  const { createInterface } = await import('node:readline/promises')
+  const terminal = createInterface({ input: process.stdin, output: process.stderr })
+  try {
+    const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')))
+    const answer = await Promise.race([terminal.question(question, { signal }), closed])
+    return expectedText === null ? /^y(es)?$/i.test(answer.trim()) : answer.trim() === expectedText
+  } finally {
+    terminal.close()
   }
 }

@@ -1,12 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from '@oclif/core/command'
+import type { Config } from '@oclif/core/config'
+import type { PJSON } from '@oclif/core/interfaces'
 import { jsonText } from '../render/common/json.ts'
 import { createStyle } from '../render/common/style.ts'
 import { isCode } from '../support/errors.ts'
 import { describeError } from './error-text.ts'
 import { findCommand } from './find-command.ts'
-import { type QuickConfig, quickConfig } from './quick-config.ts'
 import { writeAll } from './terminal/stdout.ts'
 import { usesColor, usesUnicode } from './terminal/terminal.ts'
 
@@ -40,7 +41,7 @@ export async function main(
     }
     const Command = (loaded[id] ?? (await import(moduleOf(id))).default) as Command.Class
     Command.id = id
-    const config = quickConfig(root, readJson(join(root, 'package.json')))
+    const config = quickConfig(root, JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')))
     // Command.run() would load the full configuration.
     const command = new (Command as unknown as new (argv: string[], config: QuickConfig) => Runnable)(
       [...globals, ...rest],
@@ -83,6 +84,26 @@ function isHelp(argv: readonly string[]): boolean {
   return (end === -1 ? argv : argv.slice(0, end)).some((word) => HELP_FLAGS.includes(word))
 }
 
-function readJson<T>(file: string): T {
-  return JSON.parse(readFileSync(file, 'utf8')) as T
+/** The parts of the configuration that oclif's Command and the zkops commands use. */
+type QuickConfig = Pick<
+  Config,
+  'root' | 'version' | 'bin' | 'topicSeparator' | 'scopedEnvVar' | 'scopedEnvVarKeys' | 'runHook'
+>
+
+/**
+ * Builds a command's configuration without searching the disk for plugins, hooks, themes or a user's package.json.
+ * oclif's own loading takes longer than most commands, and runs twice. Help is rendered with the full Config.
+ */
+function quickConfig(root: string, { name, version, oclif }: PJSON): QuickConfig {
+  const bin = oclif.bin ?? name
+  const envVarName = (key: string) => `${bin}_${key}`.toUpperCase()
+  return {
+    root,
+    version,
+    bin,
+    topicSeparator: ' ',
+    scopedEnvVar: (key) => process.env[envVarName(key)],
+    scopedEnvVarKeys: (key) => [envVarName(key)],
+    runHook: async () => ({ failures: [], successes: [] }),
+  }
 }

@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { archiveFormat } from '../../support/archive-format.ts'
 import { systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
-import { registerArchive } from '../../support/extracted-archives.ts'
+import { type ExtractedArchive, registerArchive } from '../../support/extracted-archives.ts'
 import type { Progress } from '../../support/progress.ts'
 import { PLAIN_WORD } from '../../support/shell-words.ts'
 import { sizeBytes } from '../../support/size.ts'
-import { ARCHIVE_LIMITS, extractArchive } from './extract.ts'
+import { type ArchiveLimits, ExtractionTarget } from './target.ts'
 
 /** Maps each path in an archive to its extracted path. Every archive is extracted once. */
 export async function extractPaths(
@@ -58,5 +58,28 @@ function temporaryDirectory(): string {
   } catch (error) {
     const message = `cannot extract an archive into ${tmpdir()}: ${writeFailure(systemErrorCode(error) ?? 'EIO')}`
     throw new ZkopsError('input.unreadable', message, { cause: error, hint: 'Set TMPDIR to a writable directory.' })
+  }
+}
+
+export const ARCHIVE_LIMITS: ArchiveLimits = { bytes: 64 * 2 ** 30, entries: 100_000 }
+
+/** Extracts into a new directory. Throws `input.archive` or `input.too-long`. */
+export async function extractArchive(
+  { file, format, directory }: ExtractedArchive,
+  limits: ArchiveLimits,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const target = new ExtractionTarget(file, directory, limits)
+    if (format === 'zip') await (await import('./zip.ts')).extractZip(file, target, signal)
+    else await (await import('./tar.ts')).extractTar(file, format === 'tar.gz', target, signal)
+    target.finish()
+  } catch (error) {
+    if (error instanceof ZkopsError) throw error
+    throw new ZkopsError('input.archive', `cannot extract ${file}: ${(error as Error).message}`, {
+      file,
+      cause: error,
+      hint: `Extract the archive with ${format === 'zip' ? 'unzip' : 'tar'} and pass the directory.`,
+    })
   }
 }

@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import type { FlagValues } from './common.ts'
 
 const flag = (summary: string, helpValue: string) => Flags.string({ summary, helpValue, helpGroup: 'ADMINSERVER' })
 
@@ -17,9 +18,7 @@ export const ADMIN_SERVER = {
   'admin-password-file': flag('File whose first line is the password of --admin-auth-user.', '<file>'),
 }
 
-type AdminFlags = { readonly [Name in keyof typeof ADMIN_SERVER]: string | undefined }
-
-export function adminOptions(flags: AdminFlags) {
+export function adminOptions(flags: FlagValues<typeof ADMIN_SERVER>) {
   return {
     tlsCa: flags['admin-tls-ca'],
     tlsCert: flags['admin-tls-cert'],

@@ -1,6 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import type { FlagValues } from './common.ts'
 import { SERVER_USER, zookeeperRelease } from './config.ts'
 
 export const DOCTOR_INPUT_ARG = Args.string({
@@ -35,18 +36,8 @@ export const DOCTOR = {
   }),
 }
 
-interface DoctorFlags {
-  readonly server?: string | undefined
-  readonly role?: 'standalone' | 'quorum' | undefined
-  readonly config?: string | undefined
-  readonly 'log-dir'?: string | undefined
-  readonly user?: string | undefined
-  readonly 'jvm-flag'?: string[] | undefined
-  readonly peer?: string[] | undefined
-}
-
 /** Converts the flags to the doctor's options. Throws `usage` if neither a directory nor --config is passed. */
-export function doctorOptions(directoryArg: string | undefined, flags: DoctorFlags) {
+export function doctorOptions(directoryArg: string | undefined, flags: FlagValues<typeof DOCTOR>) {
   const { server, role, config, user, peer } = flags
   const dir = directoryArg ?? config
   if (dir === undefined) {

@@ -5,7 +5,7 @@ import { DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER } from './input.ts'
 import { PARQUET_OUTPUT } from './parquet.ts'
 import { TIME_ZONE, time } from './time.ts'
-import { RAW_CSV, SECRETS } from './value.ts'
+import { RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read logs. */
 export const LOG_INPUTS_ARG = Args.string({
@@ -44,9 +44,7 @@ export const LOG_HISTORY_FLAGS = {
     summary: `Maximum number of entries to print (default: all, or ${DEFAULT_JSON_LIMIT} with --json).`,
     min: 0,
   }),
-  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content.' }),
-  ...SECRETS,
-  'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: 72 }),
+  ...valueFlags(72),
   'jute-maxbuffer': juteMaxbuffer,
 }
 
@@ -80,9 +78,7 @@ export const TXN_DATA = {
     helpValue: '<command>',
     exclusive: ['no-data'],
   }),
-  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content.' }),
-  ...SECRETS,
-  'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: 40 }),
+  ...valueFlags(40),
   ...RAW_CSV,
 }
 

@@ -1,5 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
+import type { FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 /** Flags shared by all membership changes. */
@@ -40,14 +41,8 @@ export const JOURNAL = Flags.string({
   helpValue: '<id>',
 })
 
-interface ReconfigFlags extends Readonly<Parameters<typeof liveOptions>[0]> {
-  readonly accept: (typeof ACCEPTABLE_RISKS)[number][] | undefined
-  readonly strict: boolean
-  readonly stop?: boolean
-}
-
 /** Converts the flags to options for reconfig operations. */
-export function reconfigOptions(flags: ReconfigFlags) {
+export function reconfigOptions(flags: FlagValues<typeof RECONFIG> & { readonly stop?: boolean }) {
   return { live: liveOptions(flags), accept: flags.accept ?? [], strict: flags.strict, stop: flags.stop }
 }
 

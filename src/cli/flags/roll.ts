@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import { duration } from './common.ts'
+import { duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 const ROLL_GROUP = { helpGroup: 'ROLL' } as const
@@ -71,14 +71,7 @@ export function acceptedRisks(values: readonly string[] = []): readonly string[]
   throw new ZkopsError('usage', `invalid --accept value "${invalid}": expected ${expected}`)
 }
 
-type RollFlags = Parameters<typeof liveOptions>[0] & {
-  readonly servers: string[] | undefined
-  readonly exec: string | undefined
-  readonly settle: number | undefined
-  readonly wait: number | undefined
-  readonly accept?: string[] | undefined
-  readonly rollback?: boolean | undefined
-}
+type RollFlags = FlagValues<typeof ROLL> & Partial<FlagValues<typeof ROLLBACK>>
 
 /** Converts the flags to options for a rolling restart. Throws `usage` for an invalid server id. */
 export function rollOptions(flags: RollFlags) {

@@ -2,7 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { pathPattern, SELECTION, sessionId } from './common.ts'
 import { PARQUET_OUTPUT } from './parquet.ts'
-import { RAW_CSV, SECRETS } from './value.ts'
+import { RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read one snapshot. */
 export const SNAPSHOT_INPUT_ARG = Args.string({
@@ -38,11 +38,7 @@ export const NODE_SELECTION = {
 }
 
 /** Flags that control how znode values are printed. */
-export const NODE_VALUES = {
-  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content.' }),
-  ...SECRETS,
-  'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: 40 }),
-}
+export const NODE_VALUES = valueFlags(40)
 
 /** Adds --decode, for dumps. */
 export const NODE_DATA = {

@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import type { FlagValues } from './common.ts'
 
 /** For every command that prints znode values. */
 export const SECRETS = {
@@ -6,6 +7,13 @@ export const SECRETS = {
     summary: 'Also print the values of known secret znodes, such as Kafka credentials and Hadoop token keys.',
   }),
 }
+
+/** `width` is the default of --data-width. */
+export const valueFlags = (width: number) => ({
+  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content.' }),
+  ...SECRETS,
+  'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: width }),
+})
 
 /** For every command that prints CSV. */
 export const RAW_CSV = {
@@ -15,12 +23,7 @@ export const RAW_CSV = {
 }
 
 /** Converts the flags to the renderers' options for values. */
-export function valueOptions(flags: {
-  readonly 'no-data': boolean
-  readonly 'show-secrets': boolean
-  readonly 'data-width': number
-  readonly 'raw-csv'?: boolean
-}) {
+export function valueOptions(flags: FlagValues<ReturnType<typeof valueFlags>> & { readonly 'raw-csv'?: boolean }) {
   return {
     data: !flags['no-data'],
     showSecrets: flags['show-secrets'],

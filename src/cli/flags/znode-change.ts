@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import type { Progress } from '../../support/progress.ts'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
 import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
-import { juteMaxbuffer } from './common.ts'
+import { type FlagValues, juteMaxbuffer } from './common.ts'
 import { MEMBER } from './input.ts'
 import { LIVE } from './live.ts'
 import { TREE_FILES } from './tree.ts'
@@ -50,11 +50,7 @@ export function checkConfirmedPath(confirmedPath: string | undefined, path: stri
 
 export const ZNODE_CHANGE = { ...RATE, 'jute-maxbuffer': juteMaxbuffer, ...LIVE }
 
-interface ChangeFlags {
-  readonly accept?: readonly string[] | undefined
-  readonly rate: number | undefined
-  readonly 'jute-maxbuffer': number
-}
+type ChangeFlags = FlagValues<typeof ZNODE_CHANGE> & { readonly accept?: readonly string[] | undefined }
 
 export function changeOptions(flags: ChangeFlags, progress: Progress) {
   return { accept: flags.accept ?? [], rate: flags.rate, packetBytes: flags['jute-maxbuffer'], progress }
