@@ -49,12 +49,15 @@ export interface MemberStatus extends MemberHealth {
   readonly configVersion: bigint | null
 }
 
+export function placeOf(member: ObservedMember): Pick<MemberHealth, 'id' | 'host' | 'clientPort'> {
+  const { host, clientPort, securePort } = member.address
+  return { id: idOf(member), host, clientPort: clientPort ?? securePort }
+}
+
 export function memberHealth(member: ObservedMember, overview: Overview): MemberHealth {
   const { address, answer, failures } = member
   return {
-    id: idOf(member),
-    host: address.host,
-    clientPort: address.clientPort ?? address.securePort,
+    ...placeOf(member),
     role: address.role,
     state: stateOf(member),
     ...(answer?.product === undefined ? {} : { product: answer.product }),

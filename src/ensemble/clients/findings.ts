@@ -1,5 +1,5 @@
 /* The `zkops explain` entries for the findings of `ensemble sessions`, `connections` and `watches`. */
-import type { FindingCatalogue } from '../../support/finding.ts'
+import { type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 
 export const CLIENT_FINDINGS = {
   'clients.herd': {
@@ -45,3 +45,5 @@ export const CLIENT_FINDINGS = {
     source: '4lw.commands.whitelist (srvr only by default from 3.5.3 and later); admin.enableServer',
   },
 } satisfies FindingCatalogue
+
+export const clientFinding = findingFactory(CLIENT_FINDINGS)

@@ -1,7 +1,7 @@
 /* Queries all members about their clients, and reports the data that is missing. */
 
 import { type Connection, type ConnectionsReport, readConnections } from '../../net/observe/connections.ts'
-import { idOf, type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
+import { type ObservedMember, type ReportedState, reportedState, stateOf } from '../../net/observe/model.ts'
 import type { QueryOptions, Unreported } from '../../net/observe/query.ts'
 import { RELAY_FAILURE, RELAY_HINT } from '../../net/transport.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -9,6 +9,7 @@ import type { Count } from '../../support/json-types.ts'
 import { mapConcurrent } from '../../support/pool.ts'
 import { accessOf } from '../access.ts'
 import { findTarget, type LiveOptions } from '../inventory/target.ts'
+import { placeOf } from '../member-status.ts'
 import { type ObservedTarget, observeFound } from '../observe-target.ts'
 import { isStandalone, memberKey, type Overview } from '../overview.ts'
 import { CLIENT_FINDINGS } from './findings.ts'
@@ -102,15 +103,7 @@ export interface ClientMember extends ReportedState {
 }
 
 export function clientMember(member: ObservedMember, via: ClientMember['via']): ClientMember {
-  const { host, clientPort, securePort } = member.address
-  return {
-    id: idOf(member),
-    host,
-    clientPort: clientPort ?? securePort,
-    ...reportedState(member),
-    version: member.answer?.version ?? null,
-    via,
-  }
+  return { ...placeOf(member), ...reportedState(member), version: member.answer?.version ?? null, via }
 }
 
 /** One finding for each reason why a member did not report `what`. */

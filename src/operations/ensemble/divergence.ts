@@ -2,9 +2,10 @@
 
 import { assessEnsemble } from '../../ensemble/assess.ts'
 import { findTarget, type SecretPrompt } from '../../ensemble/inventory/target.ts'
+import { placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, targetName } from '../../ensemble/observe-target.ts'
 import { authOf, prefixChroot } from '../../ensemble/session.ts'
-import { idOf, type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { type MemberState, type ObservedMember, stateOf } from '../../net/observe/model.ts'
 import { ascending } from '../../support/bigint.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -141,12 +142,10 @@ function treesOf({ path, evidence, znodes, differing, unreadable }: TreeComparis
 }
 
 function memberOf(member: ObservedMember, { digests }: MemberEvidence): DivergenceMember {
-  const { address, answer } = member
+  const { answer } = member
   const zxids = [...(digests?.keys() ?? [])].sort(ascending)
   return {
-    id: idOf(member),
-    host: address.host,
-    clientPort: address.clientPort ?? address.securePort,
+    ...placeOf(member),
     state: stateOf(member),
     version: answer?.version ?? null,
     zxid: answer?.zxid ?? null,

@@ -1,16 +1,11 @@
 /* Measures the time that requests spend in each stage between two samples of all members, and finds the bottleneck. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { findTarget } from '../../ensemble/inventory/target.ts'
+import { placeOf } from '../../ensemble/member-status.ts'
 import { type LiveOptions, observeFound, targetName } from '../../ensemble/observe-target.ts'
 import { memberKey } from '../../ensemble/overview.ts'
-import {
-  idOf,
-  type ObservedMember,
-  type ReportedState,
-  reportedState,
-  routeFailureOf,
-} from '../../net/observe/model.ts'
-import type { Finding } from '../../support/finding.ts'
+import { type ObservedMember, type ReportedState, reportedState, routeFailureOf } from '../../net/observe/model.ts'
+import { type Finding, type FindingCatalogue, findingFactory } from '../../support/finding.ts'
 import type { Count, IsoTime } from '../../support/json-types.ts'
 import { bottleneckOf, type Stage, type StageName, stagesBetween, totalMs } from './stages.ts'
 
@@ -70,33 +65,29 @@ function measureMember(member: ObservedMember, before: ObservedMember | undefine
   const previous = before?.answer?.metrics ?? new Map()
   const stages = stagesBetween(previous, now)
   const longest = bottleneckOf(stages)
-  const { host, clientPort, securePort } = member.address
   const reportsTimings = now.has('cnt_updatelatency')
   return {
     key: memberKey(member),
-    member: {
-      id: idOf(member),
-      host,
-      clientPort: clientPort ?? securePort,
-      ...reportedState(member),
-      stages,
-      bottleneck: longest?.stage ?? null,
-    },
+    member: { ...placeOf(member), ...reportedState(member), stages, bottleneck: longest?.stage ?? null },
     longest,
     findings: reportsTimings ? [] : [notReported(member)],
   }
 }
 
-export const NOT_REPORTED_REMEDY =
-  'On 3.6 and later, add mntr to 4lw.commands.whitelist, or set the AdminServer port in zkops.yaml (3.10 also needs admin.enableServer=true).'
-
 function notReported(member: ObservedMember): Finding {
   const why = routeFailureOf(member) ?? `the server does not ${member.answer === null ? 'respond' : 'report them'}`
-  return {
-    code: 'pipeline.not-told',
-    severity: 'warning',
-    message: `no pipeline timings are available: ${why}`,
-    member: memberKey(member),
-    remedy: NOT_REPORTED_REMEDY,
-  }
+  const message = `no pipeline timings are available: ${why}`
+  return findingFactory(PIPELINE_FINDINGS)('pipeline.not-told', 'warning', message, { member: memberKey(member) })
 }
+
+/** The `zkops explain` entries. */
+export const PIPELINE_FINDINGS = {
+  'pipeline.not-told': {
+    summary: 'A member does not report its request pipeline timings.',
+    cause: 'The member is down, is older than 3.6, or allows neither mntr nor AdminServer queries.',
+    evidence: 'The member.',
+    remedy:
+      'On 3.6 and later, add mntr to 4lw.commands.whitelist, or set the AdminServer port in zkops.yaml (3.10 also needs admin.enableServer=true).',
+    source: 'ServerMetrics (3.6 and later)',
+  },
+} satisfies FindingCatalogue

@@ -5,7 +5,6 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
-import type { Target } from '../../ensemble/inventory/target.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
@@ -15,7 +14,7 @@ import type { SessionAuth } from '../../ensemble/session.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { checkMemberData } from '../../znodes/members/gate.ts'
+import { checkMemberData, type DataRequest } from '../../znodes/members/gate.ts'
 
 export interface PreflightMember extends MemberEvidence {
   readonly observed: ObservedMember
@@ -25,20 +24,14 @@ export interface PreflightMember extends MemberEvidence {
   readonly entry?: ServerLine | undefined
 }
 
-export interface PreflightRequest {
-  readonly target: Target
+export interface PreflightRequest extends Omit<DataRequest, 'members'> {
   /** All current members and joining servers. */
   readonly members: readonly PreflightMember[]
   /** The ids of the members whose next start the change depends on. */
   readonly judged: readonly number[]
   /** In the order of execution. */
   readonly restarts: readonly Restart[]
-  /** The ids that the whole change restarts, removes or demotes. */
-  readonly leaving: readonly number[]
-  /** The ids of the joiners and of the observers being promoted. */
-  readonly joiningOrPromoted: readonly number[]
   readonly auth: SessionAuth | null
-  readonly signal: AbortSignal
 }
 
 export type Preflight = TlsVerdict
@@ -74,26 +67,13 @@ export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>
   return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
-async function checkDataConsistency({
-  target,
-  members,
-  auth,
-  leaving,
-  joiningOrPromoted,
-  signal,
-}: PreflightRequest): Promise<Answer> {
+async function checkDataConsistency(request: PreflightRequest): Promise<Answer> {
+  const { members } = request
   const baseFields = { question: 'data', server: null } as const
   if (mustAvoidWrites(members))
     return { ...baseFields, ...unknown('3.4 has no transaction in this epoch to compare at') }
   const observed = members.map((member) => member.observed)
-  const { answer, detail, resolvesDivergence } = await checkMemberData({
-    target,
-    members: observed,
-    auth,
-    leaving,
-    joiningOrPromoted,
-    signal,
-  })
+  const { answer, detail, resolvesDivergence } = await checkMemberData({ ...request, members: observed })
   if (answer === 'no')
     return { ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
   return { ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }

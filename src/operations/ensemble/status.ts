@@ -18,6 +18,7 @@ import { limitsFrom } from '../health/limits.ts'
 import { measureProgress } from '../health/progress.ts'
 import { RULES } from '../health/rules/index.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
+import { type PollOptions, pollEnsemble } from './poll.ts'
 
 export interface EnsembleStatus {
   /** @description The ensemble's name in the inventory, or the address that was queried. */
@@ -76,4 +77,9 @@ export function statusOf(
     members: overview.members.map((member) => memberStatus(member, overview)),
     findings: [...withTargetFlags(judge(view, RULES, limits, null), target), ...findings],
   }
+}
+
+/** Yields one status per sample until the signal aborts or the consumer stops. */
+export async function* watchStatus(options: PollOptions, signal: AbortSignal): AsyncGenerator<EnsembleStatus> {
+  for await (const sample of pollEnsemble(options, signal)) yield statusOf(sample)
 }

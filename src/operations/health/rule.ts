@@ -28,7 +28,10 @@ export interface Rule {
   readonly explanation: FindingExplanation
   /** The default thresholds. Their name on the command line is the code without `health.`. */
   readonly limits?: (Limits & { readonly unit: Unit }) | undefined
-  /** Findings are lowered to notes during a maintenance window. */
+  /**
+   * Findings are lowered to notes during a maintenance window. False for faults that maintenance never explains: lost
+   * quorum, and diverged or lost data.
+   */
   readonly expectedInMaintenance: boolean
   /** The rule concerns individual members, so it also applies when only one is checked. */
   readonly perMember: boolean
@@ -41,16 +44,7 @@ export interface Rule {
   check(view: HealthView, limits: Limits): Iterable<Issue>
 }
 
-interface RuleDefinition extends FindingExplanation {
-  readonly code: Rule['code']
-  readonly limits?: Rule['limits']
-  /** False for faults that maintenance never explains: lost quorum, and diverged or lost data. */
-  readonly expectedInMaintenance?: boolean
-  readonly perMember?: boolean
-  readonly event?: boolean
-  readonly storedMetrics?: readonly string[]
-  readonly counts?: readonly string[]
-}
+type RuleDefinition = FindingExplanation & Pick<Rule, 'code'> & Partial<Omit<Rule, 'explanation' | 'check'>>
 
 export function rule(
   {
@@ -90,7 +84,7 @@ export function memberRule(
 export function limitRule(
   definition: RuleDefinition & { readonly limits: Limits & { readonly unit: Unit }; readonly sustained?: boolean },
   value: (member: ObservedMember, view: HealthView) => number | null,
-  formatMessage: (value: string, member: ObservedMember, view: HealthView) => string,
+  formatMessage: (value: string) => string,
 ): Rule {
   const { sustained: requiresSustained = false, ...rest } = definition
   return memberRule(rest, function* (member, view, limits) {
@@ -99,11 +93,7 @@ export function limitRule(
     if (measuredValue === null || reached === null) return
     const severity = requiresSustained && !isSustained(view, definition.code, member) ? lowerSeverity(reached) : reached
     const evidence = { value: measuredValue, warn: limits.warn, critical: limits.critical }
-    yield {
-      severity,
-      message: formatMessage(`${rounded(measuredValue)}${unitText(definition.limits.unit)}`, member, view),
-      evidence,
-    }
+    yield { severity, message: formatMessage(`${rounded(measuredValue)}${unitText(definition.limits.unit)}`), evidence }
   })
 }
 

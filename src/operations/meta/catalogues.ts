@@ -35,7 +35,7 @@ export const CATALOGUES: readonly (readonly [areas: readonly string[], load: () 
   [['data', 'purge', 'compare'], async () => (await import('../data/findings.ts')).COMPARE_FINDINGS],
   [['data', 'log', 'snapshot', 'epoch'], async () => (await import('../data/repair/findings.ts')).REPAIR_FINDINGS],
   [['diagnose'], async () => (await import('../diagnose/collect/findings.ts')).COLLECT_FINDINGS],
-  [['pipeline'], async () => (await import('../ensemble/findings.ts')).PIPELINE_FINDINGS],
+  [['pipeline'], async () => (await import('../ensemble/pipeline.ts')).PIPELINE_FINDINGS],
   [['canary'], async () => (await import('../health/canary/findings.ts')).CANARY_FINDINGS],
   [['certs'], async () => (await import('../health/certs/findings.ts')).CERTS_FINDINGS],
   [['health'], async () => (await import('../health/findings.ts')).HEALTH_FINDINGS],

@@ -1,6 +1,6 @@
 /* Counts connections per client address and member, and compares them with each member's limit. */
 
-import { CLIENT_FINDINGS } from '../../../ensemble/clients/findings.ts'
+import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
@@ -162,11 +162,10 @@ const ERROR_PERCENT = 95
 function nearLimit({ address, at }: Client): readonly Finding[] {
   return at.flatMap(({ member, secure, connections, limitPercent }): readonly Finding[] => {
     if (limitPercent === null || limitPercent < WARN_PERCENT) return []
-    const code = 'clients.near-limit'
     const severity = limitPercent >= ERROR_PERCENT ? 'error' : 'warning'
     const port = secure ? 'the TLS port' : 'this member'
     const message = `${address} has ${connections} connections to ${port}, ${limitPercent}% of the limit per address`
     const evidence = { address, secure, connections, limitPercent }
-    return [{ code, severity, message, member, evidence, remedy: CLIENT_FINDINGS[code].remedy }]
+    return [clientFinding('clients.near-limit', severity, message, { member, evidence })]
   })
 }

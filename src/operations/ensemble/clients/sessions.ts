@@ -12,7 +12,7 @@
 
 import { withConnection } from '../../../change/znodes/connection.ts'
 import { normalizeHost } from '../../../config/ensemble.ts'
-import { CLIENT_FINDINGS } from '../../../ensemble/clients/findings.ts'
+import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
@@ -246,11 +246,10 @@ function byRelevance(a: SessionInfo, b: SessionInfo): number {
 }
 
 function noConnection({ id, ephemerals, paths, expiresAt }: SessionInfo): Finding {
-  const code = 'clients.no-connection'
   const end = expiresAt === null ? 'until it expires' : `until about ${expiresAt}, unless it reconnects`
   const message = `session ${hex64(id)} is not connected and keeps ${ephemerals} ${ephemerals === 1 ? 'ephemeral' : 'ephemerals'} ${end}`
   const evidence = { session: id, ephemerals, paths }
-  return { code, severity: 'warning', message, path: paths[0]!, evidence, remedy: CLIENT_FINDINGS[code].remedy }
+  return clientFinding('clients.no-connection', 'warning', message, { path: paths[0]!, evidence })
 }
 
 /** The dump lists only ephemerals, so any other path is checked through a client session. */

@@ -4,7 +4,7 @@
  * total.
  */
 
-import { CLIENT_FINDINGS } from '../../../ensemble/clients/findings.ts'
+import { clientFinding } from '../../../ensemble/clients/findings.ts'
 import {
   type ClientMember,
   clientMember,
@@ -199,17 +199,12 @@ const SEQUENTIAL = /-?\d{10}$/
 function herdAt({ path, sessions }: WatchedPath): readonly Finding[] {
   if (sessions <= HERD_THRESHOLD || !SEQUENTIAL.test(path)) return []
   const message = `${sessions} sessions watch one lock or queue contender: its deletion notifies all of them`
-  return [herd('warning', message, { path, evidence: { sessions } })]
+  return [clientFinding('clients.herd', 'warning', message, { path, evidence: { sessions } })]
 }
 
 function herdFromMetrics(member: ObservedMember): readonly Finding[] {
   const max = fanOutOf(member)?.deleted.most ?? 0
   if (max <= HERD_THRESHOLD || stateOf(member) === 'down') return []
   const message = `one deletion notified ${max} sessions at once (the maximum since the server started)`
-  return [herd('info', message, { member: memberKey(member), evidence: { most: max } })]
-}
-
-function herd(severity: Finding['severity'], message: string, extraFields: Partial<Finding>): Finding {
-  const code = 'clients.herd'
-  return { code, severity, message, ...extraFields, remedy: CLIENT_FINDINGS[code].remedy }
+  return [clientFinding('clients.herd', 'info', message, { member: memberKey(member), evidence: { most: max } })]
 }

@@ -93,25 +93,16 @@ function updateRates(
   sample: ObservedTarget,
   poller: CachingPoller,
 ): Map<string, MemberRates> {
-  return new Map(
-    sample.overview.members.flatMap((member): [string, MemberRates][] => {
-      const { answer } = member
-      if (answer === null) return []
-      const key = memberKey(member)
-      const previous = before.get(key)
-      if (previous?.response.answer === answer) return [[key, previous]]
-      const timedResponse = { answer, atMs: poller.answeredAt(answer) ?? performance.now() }
-      return [
-        [
-          key,
-          {
-            response: timedResponse,
-            rates: previous === undefined ? NO_RATES : ratesBetween(previous.response, timedResponse),
-          },
-        ],
-      ]
-    }),
-  )
+  const updated = new Map<string, MemberRates>()
+  for (const member of sample.overview.members) {
+    const { answer } = member
+    if (answer === null) continue
+    const previous = before.get(memberKey(member))
+    const response = { answer, atMs: poller.answeredAt(answer) ?? performance.now() }
+    const rates = previous === undefined ? NO_RATES : ratesBetween(previous.response, response)
+    updated.set(memberKey(member), previous?.response.answer === answer ? previous : { response, rates })
+  }
+  return updated
 }
 
 function topSample(

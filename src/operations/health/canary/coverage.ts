@@ -11,7 +11,7 @@ import type { Issue } from '../rule.ts'
 import { unreachableIssues } from '../rules/member-unreachable.ts'
 import { MEMBERSHIP_REMEDY, unlistedVotersMessage } from '../rules/members-unknown.ts'
 import { tlsIssues } from '../rules/tls-mismatch.ts'
-import { CANARY_FINDINGS } from './findings.ts'
+import { type CANARY_FINDINGS, canaryFinding } from './findings.ts'
 
 /** Omits the members that are unreachable over the network and a leader that serves no clients, unless none is left. */
 export function testedMembers({ members }: Overview): readonly ObservedMember[] {
@@ -43,12 +43,5 @@ function findingOf(
   code: keyof typeof CANARY_FINDINGS,
   { severity, message, member, evidence = {}, remedy }: Issue,
 ): Finding {
-  return {
-    code,
-    severity,
-    message,
-    member: memberKey(member!),
-    evidence,
-    remedy: remedy ?? CANARY_FINDINGS[code].remedy,
-  }
+  return canaryFinding(code, severity, message, { member: memberKey(member!), evidence, remedy })
 }

@@ -11,6 +11,7 @@ import { isKeeper } from '../../../net/observe/keeper.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { ignoreCodes } from '../../../support/attempt.ts'
 import { isCode } from '../../../support/errors.ts'
+import { childPath } from '../../../support/znode-path.ts'
 import { isFromDeadCanary, PARENT_MARK } from './note.ts'
 
 export interface CanaryParent {
@@ -65,7 +66,7 @@ export async function removeParent(session: Session, { path }: CanaryParent): Pr
   } catch (error) {
     if (isCode(error, 'server.no-node')) return 'gone'
     if (isCode(error, 'server.not-empty')) return 'left'
-    if (isCode(error, 'server.no-auth') || isCode(error, 'server.session-closed-require-sasl')) return 'not-ours'
+    if (isCode(error, 'server.no-auth', 'server.session-closed-require-sasl')) return 'not-ours'
     throw error
   }
 }
@@ -81,11 +82,11 @@ export async function removeLeftOvers(session: Session, { path }: CanaryParent):
     if (stat === null || stat.numChildren > MAX_CHILDREN) return 0
     const { names } = await session.children(path)
     const removed = await Promise.all(
-      names.filter(isCanaryName).map((name) => removeDead(session, `${path === '/' ? '' : path}/${name}`)),
+      names.filter(isCanaryName).map((name) => removeDead(session, childPath(path, name))),
     )
     return removed.filter(Boolean).length
   } catch (error) {
-    if (isCode(error, 'server.no-auth') || isCode(error, 'server.no-node')) return 0
+    if (isCode(error, 'server.no-auth', 'server.no-node')) return 0
     throw error
   }
 }
@@ -97,7 +98,7 @@ async function removeDead(session: Session, path: string): Promise<boolean> {
     await session.delete(path, stat.version)
     return true
   } catch (error) {
-    if (['no-node', 'no-auth', 'bad-version'].some((code) => isCode(error, `server.${code}`))) return false
+    if (isCode(error, 'server.no-node', 'server.no-auth', 'server.bad-version')) return false
     throw error
   }
 }

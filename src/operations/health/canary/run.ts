@@ -18,11 +18,12 @@ import { withTargetFlags } from '../../../ensemble/remedies.ts'
 import { type LiveContext, prefixChroot, sessionAccess } from '../../../ensemble/session.ts'
 import { type ClientName, chooseClient } from '../../../net/client/session.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { interrupted, ZkopsError } from '../../../support/errors.ts'
+import { nullOnFailure } from '../../../support/attempt.ts'
+import { interrupted } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hostText } from '../../../support/host-port.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
-import { checkPath } from '../../../support/znode-path.ts'
+import { checkPath, childPath } from '../../../support/znode-path.ts'
 import type { HealthStatus } from '../judge.ts'
 import type { LimitFlags } from '../limits.ts'
 import type { HealthMetric } from '../metrics.ts'
@@ -155,14 +156,13 @@ interface Plan {
 async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome> {
   const open = trials.filter(({ held }) => held !== null)
   if (open.length === 0) return { tried: trials.map(withoutRounds), removed: 0, end: 'gone' }
-  const removed = (await ignoringZkopsErrors(() => removeLeftOvers(open[0]!.held!.session, plan.parent))) ?? 0
+  const removed = (await removeLeftOvers(open[0]!.held!.session, plan.parent).catch(nullOnFailure)) ?? 0
   const run = randomBytes(6).toString('hex')
   const tried = await Promise.all(
     trials.map((trial) => {
       if (trial.held === null) return withoutRounds(trial)
       const reader = open[(open.indexOf(trial) + 1) % open.length]!
-      const pathPrefix = plan.parent.path === '/' ? '' : plan.parent.path
-      const path = `${pathPrefix}/${canaryName(run, memberKey(trial.member))}`
+      const path = childPath(plan.parent.path, canaryName(run, memberKey(trial.member)))
       return runTrial(trial, reader, { ...plan, path })
     }),
   )
@@ -180,20 +180,10 @@ async function removeParentVia(
   parent: CanaryParent,
 ): Promise<ParentCleanup | 'unknown'> {
   for (const { held } of members.slice(0, 2)) {
-    const end = await ignoringZkopsErrors(() => removeParent(held!.session, parent))
-    if (end !== undefined) return end
+    const end = await removeParent(held!.session, parent).catch(nullOnFailure)
+    if (end !== null) return end
   }
   return 'unknown'
-}
-
-/** Returns undefined instead of throwing a ZkopsError. */
-async function ignoringZkopsErrors<T>(work: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await work()
-  } catch (error) {
-    if (error instanceof ZkopsError) return undefined
-    throw error
-  }
 }
 
 function metricsOf(member: CanaryMember, limits: ReadonlyMap<string, Limits>): readonly HealthMetric[] {

@@ -1,17 +1,15 @@
 /* The canary test of one member: its session and the results of its rounds. */
 
 import { type HeldSession, holdSession } from '../../../ensemble/held-session.ts'
+import { placeOf } from '../../../ensemble/member-status.ts'
 import { memberKey } from '../../../ensemble/overview.ts'
-import type { SessionAuth } from '../../../ensemble/session.ts'
 import { RouteLog } from '../../../net/client/route-log.ts'
-import type { SaslMechanism } from '../../../net/client/sasl-mechanism.ts'
-import type { ClientName } from '../../../net/client/session.ts'
+import type { SessionOptions } from '../../../net/client/types.ts'
 import type { TlsMaterial } from '../../../net/exchange.ts'
 import { serverOf } from '../../../net/observe/from-client.ts'
 import { isKeeper } from '../../../net/observe/keeper.ts'
 import { idOf, type MemberState, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
-import type { Routes } from '../../../net/transport.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import type { Count, NonNegative } from '../../../support/json-types.ts'
@@ -33,13 +31,8 @@ export interface Trial {
   readonly routeLog?: RouteLog
 }
 
-export interface TrialOptions {
+export interface TrialOptions extends Pick<SessionOptions, 'auth' | 'sasl' | 'routes' | 'timeoutMs' | 'client'> {
   readonly tls: TlsMaterial | null
-  readonly auth: SessionAuth | null
-  readonly sasl?: SaslMechanism | null
-  readonly routes: Routes | null
-  readonly timeoutMs: number
-  readonly client: ClientName
 }
 
 /** Opens a session on the member. Server errors are returned as a failure, and all others are thrown. */
@@ -169,12 +162,9 @@ export function canaryMember(
   hasManyRounds: boolean,
 ): CanaryMember {
   const steps = rounds.length === 0 ? null : stepTimes(rounds)
-  const { host, clientPort, securePort, role } = member.address
   return {
-    id: idOf(member),
-    host,
-    clientPort: clientPort ?? securePort,
-    role,
+    ...placeOf(member),
+    role: member.address.role,
     state: stateOf(member),
     unreachable: member.unreachable,
     ok: failure === null,

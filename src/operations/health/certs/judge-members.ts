@@ -47,33 +47,17 @@ export function* staleCertificates({ ports, stores }: CertificateCheckInput): Ge
     const prefix = kind === 'client' ? 'ssl.' : 'ssl.quorum.'
     const store = stores.find((one) => one.member === member && one.prefix === prefix && one.role === 'keyStore')
     if (served.state !== 'tls' || store?.outcome.state !== 'opened') continue
-    const [servedCertificate, storedCertificate] = [served.chain[0], store.outcome.own[0]]
-    if (
-      servedCertificate === undefined ||
-      storedCertificate === undefined ||
-      servedCertificate.fingerprint256 === storedCertificate.fingerprint256
-    )
-      continue
+    const [presented, stored] = [served.chain[0], store.outcome.own[0]]
+    if (presented === undefined || stored === undefined || presented.fingerprint256 === stored.fingerprint256) continue
     const message = `the ${kind} port ${host}:${port} presents a different certificate than the one in its key store`
-    const evidence = {
-      served: {
-        subject: oneLine(servedCertificate.subject),
-        validTo: new Date(expiryOf(servedCertificate)).toISOString(),
-      },
-      file: {
-        subject: oneLine(storedCertificate.subject),
-        validTo: new Date(expiryOf(storedCertificate)).toISOString(),
-      },
-    }
-    yield finding({
-      code: 'certs.served-differs',
-      severity: 'warning',
-      message,
-      member,
-      file: store.location.value,
-      evidence,
-    })
+    const evidence = { served: summaryOf(presented), file: summaryOf(stored) }
+    const file = store.location.value
+    yield finding({ code: 'certs.served-differs', severity: 'warning', message, member, file, evidence })
   }
+}
+
+function summaryOf(certificate: X509Certificate) {
+  return { subject: oneLine(certificate.subject), validTo: new Date(expiryOf(certificate)).toISOString() }
 }
 
 export function* badStores({ stores }: CertificateCheckInput): Generator<Finding> {

@@ -8,6 +8,7 @@ import { expiryOf, oneLine, startOf } from '../../../ensemble/certificate.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { servedChain } from '../../../net/served-chain.ts'
+import { groupBy } from '../../../support/group.ts'
 import { tlsPorts } from './sources.ts'
 
 export interface CertificateValidity {
@@ -38,15 +39,9 @@ export async function clientCertificates(
 
 /** Merges the occurrences of each certificate of a member into one entry. */
 function mergeDuplicates(all: readonly CertificateValidity[]): readonly CertificateValidity[] {
-  const locations = new Map<string, Set<string>>()
-  const keyOf = ({ member, subject, fromMs, toMs }: CertificateValidity) => `${member} ${subject} ${fromMs} ${toMs}`
-  const unique = all.filter((one) => {
-    const key = keyOf(one)
-    const known = locations.get(key)
-    locations.set(key, (known ?? new Set()).add(one.where))
-    return known === undefined
-  })
-  return unique.map((one) => ({ ...one, where: [...locations.get(keyOf(one))!].join(', ') }))
+  const groups = groupBy(all, ({ member, subject, fromMs, toMs }) => `${member} ${subject} ${fromMs} ${toMs}`)
+  const locationsOf = (group: typeof all) => [...new Set(group.map(({ where }) => where))]
+  return [...groups.values()].map((group) => ({ ...group[0]!, where: locationsOf(group).join(', ') }))
 }
 
 function storeValidities(config: Member): readonly CertificateValidity[] {

@@ -1,5 +1,5 @@
 /* The `zkops explain` entries for the findings of `health forecast`. */
-import type { FindingCatalogue } from '../../../support/finding.ts'
+import { type FindingCatalogue, findingFactory } from '../../../support/finding.ts'
 
 const RATE = 'The current value, the limit, the growth per day, the days left, and the confidence in the rate.'
 
@@ -51,3 +51,5 @@ export const FORECAST_FINDINGS = {
     source: "the certificate's validity period",
   },
 } satisfies FindingCatalogue
+
+export const forecastFinding = findingFactory(FORECAST_FINDINGS)

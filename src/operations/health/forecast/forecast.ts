@@ -1,9 +1,9 @@
 /* The forecast for one resource: its value, its limit, the time left at the observed rate, and the confidence. */
 
 import { DAY_MS } from '../../../ensemble/certificate.ts'
-import type { Finding, Severity } from '../../../support/finding.ts'
+import type { Finding } from '../../../support/finding.ts'
 import type { Count, IsoTime } from '../../../support/json-types.ts'
-import { FORECAST_FINDINGS } from './findings.ts'
+import { forecastFinding } from './findings.ts'
 import type { ForecastInput, Resource, SkippedForecast } from './inputs.ts'
 import type { Confidence } from './trend.ts'
 
@@ -93,19 +93,11 @@ export function findingsOf(forecasts: readonly Forecast[]): readonly Finding[] {
   return forecasts.flatMap((one): Finding[] => {
     if (one.severity === 'ok') return []
     const { what, member, subject, daysLeft, value, limit, perDay, confidence } = one
-    const code = `forecast.${what}` as const
-    const severity: Severity = one.severity === 'critical' ? 'error' : 'warning'
+    const severity = one.severity === 'critical' ? 'error' : 'warning'
     const subjectText = subject === null ? '' : ` (${subject})`
-    return [
-      {
-        code,
-        severity,
-        message: `${MESSAGES[what]}${subjectText} ${timeLeftText(daysLeft, confidence)}`,
-        ...(member === null ? {} : { member }),
-        evidence: { value, limit, perDay, daysLeft, confidence },
-        remedy: FORECAST_FINDINGS[code].remedy,
-      },
-    ]
+    const message = `${MESSAGES[what]}${subjectText} ${timeLeftText(daysLeft, confidence)}`
+    const evidence = { value, limit, perDay, daysLeft, confidence }
+    return [forecastFinding(`forecast.${what}`, severity, message, { member: member ?? undefined, evidence })]
   })
 }
 

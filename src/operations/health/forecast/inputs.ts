@@ -42,13 +42,12 @@ export function zxidInput(
 
 /** Models the age of a certificate as a value that grows by one per day. */
 export function certificateInput(subject: string, fromMs: number, toMs: number, now: number): ForecastInput {
-  const spanMs = Math.max(0, now - fromMs)
   return {
     what: 'certificate',
     subject,
     value: (now - fromMs) / DAY_MS,
     limit: (toMs - fromMs) / DAY_MS,
     unit: 'd',
-    trend: { perDay: 1, spanMs, points: 1, confidence: 'high' },
+    trend: { perDay: 1, confidence: 'high' },
   }
 }

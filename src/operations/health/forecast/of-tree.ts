@@ -43,16 +43,8 @@ export function treeForecasts(overview: Overview, points: readonly TrendPoint[])
     })
   } else unseen.push({ what: 'init-limit', why: 'no member reports its initLimit: add conf to 4lw.commands.whitelist' })
   const heaps = members.flatMap((member) => heapOf(member) ?? [])
-  for (const { member, bytes } of heaps) {
-    const heapInput = {
-      what: 'heap',
-      member,
-      value: treeHeapBytes(size),
-      limit: bytes * HEAP_SHARE,
-      unit: 'B',
-    } as const
-    given.push({ ...heapInput, trend: trend(treeHeapBytes) })
-  }
+  const heap = { what: 'heap', value: treeHeapBytes(size), unit: 'B', trend: trend(treeHeapBytes) } as const
+  for (const { member, bytes } of heaps) given.push({ ...heap, member, limit: bytes * HEAP_SHARE })
   if (heaps.length === 0) {
     unseen.push({
       what: 'heap',

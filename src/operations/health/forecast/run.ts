@@ -24,12 +24,8 @@ export async function forecast(options: ForecastOptions): Promise<ForecastResult
     return resultOf(forecastInputs, { ensemble: null, directory, kind: 'directory', flags }, options.days)
   }
   const { fromMembers } = await import('./from-members.ts')
-  const forecastInputs = await fromMembers(options)
-  return resultOf(
-    forecastInputs,
-    { ensemble: forecastInputs.ensemble, directory: null, kind: forecastInputs.kind, flags: forecastInputs.flags },
-    options.days,
-  )
+  const { ensemble, kind, flags, ...inputs } = await fromMembers(options)
+  return resultOf(inputs, { ensemble, directory: null, kind, flags }, options.days)
 }
 
 function rejectLiveFlags({ ensemble, connect, inventory, state, intervalMs }: ForecastOptions): void {

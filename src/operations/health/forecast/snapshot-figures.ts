@@ -27,7 +27,8 @@ export async function snapshotFigures(
   options: ReadSnapshotOptions,
   wanted?: ReadonlySet<string>,
 ): Promise<SnapshotFigures | null> {
-  const counters = wanted === undefined ? new HighestCounters() : new SelectedCounters(wanted)
+  const counters = new Map<string, number>()
+  const see = wanted === undefined ? keepHighest(counters) : keepSelected(counters, wanted)
   let [ephemerals, dataBytes] = [0, 0]
   for await (const part of readSnapshot(snapshot, options)) {
     if (part.kind === 'nodes') {
@@ -38,49 +39,36 @@ export async function snapshotFigures(
         dataBytes += aclAt - at - 8
         if (part.view.getBigInt64(aclAt + STAT.ephemeralOwner) > 0n) ephemerals++
         // The counter is negative after an overflow, so read it as unsigned.
-        counters.see(part, row, dataAt - at - 4, part.view.getInt32(aclAt + STAT.cversion) >>> 0)
+        see(part, row, dataAt - at - 4, part.view.getInt32(aclAt + STAT.cversion) >>> 0)
       }
     } else if (part.kind === 'end') {
       if (part.broken !== null || part.end.problem !== null) return null
       const { bytes, nodes } = part.end
-      return { bytes, znodes: nodes, ephemerals, dataBytes, counters: counters.found }
+      return { bytes, znodes: nodes, ephemerals, dataBytes, counters }
     }
   }
   return null
 }
 
-interface Counters {
-  readonly found: ReadonlyMap<string, number>
-  see(batch: NodeBatch, row: number, pathBytes: number, counter: number): void
-}
+type SeeCounter = (batch: NodeBatch, row: number, pathBytes: number, counter: number) => void
 
-class HighestCounters implements Counters {
-  readonly found = new Map<string, number>()
-  private least = MIN_COUNTER
-
-  see(batch: NodeBatch, row: number, _pathBytes: number, counter: number): void {
-    if (counter < this.least) return
-    this.found.set(textOf(pathAt(batch, row)) || '/', counter)
-    if (this.found.size <= MAX_COUNTERS) return
-    const [lowest] = [...this.found].reduce((a, b) => (b[1] < a[1] ? b : a))
-    this.found.delete(lowest)
-    this.least = Math.min(...this.found.values())
+function keepHighest(found: Map<string, number>): SeeCounter {
+  let least = MIN_COUNTER
+  return (batch, row, _pathBytes, counter) => {
+    if (counter < least) return
+    found.set(textOf(pathAt(batch, row)) || '/', counter)
+    if (found.size <= MAX_COUNTERS) return
+    const [lowest] = [...found].reduce((a, b) => (b[1] < a[1] ? b : a))
+    found.delete(lowest)
+    least = Math.min(...found.values())
   }
 }
 
-class SelectedCounters implements Counters {
-  readonly found = new Map<string, number>()
-  private readonly wanted: ReadonlySet<string>
-  private readonly lengths: ReadonlySet<number>
-
-  constructor(wanted: ReadonlySet<string>) {
-    this.wanted = wanted
-    this.lengths = new Set([...wanted].map((path) => (path === '/' ? 0 : Buffer.byteLength(path))))
-  }
-
-  see(batch: NodeBatch, row: number, pathBytes: number, counter: number): void {
-    if (!this.lengths.has(pathBytes)) return
+function keepSelected(found: Map<string, number>, wanted: ReadonlySet<string>): SeeCounter {
+  const lengths = new Set([...wanted].map((path) => (path === '/' ? 0 : Buffer.byteLength(path))))
+  return (batch, row, pathBytes, counter) => {
+    if (!lengths.has(pathBytes)) return
     const path = textOf(pathAt(batch, row)) || '/'
-    if (this.wanted.has(path)) this.found.set(path, counter)
+    if (wanted.has(path)) found.set(path, counter)
   }
 }

@@ -1,7 +1,7 @@
 /* Estimates growth rates from samples. */
 
 import { DAY_MS } from '../../../ensemble/certificate.ts'
-import { epochOf } from '../../../formats/zxid.ts'
+import { counterOf, epochOf } from '../../../formats/zxid.ts'
 
 export interface Point {
   readonly atMs: number
@@ -13,8 +13,6 @@ export type Confidence = 'high' | 'medium' | 'low'
 export interface Trend {
   /** Negative if the value is shrinking. */
   readonly perDay: number
-  readonly spanMs: number
-  readonly points: number
   /** Depends on the time span, the number of samples and the goodness of fit. */
   readonly confidence: Confidence
 }
@@ -36,12 +34,7 @@ export function trendOf(points: readonly Point[]): Trend | null {
   const perDay = sum(at.map((one, i) => (one - atMean) * (values[i]! - mean))) / spread
   const residualSquares = sum(at.map((one, i) => (values[i]! - mean - perDay * (one - atMean)) ** 2))
   const totalSquares = sum(values.map((value) => (value - mean) ** 2))
-  return {
-    perDay,
-    spanMs,
-    points: points.length,
-    confidence: confidenceOf(spanMs, points.length, totalSquares, residualSquares),
-  }
+  return { perDay, confidence: confidenceOf(spanMs, points.length, totalSquares, residualSquares) }
 }
 
 function confidenceOf(spanMs: number, points: number, totalSquares: number, residualSquares: number): Confidence {
@@ -63,9 +56,7 @@ export function cumulativeTransactions(
     .map(({ atMs, zxid }, i, all) => {
       const before = all[i - 1]?.zxid
       const sameEpoch = before !== undefined && epochOf(before) === epochOf(zxid)
-      if (before !== undefined) value += Number((zxid & COUNTER) - (sameEpoch ? before & COUNTER : 0n))
+      if (before !== undefined) value += Number(counterOf(zxid) - (sameEpoch ? counterOf(before) : 0n))
       return { atMs, value }
     })
 }
-
-const COUNTER = 0xffff_ffffn

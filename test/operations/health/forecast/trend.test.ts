@@ -33,7 +33,7 @@ test('the transaction count continues across elections', () => {
 test('a rate measured over seconds is at most a warning, and a reached limit is critical', () => {
   const days = { warn: 30, critical: 7 }
   const given = (value: number, confidence: 'low' | 'high', perDay = 10) =>
-    forecastOf({ what: 'disk', value, limit: 100, trend: { perDay, spanMs: 1, points: 2, confidence } }, days, 0)
+    forecastOf({ what: 'disk', value, limit: 100, trend: { perDay, confidence } }, days, 0)
   expect(given(90, 'high')).toMatchObject({ daysLeft: 1, severity: 'critical', endsAt: new Date(DAY).toISOString() })
   expect(given(90, 'low')).toMatchObject({ severity: 'warning' })
   expect(given(0, 'low')).toMatchObject({ daysLeft: 10, severity: 'ok' })
