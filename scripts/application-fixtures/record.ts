@@ -3,7 +3,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/pr
 import { hostname, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { create } from 'tar'
-import { freePorts } from '../../src/sandbox/ports.ts'
+import { freePorts } from '../../src/sandbox/new-servers.ts'
 import { findJava } from '../../src/sandbox/programs.ts'
 import { ROOT, run } from '../../test/helpers/cli/run.ts'
 import { RELEASES } from '../../test/helpers/oracles/zookeeper.ts'

@@ -10,20 +10,27 @@
  * Guarantees: a server runs only while its sandbox is recorded. Only processes with a known pid and start time are
  * signalled. Only files that the sandbox created are removed.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { cp, readdir, readFile, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
 import { sandboxesDirectory } from './directories.ts'
-import { removeFiles, serverFiles, writeFiles } from './files.ts'
+import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
 import { identityOf } from './identity.ts'
-import { launch } from './launch.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
 import { isServing, observe, type SandboxStatus } from './observe.ts'
-import { forbidStart, isPaused, isRunning, type ProcessIdentity, signalProcess, waitForExit } from './process.ts'
+import {
+  forbidStart,
+  isPaused,
+  isRunning,
+  type ProcessIdentity,
+  signalProcess,
+  spawnServer,
+  waitForExit,
+} from './process.ts'
 import { findJava } from './programs.ts'
 import { listSandboxes, removeState, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
 
@@ -252,4 +259,31 @@ async function removePids(pidFile: string): Promise<void> {
 
 function selected(spec: SandboxSpec, ids: readonly number[]): readonly ServerSpec[] {
   return spec.servers.filter(({ id }) => ids.includes(id))
+}
+
+/** Tuned for low memory use and a fast start, because sandbox servers hold little data. */
+const JVM_FLAGS = ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Djava.awt.headless=true']
+
+function launch(java: string, spec: SandboxSpec, server: ServerSpec): void {
+  const { directory, config, pidFile, logFile } = serverFiles(spec, server)
+  // Remove the stale pid file of an earlier run.
+  rmSync(pidFile, { force: true })
+  restoreMembership(spec, server)
+  spawnServer({
+    cwd: directory,
+    pidFile,
+    logFile,
+    command: [
+      java,
+      ...JVM_FLAGS,
+      // Configure both loggers, because the one in use depends on the release and the distribution.
+      `-Dlog4j.configuration=file:${join(directory, 'log4j.properties')}`,
+      `-Dlogback.configurationFile=${join(directory, 'logback.xml')}`,
+      ...spec.jvmFlags,
+      '-cp',
+      (server.upgraded ?? spec).classPath.join(':'),
+      'org.apache.zookeeper.server.quorum.QuorumPeerMain',
+      config,
+    ],
+  })
 }

@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { copyFile, mkdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { lastEntries, parseProperties } from '../config/java/properties.ts'
+import { escapeNonAscii, lastEntries, parseProperties } from '../config/java/properties.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../config/super-digest.ts'
 import { packageRoot } from '../support/package-root.ts'
 import { isAtLeast } from './releases.ts'
@@ -83,7 +83,7 @@ export function restoreMembership(spec: SandboxSpec, server: ServerSpec): void {
   if (dynamicFile === undefined || !existsSync(dynamicFile) || ownEntry.test(readFileSync(dynamicFile, 'utf8'))) return
   // A static server has no initial dynamic file: ZooKeeper created its first one.
   if (isStatic(spec, server)) writeFileSync(`${config}.dynamic`, memberLines(spec))
-  const line = `dynamicConfigFile=${ascii(config)}.dynamic`
+  const line = `dynamicConfigFile=${escapeNonAscii(config)}.dynamic`
   writeFileSync(
     config,
     bytes.toString('latin1').replace(/^dynamicConfigFile=.*$/m, () => line),
@@ -136,12 +136,7 @@ function configText(spec: SandboxSpec, server: ServerSpec, digest: string): stri
     ...spec.properties,
   ]
   const members = server.role === 'standalone' || dynamic ? '' : memberLines(spec)
-  return ascii(`${lines.join('\n')}\n${members}`)
-}
-
-/** Escapes non-ASCII characters, because servers read the file as Latin-1. */
-function ascii(text: string): string {
-  return text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return escapeNonAscii(`${lines.join('\n')}\n${members}`)
 }
 
 function memberLines(spec: SandboxSpec): string {

@@ -62,7 +62,7 @@ export function findMaven(): string {
 export function runProgram(
   program: string,
   args: readonly string[],
-  options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined; readonly input?: string } = {},
+  options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<{ readonly exitCode: number; readonly output: string }> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { cwd: options.cwd, stdio: ['pipe', 'pipe', 'pipe'] })
@@ -77,6 +77,6 @@ export function runProgram(
       resolve({ exitCode: code ?? 1, output: Buffer.concat(chunks).toString() })
     })
     child.stdin.on('error', () => {})
-    child.stdin.end(options.input ?? '')
+    child.stdin.end()
   })
 }

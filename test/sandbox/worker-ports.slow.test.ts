@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { ROOT, run } from '../helpers/cli/run.ts'
 
 const SCRIPT = `
-  const { freePorts } = await import('./src/sandbox/ports.ts')
+  const { freePorts } = await import('./src/sandbox/new-servers.ts')
   console.log(JSON.stringify(await freePorts(150, new Set())))`
 
 async function portsOf(worker: string): Promise<number[]> {

@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path'
 import { LIMITS } from '../../support/limits.ts'
 import { decodeText, readBounded, readTextFile } from '../../support/read-file.ts'
 import { homeDirectory, userName } from '../../support/user.ts'
+import { escapeNonAscii } from '../java/properties.ts'
 import { type JaasLogin, jaasLogin } from './jaas-login.ts'
 import { parseClientConfig } from './properties.ts'
 import type { ClientConfig } from './settings.ts'
@@ -33,9 +34,6 @@ export function readClientConfig(file: string): ClientConfig {
     readPassword: (path) => readTextFile(path, LIMITS.password).replace(/\r?\n$/, ''),
   })
 }
-
-const escapeNonAscii = (text: string): string =>
-  text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
 /** Throws `input.*`. */
 export function readJaasLogin(file: string, section: string): JaasLogin {

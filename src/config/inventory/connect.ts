@@ -1,12 +1,10 @@
 /* Parses ZooKeeper connect strings: `host:port,…[/path]`. */
 import { ZkopsError } from '../../support/errors.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { checkPath } from '../../support/znode-path.ts'
 import { DEFAULT_PORTS } from './inventory.ts'
 
-export interface Address {
-  readonly host: string
-  readonly port: number
-}
+export type Address = HostPort
 
 export interface Connect {
   readonly addresses: readonly Address[]

@@ -223,3 +223,8 @@ function escapeText(text: string, special: RegExp): string {
     return CONTROL[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
   })
 }
+
+/** Escapes non-ASCII characters, because servers read the file as Latin-1. */
+export function escapeNonAscii(text: string): string {
+  return text.replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}

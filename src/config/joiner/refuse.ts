@@ -55,11 +55,7 @@ export function refuseJoiners(
 }
 
 function firstRefusal(joiners: readonly Joiner[], check: (joiner: Joiner) => Refusal | undefined): Refusal | undefined {
-  for (const joiner of joiners) {
-    const refused = check(joiner)
-    if (refused !== undefined) return refused
-  }
-  return undefined
+  return joiners.map(check).find((refused) => refused !== undefined)
 }
 
 function standaloneRefusal({ file }: Member): Refusal {

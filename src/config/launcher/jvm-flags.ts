@@ -1,6 +1,5 @@
 /* Interprets a JVM command line: properties, memory sizes, and flags that prevent Java from starting. */
 import type { Field, SourceLine } from './expansion.ts'
-import { rejectedSince } from './removed-flags.ts'
 import type { Diagnostic } from './shell.ts'
 
 export interface JvmFlag {
@@ -118,4 +117,22 @@ function rejection(text: string): string | undefined {
 function javaSize(flag: string): number | undefined {
   const match = /^(\d+|0x[\da-f]+)([kmgt]?)$/i.exec(flag.replace(SIZE_FLAG, ''))
   return match === null ? undefined : Number(match[1]) * UNITS[match[2]!.toLowerCase()]!
+}
+
+/** Common options of Java 8, each with the first long-term support version that rejects it. Older ones may only warn. */
+const REMOVED: readonly (readonly [java: number, names: RegExp])[] = [
+  [11, /^(UseParNewGC|CMSIncremental\w+|UseCMSCompactAtFullCollection|CMSFullGCsBeforeCompaction)$/],
+  [11, /^PrintGC(TimeStamps|DateStamps|Cause|Application(Stopped|Concurrent)Time)$/],
+  [11, /^Print(TenuringDistribution|HeapAtGC|AdaptiveSizePolicy|ReferenceGC|PromotionFailure|FLSStatistics)$/],
+  [11, /^(UseGCLogFileRotation|NumberOfGCLogFiles|GCLogFileSize|ExplicitGCInvokesConcurrentAndUnloadsClasses)$/],
+  [11, /^(UseFastAccessorMethods|UseCGroupMemoryLimitForHeap|-Xincgc|-d64)$/],
+  [17, /^(UseConcMarkSweepGC|(Use)?CMS\w+|UseParallelOldGC|(Max)?PermSize|AggressiveOpts|PrintSafepointStatistics)$/],
+  [21, /^UseBiasedLocking$/],
+  [25, /^MaxRAMFraction$/],
+]
+
+/** Returns the Java version from which on an option is known to be rejected, or undefined. */
+function rejectedSince(option: string): number | undefined {
+  const name = /^-XX:[+-]?(\w+)/.exec(option)?.[1] ?? option
+  return REMOVED.find(([, names]) => names.test(name))?.[0]
 }

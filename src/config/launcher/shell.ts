@@ -1,8 +1,9 @@
 /* Evaluates the variable assignments of sourced shell files. No command is ever executed. */
 
+import type * as Unbash from 'unbash'
 import type { Assignment, Command, SyntaxNode, Word } from 'unbash'
 import { LIMITS } from '../../support/limits.ts'
-import { parseBash } from './bash-parser.ts'
+import { requireLibrary } from '../../support/require-library.ts'
 import { conditional, expand, literalText, type Scope, type ShellValue, type SourceLine } from './expansion.ts'
 
 export interface ShellFile {
@@ -160,4 +161,11 @@ function branchesOf(node: SyntaxNode): readonly (SyntaxNode | undefined)[] {
     default:
       return []
   }
+}
+
+let parser: typeof Unbash | undefined
+
+function parseBash(text: string): Unbash.ParsedScript {
+  parser ??= requireLibrary<typeof Unbash>('unbash')
+  return parser.parse(text)
 }

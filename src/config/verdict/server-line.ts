@@ -10,6 +10,7 @@
  * A host may be an IPv6 literal in brackets.
  */
 import { attempt } from '../../support/attempt.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { checkPort, type Resolved, socketAddress } from '../java/inet.ts'
 import { configError, type JavaError, javaSplit, javaTrim, parseInt32, part } from '../java/values.ts'
 import type { Release } from '../release.ts'
@@ -23,21 +24,16 @@ export interface MemberAddress {
   readonly electionPort: number | null
 }
 
-/** The client address, which is not resolved here. The host is `0.0.0.0` if only a port is given. */
-export interface ClientPart {
-  readonly host: string
-  readonly port: number
-}
-
 export interface ServerSpec {
   readonly id: bigint
   /** 3.6 and later allow several. Empty if the value consists only of `|` separators. */
   readonly addresses: readonly MemberAddress[]
   readonly role: Role
   readonly roleGiven: boolean
-  readonly client: ClientPart | null
+  /** The client address, which is not resolved here. The host is `0.0.0.0` if only a port is given. */
+  readonly client: HostPort | null
   /** The TLS client address, from 3.10 on. */
-  readonly secureClient?: ClientPart | null
+  readonly secureClient?: HostPort | null
 }
 
 export interface LineContext {
@@ -126,7 +122,7 @@ function parseNew(id: bigint, value: string, context: LineContext): ServerSpec {
   return { id, addresses, role: role ?? 'participant', roleGiven: role !== undefined, client, ...secure }
 }
 
-function clientPart(text: string, formatError: () => JavaError, { release }: LineContext): ClientPart {
+function clientPart(text: string, formatError: () => JavaError, { release }: LineContext): HostPort {
   const parts = hostAndPorts(text, release.minor)
   if (parts.length > 2) throw formatError()
   const host = parts.length === 2 ? parts[0]! : '0.0.0.0'

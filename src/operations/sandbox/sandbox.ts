@@ -1,7 +1,7 @@
 /* The operations of `zkops sandbox`. They resolve the names and ids that the user typed, and delegate to sandbox/. */
 import { open } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { down, kill, pause, start, stop, up } from '../../sandbox/ensemble.ts'
+import { down, kill, pause, start, stop, type UpOptions, up } from '../../sandbox/ensemble.ts'
 import { installRelease } from '../../sandbox/install.ts'
 import { join } from '../../sandbox/join.ts'
 import { listInstallations, locate } from '../../sandbox/locate.ts'
@@ -46,20 +46,9 @@ export async function listVersions(): Promise<VersionsResult> {
   return { versions: found.map(({ version, source, location }) => ({ version, source, location, installed: true })) }
 }
 
-export interface SandboxUpOptions extends SandboxContext {
-  readonly name: string | undefined
-  readonly dir: string | undefined
-  readonly members: number
-  readonly observers: number
-  readonly standalone: boolean
-  readonly static?: boolean
+export interface SandboxUpOptions extends SandboxContext, Omit<UpOptions, 'installation' | keyof SandboxContext> {
   readonly zookeeper: string | undefined
   readonly zookeeperHome: string | undefined
-  readonly properties: readonly string[]
-  readonly jvmFlags: readonly string[]
-  /** A data directory that every server starts from. */
-  readonly seed?: string | undefined
-  readonly timeoutMs: number
 }
 
 export async function sandboxUp(options: SandboxUpOptions): Promise<SandboxStatus> {

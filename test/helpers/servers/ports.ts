@@ -1,4 +1,4 @@
-import { isFree } from '../../../src/sandbox/ports.ts'
+import { isFree } from '../../../src/sandbox/new-servers.ts'
 
 // Linux assigns ports up to 60999 to outgoing connections, and sandboxes choose theirs below that range.
 const FIRST_PORT = 61_000
