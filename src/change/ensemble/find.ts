@@ -5,10 +5,21 @@ import { basename, join } from 'node:path'
 import { type EnsembleName, isSameEnsemble } from '../../ensemble/identity.ts'
 import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { appDirectoryError } from '../../support/app-directory.ts'
-import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { isKind, systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { filterByKind, type Journal, journalsDirectory, progressOf, readJournal, SUFFIX } from './journal.ts'
-import { findUnreadableJournals } from './unreadable.ts'
+import { LIMITS } from '../../support/limits.ts'
+import { readBounded } from '../../support/read-file.ts'
+import { JOURNAL_FINDINGS } from './findings.ts'
+import {
+  FORMAT_VERSION,
+  filterByKind,
+  type Journal,
+  journalsDirectory,
+  parseFields,
+  progressOf,
+  readJournal,
+  SUFFIX,
+} from './journal.ts'
 
 export { ensembleName as journalName } from '../../ensemble/identity.ts'
 
@@ -30,10 +41,6 @@ export async function listJournals(directory: string = journalsDirectory()): Pro
 /** The journals of an ensemble, oldest first. */
 export async function journalsOf(ensemble: EnsembleName): Promise<readonly Journal[]> {
   return (await listJournals()).filter((journal) => isSameEnsemble(journal, ensemble))
-}
-
-export async function unreadableJournalFindings(ensemble: EnsembleName): Promise<readonly Finding[]> {
-  return findUnreadableJournals(await journalFiles(journalsDirectory()), ensemble)
 }
 
 /** Unfinished changes of any kind, oldest first. Throws `refused.journal` if an unreadable one may be unfinished. */
@@ -76,4 +83,41 @@ export async function unfinishedChange<J extends Journal>(
   throw new ZkopsError('usage', `${requested.id} is not an unfinished ${kind} of ${ensemble.ensemble}`, {
     hint: open.length === 0 ? `No ${kind} is unfinished.` : `Unfinished: ${open.map((one) => one.id).join(', ')}.`,
   })
+}
+
+const JOURNAL_NAME = /^\d{8}T\d{6}Z-/
+const CODE = 'journal.unreadable'
+
+/** Reports the unreadable journals that may record an unfinished change of the ensemble, and so block new ones. */
+export async function unreadableJournalFindings(name: EnsembleName): Promise<readonly Finding[]> {
+  const findings: Finding[] = []
+  for (const file of await journalFiles(journalsDirectory())) {
+    try {
+      await readJournal(file)
+    } catch (error) {
+      if (!isKind(error, 'input')) throw error
+      if (error.code === 'input.missing' || !mayBeUnfinished(file, name)) continue
+      const message = `${error.message}, so a change of ${name.ensemble} may be unfinished`
+      findings.push({ code: CODE, severity: 'error', message, file, remedy: JOURNAL_FINDINGS[CODE].remedy })
+    }
+  }
+  return findings
+}
+
+function mayBeUnfinished(file: string, name: EnsembleName): boolean {
+  const lines = textOf(file).trimEnd().split('\n')
+  const { zkopsJournal: version, ...head } = parseFields(lines[0]!)
+  if (version === undefined && !JOURNAL_NAME.test(basename(file))) return false
+  if (version === FORMAT_VERSION && parseFields(lines.at(-1)!).event === 'end') return false
+  if (typeof head.ensemble !== 'string' || !Array.isArray(head.members)) return true
+  return isSameEnsemble({ ...head, ensemble: head.ensemble, members: head.members }, name)
+}
+
+function textOf(file: string): string {
+  try {
+    return readBounded(file, LIMITS.journal).toString()
+  } catch (error) {
+    if (!isKind(error, 'input')) throw error
+    return ''
+  }
 }

@@ -9,7 +9,8 @@ import { BlockList, isIP } from 'node:net'
 import { isTransient } from '../../net/client/errors.ts'
 import type { Identity, MultiOp, Session } from '../../net/client/types.ts'
 import { KEEPER_ROOT } from '../../net/observe/keeper.ts'
-import { isCode, isKind } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
+import { isKind } from '../../support/errors.ts'
 import { childPath } from '../../support/znode-path.ts'
 import { PERM } from './acl.ts'
 import type { Connection } from './connection.ts'
@@ -45,7 +46,7 @@ export async function accessOf(connection: Connection): Promise<Access> {
   const knownKeeper = connection.systemPath === KEEPER_ROOT
   const reported = knownKeeper
     ? undefined
-    : await connection.read((session) => session.whoAmI()).catch(ignoreUnimplemented)
+    : await connection.read((session) => session.whoAmI()).catch(ignoreCodes('server.unimplemented'))
   let keeper: boolean | undefined = knownKeeper || (reported === undefined ? undefined : false)
   const identities = [...(reported ?? []).filter(({ scheme }) => scheme !== 'digest'), ...digestIdentity(login.auth)]
   const superuser = identities.some(({ scheme }) => scheme === 'super')
@@ -119,11 +120,6 @@ export async function accessOf(connection: Connection): Promise<Access> {
         session.setAcl(real(path), acl, WRONG_VERSION),
       ),
   }
-}
-
-function ignoreUnimplemented(error: unknown): undefined {
-  if (isCode(error, 'server.unimplemented')) return undefined
-  throw error
 }
 
 function codeOf(error: unknown): string {

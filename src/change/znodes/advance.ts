@@ -27,6 +27,7 @@ export interface CounterAdvancerOptions {
   readonly connection: Connection
   readonly rate: RateLimiter
   readonly packetBytes: number
+  /** Receives the conflicts that arise while the plan is applied. */
   readonly conflicts: Tally<Conflict>
 }
 

@@ -5,32 +5,24 @@ import type { Applied, Check, Plan, Stopped } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { plural } from '../../support/plural.ts'
 import type { Progress } from '../../support/progress.ts'
-import type { RateLimiter } from '../../support/rate-limit.ts'
 import { journalName } from '../ensemble/find.ts'
 import { progressOf, readJournal, SUFFIX } from '../ensemble/journal.ts'
 import { type ChangeStep, type Halt, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
-import { CounterAdvancer } from './advance.ts'
-import type { Connection } from './connection.ts'
+import { CounterAdvancer, type CounterAdvancerOptions } from './advance.ts'
 import { type EditList, PHASES, type Phase, stepsOf } from './edits.ts'
-import type { Conflict, Tally } from './model.ts'
 import { changesDirectory, removeRecord, undoFileOf, type ZnodeChangeData, type ZnodeJournal } from './records.ts'
 import { openUndoFile } from './undo-file.ts'
 import { verifyEdits } from './verify.ts'
 import { type VersionPlan, verifyVersions } from './versions.ts'
 import { createWriter } from './writer.ts'
 
-export interface ZnodeWork {
-  readonly connection: Connection
+export interface ZnodeWork extends CounterAdvancerOptions {
   readonly plan: Plan
   readonly data: ZnodeChangeData
   readonly edits: EditList
   readonly versions: VersionPlan
   /** The unfinished change that this run continues. */
   readonly resumed: ZnodeJournal | undefined
-  readonly rate: RateLimiter
-  readonly packetBytes: number
-  /** Receives the conflicts that arise while the plan is applied. */
-  readonly conflicts: Tally<Conflict>
   readonly progress: Progress
   /** Runs before a new change is recorded. */
   readonly begin?: (() => Promise<void>) | undefined

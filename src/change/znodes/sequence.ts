@@ -2,6 +2,7 @@
  * The number in a sequential name is the count of all children that were ever created under the parent. A snapshot
  * stores this counter as cversion, but clients and exports get 2 * counter - numChildren under that name.
  */
+import type { ZnodeStat } from './model.ts'
 
 /** The counter that a znode had in an export, a backup or an undo file. */
 export interface SavedCounter {
@@ -12,13 +13,7 @@ export interface SavedCounter {
 export const UNKNOWN_COUNTER: SavedCounter = { value: null }
 
 /** The sum is treated as unsigned, because the cversion that clients see overflows at half the counter's range. */
-export function counterOf({
-  cversion,
-  numChildren,
-}: {
-  readonly cversion: number
-  readonly numChildren: number
-}): number {
+export function counterOf({ cversion, numChildren }: Pick<ZnodeStat, 'cversion' | 'numChildren'>): number {
   return (cversion + numChildren) >>> 1
 }
 

@@ -1,7 +1,7 @@
 /* Reads and validates an export file as a stream. */
 
 import { createHash } from 'node:crypto'
-import { readdir, stat } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { parseLine } from '../../change/znodes/json.ts'
 import { readLineBatches } from '../../change/znodes/lines.ts'
@@ -10,6 +10,7 @@ import { DerivedCounter } from '../../change/znodes/sequence.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { extractedArchiveOf } from '../../support/extracted-archives.ts'
+import { statOf } from '../../support/file-status.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { EXPORT_VERSION, type ExportHeader, pathProblem, recordOf } from './export-format.ts'
 import type { ZnodeRecord } from './record.ts'
@@ -28,22 +29,10 @@ export interface ReadExportOptions {
   readonly signal: AbortSignal
 }
 
-const isRegular = (file: string): Promise<boolean> =>
-  stat(file).then(
-    (found) => found.isFile(),
-    () => false,
-  )
-
 /** Whether a file begins like JSON. A pipe cannot be examined, and counts as an export. */
 export async function looksLikeExport(file: string): Promise<boolean> {
-  if (!(await isRegular(file)))
-    return (
-      file === '-' ||
-      stat(file).then(
-        (found) => !found.isDirectory(),
-        () => false,
-      )
-    )
+  const found = statOf(file)
+  if (!found?.isFile()) return file === '-' || found?.isDirectory() === false
   const source = await openSource(file)
   const start = Buffer.alloc(8)
   const count = await source
@@ -69,7 +58,7 @@ async function isUnaltered(file: string, signal: AbortSignal): Promise<boolean> 
 export async function openExport(path: string, options: ReadExportOptions): Promise<ExportFile> {
   const file = await onlyFileIn(path)
   // Parsing the file in advance is slow, and the records are validated again when they are read.
-  if (file !== '-' && (await isRegular(file)) && !(await isUnaltered(file, options.signal))) {
+  if (file !== '-' && statOf(file)?.isFile() && !(await isUnaltered(file, options.signal))) {
     for await (const _ of readExport(file, options));
   }
   const batches = readExport(file, options)
@@ -90,7 +79,7 @@ export async function openExport(path: string, options: ReadExportOptions): Prom
 
 /** An archive has already been extracted to a directory. Throws `input.export` unless it contains exactly one file. */
 async function onlyFileIn(path: string): Promise<string> {
-  if (extractedArchiveOf(path) === undefined || !(await stat(path).catch(() => undefined))?.isDirectory()) return path
+  if (extractedArchiveOf(path) === undefined || !statOf(path)?.isDirectory()) return path
   const entries = await readdir(path, { recursive: true, withFileTypes: true })
   const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name))
   if (files.length === 1) return files[0]!
