@@ -4,6 +4,7 @@
  */
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { ownNames } from '../../support/own-names.ts'
 import { queryDiscoveredMembers, unqueriedMembers } from './discover.ts'
 import { hasConfigZnode, type Identified, readConfig } from './identify.ts'
@@ -31,17 +32,32 @@ export async function findAliases(
     if (answer.membership !== null && listDifferences(answer.membership, membership).length > 0) return false
     if (await isAddressOf(own, seed, timeoutMs)) return false
     const lines = [...membership.servers.values()]
-    if ((await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)) return false
-    // With the default whitelist, only a session shows that one of several seeds belongs to another ensemble.
-    if (answer.membership !== null || seeds.length === 1 || !hasConfigZnode(seed)) return true
-    const read = await readConfig(seed, options)
-    return 'code' in read || read.membership === null || listDifferences(read.membership, membership).length === 0
+    return !(await Promise.all(lines.map((line) => isAddressOf(line, seed, timeoutMs)))).includes(true)
   }
   const flags = await Promise.all(seeds.map(isAlias))
   const aliases = seeds.filter((_, i) => flags[i])
+  if (seeds.length > 1) await Promise.all(aliases.map((alias) => refuseForeign(alias, membership, options)))
   // If every member has a mapped port, those are kept, because the members' own addresses would only time out.
   const isComplete = new Set(aliases.map(idOf)).size === membership.servers.size && !seeds[0]?.address.expanded
   return isComplete ? [] : aliases
+}
+
+/** Throws `usage` if the hosts in the seed's own list all resolve to other addresses than those of the members. */
+async function refuseForeign(seed: ObservedMember, membership: Membership, options: ObserveOptions): Promise<void> {
+  const read = seed.answer?.membership == null && hasConfigZnode(seed) ? await readConfig(seed, options) : seed.answer
+  const list = read === null || 'code' in read ? null : read.membership
+  const hostsOf = (one: Membership | null): readonly string[] =>
+    [...(one?.servers.values() ?? [])].flatMap(({ addresses: [first] }) =>
+      first && hostKind(first.host) === 'other' ? first.host : [],
+    )
+  const [own, known] = [hostsOf(list), hostsOf(membership)]
+  if (own.length === 0 || known.length === 0 || own.some((host) => known.includes(host))) return
+  const resolve = (hosts: readonly string[]) => Promise.all(hosts.map((host) => addressesOf(host, options.timeoutMs)))
+  const [ownAddresses, knownAddresses] = await Promise.all([resolve(own), resolve(known)])
+  if ([...ownAddresses, ...knownAddresses].some(({ length }) => length === 0)) return
+  if (ownAddresses.flat().some((address) => knownAddresses.flat().includes(address))) return
+  const message = `the addresses belong to two ensembles: ${addressKey(seed.address)} is one of ${own.join(', ')}, and not of ${known.join(', ')}`
+  throw new ZkopsError('usage', message, { hint: 'Correct the connect string, also in the clients that use it.' })
 }
 
 async function isAddressOf(line: ServerLine, { address, answer }: ObservedMember, timeoutMs: number): Promise<boolean> {

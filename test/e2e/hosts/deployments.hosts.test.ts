@@ -99,8 +99,8 @@ describeOnHosts('a deployment that zkops did not create', () => {
   test('is not healthy if one address of the connect string belongs to another ensemble', async () => {
     await using site = await deploySite(DEPLOYMENTS.debian, ['prod', 'staging'])
     for (const hosts of ['zk1,zk2,zk6', 'zk6,zk1,zk2', 'zk1,zk5,zk3']) {
-      const { exitCode, stdout } = await site.ensembles[0]!.zkops(`health check --connect ${hosts}`)
-      expect([exitCode, stdout], hosts).toEqual([1, expect.stringMatching(/zk[56]:2181/)])
+      const { exitCode, stderr } = await site.ensembles[0]!.zkops(`health check --connect ${hosts}`)
+      expect([exitCode, stderr], hosts).toEqual([2, expect.stringContaining('belong to two ensembles')])
     }
   })
 
