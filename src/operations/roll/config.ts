@@ -28,6 +28,7 @@ import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { findPendingDrafts } from './not-in-effect.ts'
 import { releaseFor } from './preflight.ts'
+import { saslSwitchRefusal } from './quorum-sasl.ts'
 import { judgeReplacement } from './replaceable.ts'
 import type { RollMember } from './view.ts'
 import type { KindData, RollEnv, RollKindOf } from './work.ts'
@@ -109,6 +110,7 @@ export function configKind(
       (options.membership === true ? null : membershipChangeRefusal(changed)) ??
       wildcardRefusal(changed) ??
       tlsSwitchRefusal(changed, env) ??
+      saslSwitchRefusal(changed, env) ??
       dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable =

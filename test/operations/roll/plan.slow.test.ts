@@ -130,6 +130,7 @@ test('a plan fetches no release for the servers of a sandbox', async () => {
 test.each([
   [['server.4=zk4:2888:3888'], 'refused.membership'],
   [['sslQuorum=true'], 'refused.tls'],
+  [['quorum.auth.enableSasl=true', 'quorum.auth.learnerRequireSasl=true'], 'refused.config'],
   [['tickTime=fast'], 'refused.config'],
   [['dataDir=/new/disk'], 'refused.forgetful'],
   [['dataLogDir=/new/disk'], 'refused.forgetful'],

@@ -1,0 +1,21 @@
+/* Members with quorum SASL can connect only to those that are at most one of its three phases apart. */
+import type { Refusal } from '../../support/change.ts'
+import { type MemberDraft, memberOf, refusal } from './draft.ts'
+import { keysOf } from './file-membership.ts'
+import type { RollEnv } from './work.ts'
+
+const PHASES = ['quorum.auth.enableSasl', 'quorum.auth.learnerRequireSasl', 'quorum.auth.serverRequireSasl']
+
+const phaseOf = (file: Uint8Array): number =>
+  PHASES.findLastIndex((key) => keysOf(file).get(key)?.toLowerCase() === 'true')
+
+/** A member that does not serve may need the whole step to match the others. */
+export function saslSwitchRefusal(drafts: readonly MemberDraft[], env: RollEnv): Refusal | null {
+  const draft = drafts.find((one) => Math.abs(phaseOf(one.after) - phaseOf(one.before)) > 1 && memberOf(one, env).ready)
+  if (draft === undefined) return null
+  const [from, to] = [phaseOf(draft.before), phaseOf(draft.after)]
+  const keys = from < to ? PHASES.slice(from + 1, to + 1) : PHASES.slice(to + 1, from + 1).reverse()
+  const rolls = keys.map((key) => `zkops roll config --set ${key}=${from < to}${env.flags}`)
+  const why = `quorum SASL would skip a phase, so restarted members could not connect to the others. Run these in turn: ${rolls.join('; ')}`
+  return refusal('config', why, draft)
+}
