@@ -123,10 +123,9 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
     return refuse('wrong-member', `${wrong.subject} reaches ${wrong.detail}.${fix}`)
   }
   if (result.state === 'unreachable' && required) {
-    return refuse(
-      'executor',
-      `${result.detail}. Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}`,
-    )
+    const lost = member.up ? '' : ' If that host is lost, see: zkops help replace-a-dead-disk'
+    const fix = `Correct exec in zkops.yaml: it must run a shell command without a prompt.${advice}${lost}`
+    return refuse('executor', `${result.detail}. ${fix}`)
   }
   const unverified = peers.find(({ state }) => state !== 'verified' && state !== 'inferred')
   if (result.state === 'verified' && unverified === undefined) return { refused: null, findings: [] }

@@ -10,6 +10,7 @@ import type { Acl } from '../../net/client/session.ts'
 import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
 import { type EnsembleObservation, isSuper } from './observe.ts'
 
+const LOST_HOST = '. That needs every member; for a lost host, see "zkops help replace-a-dead-disk"'
 const CHECK = 'PRE5'
 const SUBJECT = 'reconfigEnabled and write access'
 const UNREPORTED = "servers do not report reconfigEnabled, and the leader's value decides"
@@ -22,7 +23,8 @@ export function checkAuthorization(seen: EnsembleObservation): PreCheck {
   if (access.enabled === false || leader?.membership?.version === 0n) {
     const where = leader === undefined ? 'the leader' : `server ${leader.id}, the leader`
     const login = granted === false ? ', and there is no superuser login' : ''
-    const detail = `reconfigEnabled is off on ${where}${login}. Run "${enableCommand(target)}"`
+    const isDegraded = overview.members.some(({ answer }) => answer === null)
+    const detail = `reconfigEnabled is off on ${where}${login}. Run "${enableCommand(target)}"${isDegraded ? LOST_HOST : ''}`
     return refused(CHECK, SUBJECT, detail, 'refused.reconfig-disabled')
   }
   if (granted !== false) return (granted ? passed : notChecked)(CHECK, SUBJECT, `${why}; ${UNREPORTED}`)

@@ -9,6 +9,8 @@ import { type Attempt, restartAgain } from './step.ts'
 import type { RollView } from './view.ts'
 import type { Rollback, RollWork } from './work.ts'
 
+const CLASS_HINT = " If they name a class, check the class path: that of Debian's package lacks parts of Netty."
+
 interface Failure {
   readonly stopped: Stopped
   readonly rollback?: Rollback
@@ -68,7 +70,7 @@ export async function handleFailure(
     const hint = `${cause}The rollback failed: ${failure.message}. ${hintOf(failure)}${next} ${member.name}. ${resume}`
     return { stopped: stopped(hint), rollback: { id: member.id, restored, serving: false } }
   }
-  const hint = `${cause}Rolled back: ${member.name} is serving again with its old ${file.path}. Correct the settings and run the command again.`
+  const hint = `${cause}Rolled back: ${member.name} is serving again with its old ${file.path}. Correct the settings and run the command again.${cause === '' ? CLASS_HINT : ''}`
   return { stopped: stopped(hint), rollback: { id: member.id, restored, serving: true } }
 }
 

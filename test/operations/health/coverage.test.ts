@@ -68,7 +68,7 @@ const BLOCKED = { missingData: [{ what: 'metrics', why: 'blocked', setting: '4lw
 const everyMember = (edit: MemberEdit): RuleCase['members'] => ({ 1: edit, 2: edit, 3: edit })
 
 test.each<[string, Partial<RuleCase>, RegExp]>([
-  ['only srvr is allowed', { members: everyMember({ answer: BLOCKED }) }, /^set 4lw.commands.whitelist/],
+  ['only srvr is allowed', { members: everyMember({ answer: BLOCKED }) }, /^add .* to 4lw.commands.whitelist/],
   ['the AdminServer answers', { members: everyMember({ answer: { ...BLOCKED, via: 'admin' } }) }, /^set exec/],
   ['all commands are allowed', {}, /^set exec/],
 ])('names the step that adds most if %s', (_when, one, step) => {

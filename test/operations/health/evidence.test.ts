@@ -137,7 +137,8 @@ test('Nagios output keeps the problems within one NRPE packet, and drops metrics
 
 test('every command in a remedy receives the target flags', () => {
   const named = Object.entries({ ...HEALTH_FINDINGS, ...CANARY_FINDINGS }).filter(([, { remedy }]) =>
-    /zkops (?!that)\w/.test(remedy),
+    // An offline command runs on the member, which has no inventory.
+    /zkops (?!that|data repair)\w/.test(remedy),
   )
   const findings = named.map(([code, { remedy }]) => ({ code, remedy, severity: 'info', message: '' }) as const)
   expect(findings.length).toBeGreaterThan(10)
