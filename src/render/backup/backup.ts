@@ -28,7 +28,11 @@ function rangesText(
       hex64(toZxid),
       time(fromTime),
       time(toTime),
-      confirmedZxid === toZxid ? 'all' : `up to ${hex64(confirmedZxid)}; the rest is logged`,
+      confirmedZxid === toZxid
+        ? 'all'
+        : confirmedZxid === 0n
+          ? 'not yet; all is logged'
+          : `up to ${hex64(confirmedZxid)}; the rest is logged`,
     ]),
   )
   if (rows.length === 0) return 'No point is restorable.\n'
