@@ -70,9 +70,11 @@ function usageHint(code: string, { message, hint }: RedactedError, context: Erro
   const connect = connectHint(message, argv, usage)
   if (connect !== undefined) return redactSecretArguments(connect, secretArguments({ argv, environment: {} }))
   // Some commands take the znode first, and others the files.
-  const names = Object.keys(usage?.args ?? {}).map((name) => name.toUpperCase())
-  if (code === 'input.missing' && hint === undefined && names.includes('ZNODE') && names.length > 1)
-    return `That path was read as a file. The order of the arguments is: ${names.join(' ')}`
+  const order = Object.keys(usage?.args ?? {})
+    .join(' ')
+    .toUpperCase()
+  if (code === 'input.missing' && hint === undefined && /^(?:ZNODE FILES|PLACE PATH)$/.test(order))
+    return `That path was read as a file. The order of the arguments is: ${order}`
   if (code !== 'usage' || command === undefined || usage === undefined || !lacksInput(message, argv)) return hint
   const example = hint?.startsWith('For example')
     ? undefined

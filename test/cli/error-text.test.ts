@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { describeError } from '../../src/cli/error-text.ts'
 import { createStyle } from '../../src/render/common/style.ts'
 import { type ErrorCode, fileError, ZkopsError } from '../../src/support/errors.ts'
+import { zkops } from '../helpers/cli/run.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 
 const plain = createStyle({ color: false, unicode: false })
 const described = (error: unknown) => describeError(error, { bin: 'zkops', command: 'log:dump' })
@@ -92,8 +94,9 @@ describe('foreign errors', () => {
   })
 })
 
-test('a missing file says in which order a command takes a znode and files', () => {
-  const usage = { args: { znode: {}, logs: {} }, flags: {} }
-  const { json } = describeError(new ZkopsError('input.missing', '/app does not exist'), { bin: 'zkops', usage })
-  expect(json.error.hint).toContain('ZNODE LOGS')
+test.each([
+  ['log', 'history', FIXTURES, '/app'],
+  ...['cat', 'du', 'find', 'ls', 'stat', 'tree'].map((name) => ['snapshot', name, '/app', FIXTURES]),
+])('%s %s names the order of its znode and files if they are swapped', async (...args) => {
+  expect((await zkops(args)).stderr).toContain('The order of the arguments is')
 })

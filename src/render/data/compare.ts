@@ -25,7 +25,7 @@ export function dataCompareText(result: CompareDataResult, style: Style): string
   const all =
     common === null
       ? 'no zxid is common to all logs'
-      : `all contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
+      : `all logs contain ${hex64(common.fromZxid)} to ${hex64(common.toZxid)}`
   const at = firstDifference?.path == null ? '' : ` ${printable(firstDifference.path)}`
   const digests = trees?.map(({ digest }) => hexOrDash(digest)) ?? []
   const same = new Set(digests).size === 1
