@@ -16,6 +16,9 @@ import { containerInventory } from './inventory.ts'
 import { kubernetesDeployment } from './kubernetes.ts'
 import { deploymentSteps } from './steps.ts'
 
+const ALERTS = 'prometheus/alerts.yml'
+const ALERTS_STEP = `Load ${ALERTS} only once the members run with these files and the job reaches their client ports. For other ensembles, see "Prometheus" in zkops help monitoring.`
+
 export interface PlanInputs extends Omit<DeploymentInputs, 'target'> {
   /** The files generated for --with. */
   readonly extras: readonly NewFile[]
@@ -92,6 +95,7 @@ function pendingJobSteps(
   return [
     ...(onHosts && backup !== undefined && hasNewRepository ? [repositoryStep(generated[0]!, backup)] : []),
     ...jobSteps(extras, onHosts ? generated.map(({ member }) => member) : [], output.directory, isPending),
+    ...(extras.some(({ name }) => name === ALERTS && isPending(name)) ? [ALERTS_STEP] : []),
     ...nagiosSteps(
       extras.filter(({ name }) => isPending(name)),
       output.directory,
