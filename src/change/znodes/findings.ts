@@ -75,7 +75,8 @@ export const ZNODE_CHANGE_FINDINGS = {
     summary: 'Some selected znodes are not deleted.',
     cause: 'They have children that are not selected, or they are ephemerals of running sessions, which --prune keeps.',
     evidence: 'The number of such znodes, and the first one.',
-    remedy: 'To delete them with their children, run "zkops znode rm --recursive" without filters.',
+    remedy:
+      'Filters judge each znode alone. To delete or keep whole subtrees, run "zkops znode rm --recursive" on each path that should go.',
     source: 'KeeperException.NotEmpty',
   },
   'znode.not-compared': {

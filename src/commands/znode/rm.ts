@@ -28,8 +28,8 @@ export default class ZnodeRm extends ZnodeChangeCommand {
   ].join('\n\n')
   static override examples = [
     example(
-      'Preview deleting the children that have not changed for a week.',
-      '/demo --recursive --keep-root --older-than 7d --dry-run --connect zk1:2181',
+      'Preview deleting the znodes that have not changed for a week.',
+      '/demo --recursive --keep-root --older-than 7d --kind persistent --dry-run --connect zk1:2181',
     ),
     example(
       'Delete a subtree, at most 500 znodes per second.',

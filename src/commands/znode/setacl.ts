@@ -20,7 +20,7 @@ import { ZkopsError } from '../../support/errors.ts'
 export default class ZnodeSetAcl extends ZnodeChangeCommand {
   static override summary = 'Set the ACL of a znode or subtree on a running ensemble.'
   static override description = [
-    'Replace the whole ACL; single entries cannot be edited. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. The entry auth::cdrwa stands for the caller\'s own login. The old ACLs are saved first, and "zkops znode undo" sets them again.',
+    'Replace the whole ACL; to edit single entries, export, edit and import. Entries are written as in zkCli, such as world:anyone:r or sasl:kafka:cdrwa. The entry auth::cdrwa stands for the caller\'s own login. The old ACLs are saved first, and "zkops znode undo" sets them again.',
     'Refused (exit 5) if the new ACL does not grant the caller READ and ADMIN permission, unless you pass --accept lockout.',
   ].join('\n\n')
   static override examples = [

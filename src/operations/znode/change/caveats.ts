@@ -63,7 +63,8 @@ export function observedFindings({ planner: { observed } }: PlanContext): Findin
     ...pathFindings(
       'znode.ephemeral',
       ephemerals,
-      () => `this deletes ${tallyText(ephemerals, ephemeral)}, which an undo will not recreate`,
+      () =>
+        `this deletes ${tallyText(ephemerals, ephemeral)}, which an undo will not recreate. With znode rm, --kind persistent keeps them`,
     ),
     ...pathFindings(
       'znode.ephemeral',
@@ -78,7 +79,8 @@ export function observedFindings({ planner: { observed } }: PlanContext): Findin
     ...pathFindings(
       'znode.kept',
       notEmpty,
-      () => `${tallyText(notEmpty)} will not be deleted, because children remain`,
+      () =>
+        `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`,
     ),
   ]
 }
