@@ -161,8 +161,8 @@ describe('evaluation of handshakes', () => {
     expect(judge([['1', '2', 'quorum', 'refused']], THREE, null).told).toEqual([])
   })
 
-  test('the links of a member that is down are not evaluated', () => {
-    const members = [member(1), member(2, { state: 'leading' }), member(3, { state: 'down' })]
+  test.each(['down', 'unknown'])('the links of a member that is %s are not evaluated', (state) => {
+    const members = [member(1), member(2, { state: 'leading' }), member(3, { state })]
     const others = ALL.flatMap((from) =>
       (['client', 'quorum', 'election'] as const).map((port) => [from, '3', port, 'timeout'] as const),
     )

@@ -1,7 +1,7 @@
 /*
  * Evaluates the TCP handshake results. These rules apply to a port that is not open:
  *
- *   1. If a member is down (no interface responds and no port is open from any host), only that is reported.
+ *   1. If a member seems down (no interface responds and no port is open from any host), only that is reported.
  *   2. client: must be open from this machine. No server needs it.
  *   3. quorum: must be open on the leader. Other members do not listen, so a refusal is expected. A timeout or an
  *      unreachable host is a fault, because the member may become the leader.
@@ -36,7 +36,7 @@ export function judgeLinks(
 ): LinkEvaluation {
   const byName = new Map(members.map((member) => [member.name, member]))
   const reached = new Set(links.filter(({ outcome }) => outcome === 'open').map(({ to }) => to))
-  const isUp = ({ name, state }: NetworkMember) => state !== 'down' || reached.has(name)
+  const isUp = ({ name, state }: NetworkMember) => (state !== 'down' && state !== 'unknown') || reached.has(name)
   const hasMaster = (observer: string): boolean =>
     links.some(({ from, port, outcome }) => from === observer && port === 'observer-master' && outcome === 'open')
   const judged = links.map((link): JudgedLink => {
