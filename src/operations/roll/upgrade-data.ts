@@ -47,7 +47,11 @@ export async function checkDirectories(
 }
 
 /** For remote members, the preflight checks only the directory listings, not the file contents. */
-function remoteDataFinding(members: readonly RollMember[], to: Release, { actions }: RollEnv): Finding {
+function remoteDataFinding(
+  members: readonly RollMember[],
+  to: Release,
+  { actions, found: { target } }: RollEnv,
+): Finding {
   const namesOf = (subset: readonly RollMember[]): string => nameList(subset.map(({ id }) => String(id)))
   const commands = groupBy(members, (member) => {
     const { dataDir, dataLogDir, config } = actions.executor(actionMember(member), 'restart').values
@@ -60,6 +64,14 @@ function remoteDataFinding(members: readonly RollMember[], to: Release, { action
     message,
     members[1] ? {} : { member: String(members[0]!.id) },
   )
+  // A container has no zkops, and the doctor can read the files through exec.
+  if (target.source.kind === 'inventory' && target.servers.every(({ exec }) => exec !== null)) {
+    const flags = `--server ${to.name} --inventory ${quoted(target.source.file)} --ensemble ${target.ensemble}`
+    return {
+      ...finding,
+      remedy: `Run ${members.map(({ id }) => `zkops data doctor --member ${id} ${flags}`).join('; ')}`,
+    }
+  }
   const runs = [...commands].map(([command, same]) => `on ${namesOf(same)}: ${command}`)
   return runs.length === 0 ? finding : { ...finding, remedy: `Run ${runs.join(' ; ')}` }
 }
