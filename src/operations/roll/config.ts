@@ -111,6 +111,7 @@ export function configKind(
       wildcardRefusal(changed) ??
       tlsSwitchRefusal(changed, env) ??
       saslSwitchRefusal(changed, env) ??
+      portChangeRefusal(changed, env) ??
       dataDirChangeRefusal(changed, env)
     const linted = await lintDrafts(forbidden === null ? changed : [], env)
     const replaceable =
@@ -189,6 +190,19 @@ function tlsSwitchRefusal(drafts: readonly MemberDraft[], { flags }: RollEnv): R
   return refusal('tls', why, draft)
 }
 
+/** A roll polls the members, and holds its lock, on the client ports that they had at its start. */
+function portChangeRefusal(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
+  const moving = members.filter(({ id, ready, address }) => {
+    const { before, after } = drafts.find((one) => one.id === id) ?? {}
+    const [from, to] = [before, after].map((bytes) => bytes && keysOf(bytes).get('clientPort'))
+    return ready && from === String(address.clientPort) && to !== undefined && to !== from
+  })
+  const lost = moving.find(({ answer }) => answer?.via !== 'admin' || moving.length === members.length)
+  if (lost === undefined) return null
+  const why = `zkops cannot follow ${lost.name} to another client port. Give the clients both ports, then go one member at a time: edit its zoo.cfg, restart it, set its ports.client in zkops.yaml, and wait until zkops health check passes`
+  return refusal('config', why, drafts.find(({ id }) => id === lost.id)!)
+}
+
 /** Refuses to change a voter's data directories: the new ones would lack transactions that it has acknowledged. */
 function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollEnv): Refusal | null {
   const directories = (bytes: Uint8Array) => {
@@ -199,7 +213,7 @@ function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollE
   const voters = new Set(members.flatMap(({ id, role }) => (role === 'participant' ? [id] : [])))
   const draft = drafts.find((one) => voters.has(one.id) && directories(one.before) !== directories(one.after))
   if (draft === undefined) return null
-  const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Move the data manually, one member at a time: stop the server, move its directories, edit its zoo.cfg, and start it`
+  const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Move the data manually, one member at a time: stop the server, move its directories (only log.* for a new dataLogDir), edit its zoo.cfg, and start it`
   return refusal('forgetful', why, draft)
 }
 

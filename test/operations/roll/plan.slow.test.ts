@@ -127,6 +127,22 @@ test('a plan fetches no release for the servers of a sandbox', async () => {
   expect(existsSync(join(folder, 'cache'))).toBe(false)
 })
 
+test('a change of the client port in use is refused, because the roll would lose the member', async () => {
+  const directory = mkdtempSync(join(folder, 'ports-'))
+  await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${directory}/{id}.cfg`)
+  const servers = [1, 2, 3].map((id) => `server.${id}=zk${id}:2888:3888\n`).join('')
+  for (const [i, port] of members.ports.entries())
+    writeFileSync(
+      join(directory, `${i + 1}.cfg`),
+      `dataDir=${folder}\nclientPort=${port}\ninitLimit=10\nsyncLimit=5\n${servers}`,
+    )
+  const { refused } = await planOf(
+    members,
+    configKind(configBuilder({ path: undefined, set: ['clientPort=2182'] }), () => {}),
+  )
+  expect(refused?.why).toContain('cannot follow server 1 to another client port')
+})
+
 test.each([
   [['server.4=zk4:2888:3888'], 'refused.membership'],
   [['sslQuorum=true'], 'refused.tls'],
