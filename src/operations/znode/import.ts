@@ -58,7 +58,6 @@ export async function planImport(connection: Connection, options: ImportOptions)
     for await (const one of file.records) {
       const target = rebase(one.path, header.path, path)
       if (isWithin(connection.real(target), SYSTEM_PATH)) refused ??= systemRefusal(connection, target)
-      else if (one.type === 'ephemeral') record(observed.skippedEphemerals, target)
       else if (target === one.path && one.counter !== undefined) yield one
       else yield { ...one, path: target, counter: one.counter ?? UNKNOWN_COUNTER }
     }
@@ -66,6 +65,10 @@ export async function planImport(connection: Connection, options: ImportOptions)
 
   for await (const [wanted, live] of lookUp(connection, rebasedRecords(), ({ data }) => data?.length ?? 0)) {
     planning.tick()
+    if (wanted.type === 'ephemeral') {
+      if (live.state === 'missing') record(observed.skippedEphemerals, live.path)
+      continue
+    }
     if (wanted.data === undefined || (omitted !== undefined && isWithin(live.path, omitted))) {
       record(redacted, live.path)
       if (live.state !== 'missing') await planner.keep(live, { counter: wanted.counter })

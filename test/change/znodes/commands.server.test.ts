@@ -71,7 +71,10 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
       ephemerals: 1,
     })
     expect(statSync(join(directory, 'e.jsonl.gz')).mode & 0o777).toBe(0o600)
-    expect(await cli.execute('import', 'e.jsonl.gz', '--to', `${root}c/to`, ...AS_APP)).toMatchObject(DONE)
+    expect(codes(await cli.execute('import', 'e.jsonl.gz', ...AS_APP))).not.toContain('znode.ephemeral')
+    const copied = await cli.execute('import', 'e.jsonl.gz', '--to', `${root}c/to`, ...AS_APP)
+    expect(copied).toMatchObject(DONE)
+    expect(codes(copied)).toContain('znode.ephemeral')
     expect(await java.dump(`${root}c/to`)).toEqual(before)
     expect(await cli.json(['diff', 'e.jsonl.gz', 'live', '--path-b', `${root}c/to`, ...AS_APP])).toMatchObject({
       exitCode: 1,
