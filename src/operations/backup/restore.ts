@@ -24,7 +24,13 @@ import { hex64 } from '../../support/hex.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 import { warn } from '../../support/warn.ts'
 import { releaseFor } from '../config/lint.ts'
-import { generateMembers, type MembersOptions, type WantedMembers, wantedMembers } from '../recover/members.ts'
+import {
+  CONF_DIR_NOTE,
+  generateMembers,
+  type MembersOptions,
+  type WantedMembers,
+  wantedMembers,
+} from '../recover/members.ts'
 import { launcherTexts } from '../snapshot/build/server-settings.ts'
 import { type RestoredTree, restoredTree, withMembership } from './restored-tree.ts'
 
@@ -159,9 +165,10 @@ async function planRestore(
       ? 'the stored membership (/zookeeper/config) is cleared'
       : 'the stored membership (/zookeeper/config) is replaced, so the new members contact only each other',
     `the files get mode 0600 and belong to uid ${inheritedOwner(output)?.uid ?? process.geteuid?.()}: if the server runs as another user, make it their owner. Later backups of this data start a new timeline`,
+    ...(wanted === undefined ? [] : [CONF_DIR_NOTE]),
     ...generatedMembers.map(
       ({ own, dataDir, confDir }) =>
-        `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir} (--conf-dir). Move the old version-2 out of dataDir and dataLogDir first`,
+        `server ${own.id}: copy version-2, myid and ${MARKER_NAME} to ${dataDir}, and the configuration to ${confDir}. Move the old version-2 out of dataDir and dataLogDir first`,
     ),
   ]
   const marker: RestoreMarker = {

@@ -48,6 +48,8 @@ export interface GeneratedMember {
 }
 
 export const PLAIN_SETTINGS = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'
+export const CONF_DIR_NOTE =
+  "the servers must read zoo.cfg from the directory below. If theirs differs, as Debian's /etc/zookeeper/conf does, pass --conf-dir"
 const PLAIN_DATA_DIR = '/var/lib/zookeeper'
 
 /** Throws `usage` for an invalid server entry, and `input.*` for an unreadable file. */
