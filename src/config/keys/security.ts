@@ -99,7 +99,13 @@ function tls(prefix: string, connections: string, since: string): readonly KeySp
     ['ciphersuites', 'list', null, '3.5.5', 'The cipher suites.'],
     ['context.supplier.class', 'class', null, '3.5.5 3.6.0', 'Class that supplies the TLS context.'],
     ['hostnameVerification', 'boolean', 'true', '3.5.5', 'Verifies the host name in certificates.'],
-    ['clientHostnameVerification', 'boolean', 'false', '3.9.4', 'Verifies the host name in client certificates.'],
+    [
+      'clientHostnameVerification',
+      'boolean',
+      String(prefix === 'ssl.quorum.'),
+      '3.9.4',
+      'Verifies the host name in client certificates.',
+    ],
     [
       'allowReverseDnsLookup',
       'boolean',

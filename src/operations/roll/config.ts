@@ -28,7 +28,7 @@ import { acceptFlags, lintDrafts } from './lint-drafts.ts'
 import { configOf, readConfig, readMemberFile } from './member-config.ts'
 import { findPendingDrafts } from './not-in-effect.ts'
 import { releaseFor } from './preflight.ts'
-import { saslSwitchRefusal } from './quorum-sasl.ts'
+import { digestLoginFindings, saslSwitchRefusal } from './quorum-sasl.ts'
 import { judgeReplacement } from './replaceable.ts'
 import type { RollMember } from './view.ts'
 import type { KindData, RollEnv, RollKindOf } from './work.ts'
@@ -124,7 +124,12 @@ export function configKind(
       data: { folder: savedDirectory },
       refused: forbidden ?? linted.refused ?? replaceable!.refused,
       undo: `zkops roll config ${quoted(`${savedDirectory}/old`)}${env.flags}${acceptFlags([...accepted])}`,
-      findings: [...linted.findings, ...(replaceable?.findings ?? []), ...rewriteFindings(changed)],
+      findings: [
+        ...linted.findings,
+        ...(replaceable?.findings ?? []),
+        ...rewriteFindings(changed),
+        ...digestLoginFindings(changed, env),
+      ],
       repairs: changed.flatMap(({ id, pending }) => (pending === undefined ? [] : [id])),
       begin: () => saveFiles(savedDirectory, changed),
       checks: async (members) => checksOf(members, changed),

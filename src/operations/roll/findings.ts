@@ -147,10 +147,10 @@ export const ROLL_FINDINGS = {
     source: 'AdminServerFactory',
   },
   'roll.upgrade-sasl': {
-    summary: 'SASL logins with DIGEST-MD5 fail after the upgrade.',
+    summary: 'SASL logins with DIGEST-MD5 fail after an upgrade, or after quorum SASL is enabled.',
     cause: 'Since 3.9.6, a server refuses DIGEST-MD5 in fips-mode, which is on by default. Kerberos is not affected.',
     evidence: 'The members that use a JAAS file without fips-mode=false, or whose system properties could not be read.',
-    remedy: 'If the JAAS file uses DigestLoginModule, set fips-mode=false with "zkops roll config" before the upgrade.',
+    remedy: 'If the JAAS file uses DigestLoginModule, set fips-mode=false with "zkops roll config" first.',
     source: 'SecurityUtils.createSaslServer',
   },
   'roll.upgrade-purge': {

@@ -14,7 +14,7 @@ type RequirementsEnv = Pick<RollEnv, 'accept' | 'flags'>
 type Runtimes = readonly MemberRuntime[]
 
 /** The first release whose fips-mode, which is on by default, refuses SASL logins with DIGEST-MD5. */
-const REFUSES_DIGEST = '3.9.6'
+export const REFUSES_DIGEST = '3.9.6'
 
 export function hasRequirements(to: Release): boolean {
   return isSince(to, REFUSES_DIGEST)

@@ -6,12 +6,12 @@ import type { X509Certificate } from 'node:crypto'
 import { lookup, lookupService } from 'node:dns/promises'
 import { loadMember } from '../../config/files/load.ts'
 import { matchesHost } from '../../config/files/member-store.ts'
-import { type Member, settingOf } from '../../config/member.ts'
+import { isOn, type Member, settingOf } from '../../config/member.ts'
 import { hasBehavior } from '../../config/patch-releases.ts'
-import { nearestRelease } from '../../config/release.ts'
+import { nearestRelease, type Release } from '../../config/release.ts'
 import { DAY_MS } from '../../ensemble/certificate.ts'
 import { judgeHandshakes } from '../../ensemble/network/handshakes.ts'
-import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
+import { observeQuorumTls, type QuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { nextStartFor } from '../../ensemble/preflight/judge.ts'
 import { QUORUM_STORES as STORES, unreadable } from '../../ensemble/preflight/start-files.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -19,6 +19,7 @@ import { type OwnStore, ownStores } from '../health/certs/check.ts'
 import { judgeCertificates } from '../health/certs/judge.ts'
 import { type MemberDraft, refusal } from './draft.ts'
 import { configOf } from './member-config.ts'
+import { releaseFor } from './preflight.ts'
 import { executorOf, surveyOf } from './runtime.ts'
 import type { RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
@@ -26,13 +27,15 @@ import type { RollEnv } from './work.ts'
 /** Each of these findings makes members reject each other. */
 const FATAL = ['certs.expired', 'certs.store', 'certs.untrusted', 'certs.usage']
 
+const VERIFIES_CLIENTS = 'ssl.quorum.clientHostnameVerification'
+
 /** `drafts` contains each member's configuration as it will be after the last phase. */
 export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv): Promise<Judgement> {
   const refuse = (why: string, server: number): Judgement => ({
     refused: refusal('stores', why, drafts.find(({ id }) => id === server) ?? drafts[0]!),
     findings: [],
   })
-  const [stores, members]: [OwnStore[], TlsMember[]] = [[], []]
+  const [stores, members, byAddress]: [OwnStore[], TlsMember[], number[]] = [[], [], []]
   for (const { id, file, after } of drafts) {
     const member = env.members.find((one) => one.id === id)!
     const { isLocal } = await configOf(member, env)
@@ -51,6 +54,7 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     // A password may be a JVM flag, which only the survey shows.
     const next = nextStartFor({ id, survey, newConfig: after })
     const known = typeof next === 'string' ? (isLocal ? config : null) : next.config
+    if (known !== null && verifiesAddressOnly(known, releaseFor(member, env))) byAddress.push(id)
     const executor = executorOf(member, env)
     members.push({ id, votes: member.role === 'participant', config: known, election: null, executor })
   }
@@ -72,12 +76,30 @@ export async function judgeStores(drafts: readonly MemberDraft[], env: RollEnv):
     evidence,
     drafts.map(({ id }) => id),
   ).faults
-  return fault === undefined ? { refused: null, findings } : refuse(fault.message, fault.member)
+  if (fault !== undefined) return refuse(fault.message, fault.member)
+  const rejected = evidence.find((member) => lacksAddress(member) && byAddress.some((id) => id !== member.id))
+  if (rejected === undefined) return { refused: null, findings }
+  const why = `the certificate of server ${rejected.id} lists no IP address, but the other members would check it against the address from which it connects. Add that address as a subject alternative name, or first run: zkops roll config --set ${VERIFIES_CLIENTS}=false${env.flags}`
+  return refuse(why, rejected.id)
+}
+
+/** Whether a member compares the certificate of a connecting peer with its address, and looks up no name for it. */
+export function verifiesAddressOnly(config: Member, release: Release): boolean {
+  const isSet = (key: string): boolean => isOn(config, key, release)
+  const asksForCertificate = settingOf(config, 'ssl.quorum.clientAuth')?.value.toLowerCase() !== 'none'
+  if (!hasBehavior(release, 'verifiesHostsInFipsMode') || !asksForCertificate) return false
+  const looksUpNames = !isSet('fips-mode') && isSet('ssl.quorum.allowReverseDnsLookup')
+  return isSet('ssl.quorum.hostnameVerification') && isSet(VERIFIES_CLIENTS) && !looksUpNames
+}
+
+function lacksAddress({ disk }: QuorumTls): boolean {
+  if (disk?.keyStore.state !== 'read' || disk.hasClientStore) return false
+  return disk.keyStore.certificates[0]?.subjectAltName?.includes('IP Address:') === false
 }
 
 /**
  * Detects a certificate that fails hostname verification, by address and by reverse lookup
- * (ZKTrustManager.performHostVerification). Members skip that verification in fips-mode, the default in 3.9.
+ * (ZKTrustManager.performHostVerification). Before 3.9.6, members skip that verification in fips-mode.
  */
 async function hostnameMismatch(
   member: RollMember,

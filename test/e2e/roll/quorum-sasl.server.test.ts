@@ -1,4 +1,4 @@
-/* Quorum SASL is switched on by the rolls that the refusal prints. */
+/* Quorum SASL is switched on by the rolls that the refusal and the warning about fips-mode print. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -15,14 +15,15 @@ test('one step is refused, and the printed phases succeed', { timeout: 240_000 }
   const jaas = join(scratchDirectory(), 'jaas.conf')
   writeFileSync(jaas, `${JAAS}Server { org.apache.zookeeper.server.auth.DigestLoginModule required; };\n`)
   await using ensemble = await startEnsemble({
-    zookeeper: '3.8',
+    zookeeper: '3.9.7',
     jvmFlags: [`-Djava.security.auth.login.config=${jaas}`],
   })
   const all = ['enableSasl', 'learnerRequireSasl', 'serverRequireSasl'].map((key) => `quorum.auth.${key}=true`)
   const { result } = await roll(ensemble, ['config', ...all.flatMap((setting) => ['--set', setting]), ...EXECUTE])
   const printed = result.refused.why.match(/(?<=--set )\S+/g)
   expect(printed).toEqual(all)
-  for (const setting of printed) {
+  const { remedy } = result.findings.find(({ code }) => code === 'roll.upgrade-sasl')
+  for (const setting of [remedy.match(/--set (\S+)/)[1], ...printed]) {
     const { exitCode, text } = await roll(ensemble, ['config', '--set', setting, ...EXECUTE])
     expect(exitCode, text).toBe(0)
   }

@@ -12,7 +12,7 @@ export interface OpensslCa extends Disposable {
   /** Returns a host's key store in PEM format. `foreign issuer` has no effect on a self-signed certificate. */
   issue(
     name: string,
-    options?: { address?: string; flaw?: CertificateDefect | undefined; selfSigned?: boolean; expires?: number },
+    options?: { address?: string | null; flaw?: CertificateDefect | undefined; selfSigned?: boolean; expires?: number },
   ): string
 }
 
@@ -45,7 +45,8 @@ export function createOpensslCa(): OpensslCa {
     trustStore: read('ca.pem'),
     issue(name, { address = '127.0.0.1', flaw, selfSigned, expires } = {}) {
       const usages = ['serverAuth', 'clientAuth'].filter((usage) => flaw !== `no ${usage}`)
-      writeFileSync(join(cwd, 'extensions'), `subjectAltName=DNS:${name},IP:${address}\nextendedKeyUsage=${usages}\n`)
+      const names = address === null ? `DNS:${name}` : `DNS:${name},IP:${address}`
+      writeFileSync(join(cwd, 'extensions'), `subjectAltName=${names}\nextendedKeyUsage=${usages}\n`)
       const [from, to] = flaw === 'expired' ? [-9, -1] : [flaw === 'not yet valid' ? 2 : -1, 400]
       const issuer = flaw === 'foreign issuer' ? 'foreign' : 'ca'
       const signer = selfSigned ? '-selfsign -keyfile key' : `-cert ${issuer}.pem -keyfile ${issuer}.key`

@@ -19,9 +19,9 @@ for last; do case $last in prod-?) id=$((\${last#prod-} + 1)) ;; esac; done
 exec sh -c "$(printf %s "$last" | sed "s|${dir}/[0-9]|${dir}/$id|g")"
 `
 
-export async function fakeHosts() {
+export async function fakeHosts(versions?: readonly string[]) {
   const dir = mkdtempSync(join(tmpdir(), 'zkops-hosts-'))
-  const ensemble = await FakeEnsemble.start(`config: ${dir}/{id}/zoo.cfg\nrestart: 'true'`)
+  const ensemble = await FakeEnsemble.start(`config: ${dir}/{id}/zoo.cfg\nrestart: 'true'`, versions)
   const { prod } = parse(readFileSync(ensemble.inventory, 'utf8')).ensembles
   const path = (id: number, name = 'zoo.cfg') => join(dir, String(id), name)
   const entries = [1, 2, 3].map((id) => `server.${id}=127.0.0.1:${1999 + id}:${2999 + id}\n`).join('')

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { afterAll, expect, test, vi } from 'vitest'
 import { tlsKind } from '../../../src/operations/roll/tls.ts'
 import { createOpensslCa } from '../../helpers/certificates/quorum-tls.ts'
@@ -29,4 +29,20 @@ test.each([
   expect(refused ?? undefined).toEqual(
     why && expect.objectContaining({ code: 'refused.stores', why: expect.stringContaining(why) }),
   )
+})
+
+test.each([
+  ['', 'lists no IP address'],
+  ['ssl.quorum.clientHostnameVerification=false', undefined],
+])('with "%s", a certificate that has only a host name', async (setting, why) => {
+  await using hosts = await fakeHosts(['3.9.7', '3.9.7', '3.9.7'])
+  const [keyStore, trustStore] = [`${hosts.dir}/{id}/key.pem`, `${hosts.dir}/ca.pem`]
+  writeFileSync(trustStore, authority.trustStore)
+  for (const id of [1, 2, 3]) {
+    writeFileSync(hosts.path(id, 'key.pem'), authority.issue('zk', { address: null }))
+    appendFileSync(hosts.path(id), setting)
+  }
+  const kind = tlsKind({ off: false, keyStore, trustStore }, () => {})
+  const { refused } = await hosts.plan(kind, { exec: 'sh -c' })
+  expect(refused?.why).toEqual(why && expect.stringContaining(why))
 })
