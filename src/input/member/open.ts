@@ -7,6 +7,7 @@ import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
 import { given, inferred, unknown } from '../../datadir/resolve/fact.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { Layout } from '../../datadir/resolve/layout.ts'
+import { storeAt } from '../../datadir/resolve/stores.ts'
 import { bytesOf } from '../../ensemble/preflight/next-start.ts'
 import { locateDirectories } from '../../ensemble/survey/locate.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
@@ -97,8 +98,9 @@ async function openMember(server: InventoryServer, options: MemberOptions): Prom
   const message = `${skipped.size} of the ${logs.length} logs of server ${server.id} are outside the range and were not read`
   return {
     directory: layout.dataDir.value,
-    snapshots: layout.snapshots,
-    logs: layout.logs,
+    // As on the member, a directory without version-2 is listed itself.
+    snapshots: storeAt(layout.dataDir.value).path,
+    logs: storeAt(layout.dataLogDir.value).path,
     layout,
     remote: { survey, root: mirror.root },
     findings: skipped.size === 0 ? [] : [{ code: 'data.logs-skipped', severity: 'info', message }],
