@@ -35,7 +35,7 @@ export default class ConfigInventoryInit extends ChangeCommand {
     ...CREDENTIAL_FILES,
     timeout: LIVE.timeout,
     exec: Flags.string({
-      summary: "Program that runs a shell command on a member, such as 'ssh {host}' or 'docker exec -i zk{id} sh -c'.",
+      summary: "Program that runs a shell command on a member, such as 'ssh {host}' or 'docker exec zk{id}'.",
       helpValue: '<command>',
     }),
     via: Flags.option({
