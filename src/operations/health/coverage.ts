@@ -266,7 +266,10 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'auth-failures': counter('ensemble_auth_fail'),
   'snapshot-errors': counter('snapshot_error_count'),
   'snapshot-age': adminReports('snapshot_counter'),
-  'backup-age': ensembleNeed('unused', ({ backup }) => backup != null),
+  'backup-age': all(
+    ensembleNeed('unused', ({ backup }) => backup != null),
+    reportedByAny(({ members }) => members.some(({ answer }) => answer?.zxid != null)),
+  ),
   'digest-mismatches': inEnsemble(reports('digest_mismatches_count')),
   'unrecoverable-errors': counter('unrecoverable_error_count'),
   'exec-failed': all(
