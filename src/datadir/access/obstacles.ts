@@ -51,6 +51,8 @@ export interface StartEvidence {
   readonly logs: DataDirectory
   /** The zxid that the start reaches, if known. */
   readonly lastZxid?: bigint | undefined
+  /** The zxid of the snapshot to which the start falls back because newer ones do not load, if known. */
+  readonly snapshotZxid?: bigint | undefined
   /** The size of the snapshot that the start writes (default: that of the recent snapshots). */
   readonly snapshotBytes?: number | undefined
 }
@@ -112,26 +114,27 @@ export function judgeWrites(evidence: StartEvidence): AccessVerdict {
 }
 
 /** A server skips the snapshots that it cannot open, and replays from the last log that starts before the loaded one. */
-export function judgeReads({ role, snapshots, logs }: StartEvidence): AccessVerdict {
+export function judgeReads({ role, snapshots, logs, snapshotZxid }: StartEvidence): AccessVerdict {
   const directories = distinct([logs, snapshots])
   const read = ({ store }: DataDirectory, { name, readable }: DataFile, effect: Need['effect']): Need => {
     return { code: 'data.unreadable', path: posix.join(store.path, name), effect, action: 'read', permission: readable }
   }
   const candidates = filesOf(snapshots, 'snapshot')
-  const loaded = Math.max(
-    0,
-    candidates.findIndex(({ file }) => file.readable.answer !== 'no'),
+  const loaded = candidates.findIndex(
+    ({ file, zxid }) => zxid <= (snapshotZxid ?? zxid) && file.readable.answer !== 'no',
   )
+  const tried = loaded === -1 ? candidates : candidates.slice(0, loaded + 1)
   const allLogs = filesOf(logs, 'log')
-  const oldest = allLogs.findIndex(({ zxid }) => zxid <= (candidates[loaded]?.zxid ?? 0n))
+  const oldest = allLogs.findIndex(({ zxid }) => zxid <= (candidates[Math.max(0, loaded)]?.zxid ?? 0n))
   const replayed = snapshots.dataFiles === undefined ? [] : allLogs.slice(0, oldest === -1 ? undefined : oldest + 1)
   // A member writes an epoch file that it cannot read again, with the epoch of its data.
-  const epochs = role === 'quorum' ? (snapshots.dataFiles ?? []).filter(({ name }) => EPOCH_FILES.includes(name)) : []
+  const epochNames = role === 'quorum' ? [...EPOCH_FILES, 'currentEpoch.tmp'] : []
+  const epochs = (snapshots.dataFiles ?? []).filter(({ name }) => epochNames.includes(name))
   const needs = [
     ...directories.flatMap(({ store: { path, listable: permission } }): Need[] =>
       permission === undefined ? [] : [{ code: 'data.unlistable', path, effect: 'fails', action: 'list', permission }],
     ),
-    ...candidates.slice(0, loaded + 1).map(({ file }, i) => read(snapshots, file, i < loaded ? 'risk' : 'refuses')),
+    ...tried.map(({ file }, i) => read(snapshots, file, i < loaded ? 'risk' : 'refuses')),
     ...replayed.map(({ file }) => read(logs, file, 'refuses')),
     ...epochs.map((file) => read(snapshots, file, 'risk')),
   ]

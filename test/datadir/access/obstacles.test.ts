@@ -53,6 +53,16 @@ const CASES = [
   ['a directory that cannot be listed', [store({ listable: DENIED })], 'unlistable fails'],
   ['a replayed log', [deny('log.4', 'readable')], 'unreadable refuses'],
   ['the newest snapshot', [deny('snapshot.5', 'readable')], 'unreadable risk'],
+  [
+    'every snapshot',
+    ['snapshot.5', 'snapshot.0'].map((name) => deny(name, 'readable')),
+    'unreadable refuses,unreadable refuses',
+  ],
+  [
+    'the snapshot before a damaged one',
+    [deny('snapshot.0', 'readable'), set({ snapshotZxid: 0n })],
+    'unreadable refuses',
+  ],
   ['no space for the snapshot', [free('snapshots', 2 * MIB - 1)], 'disk-full refuses'],
   ['the same for a snapshot that replaces its file', [free('snapshots', MIB), set({ lastZxid: 5n })], ''],
   ['a tree that has outgrown its snapshots', [set({ snapshotBytes: 101 * MIB })], 'disk-full refuses'],

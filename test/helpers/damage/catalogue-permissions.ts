@@ -39,6 +39,10 @@ export const PERMISSION_ENTRIES: readonly CatalogueEntry[] = [
   entry('D3', 'no snapshot is readable', (d) => {
     for (let i = 0; i < d.snapshots.length; i++) chmodSync(d.snapshot(i).file, 0)
   }),
+  entry('D3', 'the snapshot before a truncated one is not readable', (d) => {
+    d.snapshot().cut(100)
+    chmodSync(d.snapshot(1).file, 0)
+  }),
   entry('D3', 'version-2 is not listable', (d) => chmodSync(d.version2, 0o300)),
   entry('D2', 'version-2 is not writable', (d) => chmodSync(d.version2, 0o500)),
 ]

@@ -101,6 +101,7 @@ function judge({ serverPaths, settings, start }: Trial, { user, assumeWritable, 
     release,
     role,
     lastZxid: isReplayed ? (start.lastZxid ?? start.replayed?.lastZxid) : undefined,
+    snapshotZxid: (start.picked?.snapshot ?? start.picked?.unloaded.at(-1))?.nameZxid,
     snapshotBytes: isLoaded ? snapshotBytes(dataBytes, znodes) : undefined,
   }
   if (remote !== undefined) {
