@@ -76,12 +76,16 @@ async function firstRemedy(one: StartCase, server: string, peers: readonly strin
 /** Of the sample on all releases: those that write files. */
 const WRITING = ['log.mend', 'log.heal', 'log.patch', 'log.truncate', 'snapshot.rebuild', 'data.seed']
 
+const FOREIGN_LOG = 'the newest log of another server under the same name'
+
 const isChange = new Ajv2020({ strict: false }).compile(await SCHEMAS['data-repair']!())
 const isListing = new Ajv2020({ strict: false }).compile(await SCHEMAS['data-undo']!())
 
 /** Damages a copy, and carries out what the doctor proposes first; undefined when that is nothing, or was done before. */
 async function repair(version: string, kind: Kind, n: number, seen: Set<string>): Promise<Repaired | undefined> {
-  const { id, what, damage, role = 'standalone', flags = [], apart, peer } = kind
+  const { id, what, damage, role = 'standalone', apart, peer } = kind
+  // Given flags are taken as complete, and the fixtures have a znode with a TTL.
+  const flags = kind.flags === undefined ? [] : ['zookeeper.extendedTypesEnabled=true', ...kind.flags]
   const fixture = `${recorded(version)}/${role === 'quorum' ? 'ensemble/server.3' : 'standalone'}`
   const dir = copyMerged(fixture, join(root, version, String(n)))
   const victim = new DamagedDirectory(dir)
@@ -108,19 +112,21 @@ async function repair(version: string, kind: Kind, n: number, seen: Set<string>)
     const accepted = /to accept the loss, run: (.*)$/.exec(done.json.refused.why)![1]
     done = await paste(`${accepted} --execute --json`)
   }
-  expect(done.exitCode, `${one.name}: ${JSON.stringify(done.json)} ${done.stderr}`).toBe(0)
+  // The renamed log is no longer replayed. The repair reports its records, and names the remedy that removes them.
+  const remaining =
+    what === FOREIGN_LOG ? [{ check: 'what it drops', detail: expect.stringMatching(/next: zkops data repair /) }] : []
+  expect(done.exitCode, `${one.name}: ${JSON.stringify(done.json)} ${done.stderr}`).toBe(remaining.length)
   expect(isChange(done.json), JSON.stringify(isChange.errors)).toBe(true)
   expect(
-    done.json.verified.map(({ ok }: { ok: boolean | null }) => ok),
+    done.json.verified.filter(({ ok }: { ok: boolean | null }) => ok === false),
     one.name,
-  ).not.toContain(false)
+  ).toMatchObject(remaining)
   return { code, lossless, one, undo: done.json.undo, before }
 }
 
 /** What was in the newest log the damage took, not the repair. */
 const tookLog = ({ code, one }: Repaired) =>
-  ['log.empty', 'log.header-short'].includes(code) ||
-  one.name.endsWith('the newest log of another server under the same name')
+  ['log.empty', 'log.header-short'].includes(code) || one.name.endsWith(FOREIGN_LOG)
 
 function told({ serves, lastZxid, nodes, digest }: Outcome) {
   return { serves, lastZxid, nodes, digest }
