@@ -565,7 +565,22 @@ export const RULE_CASES: readonly RuleCase[] = [
   {
     code: 'health.avg-latency',
     severity: 'warning',
-    ...delta({ avg_latency: 60, packets_received: 1000 }, { avg_latency: 60, packets_received: 100_000 }),
+    ...delta({ avg_latency: 59, packets_received: 1000 }, { avg_latency: 60, packets_received: 100_000 }),
+  },
+  // The packets include four-letter words, which leave the average of an earlier fault unchanged.
+  ...[705, 680].map((now) => ({
+    code: 'health.avg-latency',
+    severity: 'info' as const,
+    ...delta({ avg_latency: 705, packets_received: 2000 }, { avg_latency: now, packets_received: 2100 }),
+  })),
+  // Most earlier packets were four-letter words, so a few requests of 4 ms doubled the average.
+  {
+    code: 'health.avg-latency',
+    severity: null,
+    ...delta(
+      { avg_latency: 1, packets_received: 100_000 },
+      { avg_latency: 2.5, max_latency: 60, packets_received: 100_100 },
+    ),
   },
   {
     code: 'health.avg-latency',

@@ -34,11 +34,16 @@ export const avgLatency = memberRule(
   },
 )
 
-/** A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. */
+/**
+ * A lower bound on the average since the previous run. Old servers round the overall average to milliseconds. The packets include
+ * four-letter words, which have no latency, so only a rising average shows slow requests, and none was slower than the maximum.
+ */
 function lowerBound(member: ObservedMember, view: HealthView, overall: number): number | null {
   const all = metric(member, 'packets_received')
   const recent = view.delta(member, 'packets_received')
   const previous = hasRecentRun(member, view) ? view.lastSample(member)!.metrics.avg_latency : undefined
   if (all === null || recent === null || recent < REQUESTS.enough || previous === undefined) return null
-  return Math.max(0, ((overall - 1) * all - previous * (all - recent)) / recent)
+  if (overall <= previous) return null
+  const bound = Math.max(0, ((overall - 1) * all - previous * (all - recent)) / recent)
+  return bound > (metric(member, 'max_latency') ?? Infinity) ? overall : bound
 }
