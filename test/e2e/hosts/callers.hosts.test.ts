@@ -22,8 +22,12 @@ const VARYING: Record<string, string> = {
   'config:detect': 'It reports the free memory.',
   'backup:ls': 'It reports ages.',
 }
+/** These commands write unencrypted data to TMPDIR, so they refuse to choose another directory. */
+const NEEDS_TMPDIR = new Set(['backup:verify'])
 const CREATES_OUTPUT = /--(output|eject)\b|backup (create|archive)|inventory init/
 const CHANGES = / --(dry-run|execute)\b/
+
+const withoutHome = (text: string): string => text.replaceAll(/\S*\/\.config\/zkops/g, '~/.config/zkops')
 
 const examples = manifestCommands()
   .filter(({ needsServers }) => !needsServers)
@@ -87,11 +91,17 @@ describeOnHosts('offline commands', () => {
     '$id gives $caller the answer that it gives root, on $world',
     async ({ id, example, caller, world }) => {
       const run = await enter(world)
-      const [expected, actual] = [await run('root', example), await run(caller, example)]
+      let line = example
+      if (world === 'a read-only TMPDIR' && NEEDS_TMPDIR.has(id)) {
+        expect(await run(caller, line)).toMatchObject({ exitCode: 6, stderr: expect.stringContaining('Set TMPDIR') })
+        line = `export TMPDIR=/tmp && ${line}`
+      }
+      const [expected, actual] = [await run('root', line), await run(caller, line)]
       expect([0, 1], expected.stderr).toContain(expected.exitCode)
       expect(actual.exitCode, actual.stderr).toBe(expected.exitCode)
       if (id in VARYING) return
-      expect(actual.stdout.replaceAll(/sudo (env "PATH=\$PATH" )?/g, '')).toBe(expected.stdout)
+      const withoutSudo = actual.stdout.replaceAll(/sudo (env "PATH=\$PATH" )?/g, '')
+      expect(withoutHome(withoutSudo)).toBe(withoutHome(expected.stdout))
     },
   )
 
