@@ -26,7 +26,7 @@ describeOnHosts('the preflight', () => {
     await run('roll restart --dry-run', 0)
     await host.must(`cat /dev/zero >${data}/filler || true`)
     expect(await run('roll restart --execute', 5)).toMatch(
-      /disk of \/var\/lib\/zookeeper on server 1 is full.*refused\.disk/s,
+      /server 1 cannot write a snapshot .* to \/var\/lib\/zookeeper\/version-2: the disk is full.*refused\.disk/s,
     )
     expect(await run('health check --only next-start', 1)).toContain('is full')
     // The election after a restart of the leader would need the full disk.
