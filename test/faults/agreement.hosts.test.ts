@@ -15,9 +15,15 @@ const SAMPLE: AgreementPlan = {
 /** This state needs neither TLS nor a timeout. */
 const CHEAPEST: AgreementPlan = { ...SAMPLE, quorumTls: false, states: ['zoo.cfg with an invalid value'] }
 
+/** The server rejects this file, so its server list is not the reason for the refusal. */
+const UNGROUPED: AgreementPlan = { ...agreementPlanOf(261230005), states: ['zoo.cfg with servers that do not run yet'] }
+
 describeOnHosts('the agreement test', () => {
-  test.each(FULL ? [SAMPLE, agreementPlanOf(3)] : [CHEAPEST])('the commands agree on seed $seed', async (plan) => {
-    const { violations, transcript } = await runAgreement(plan)
-    expect(violations, transcript).toEqual([])
-  })
+  test.each(FULL ? [SAMPLE, agreementPlanOf(3), UNGROUPED] : [CHEAPEST])(
+    'the commands agree on seed $seed',
+    async (plan) => {
+      const { violations, transcript } = await runAgreement(plan)
+      expect(violations, transcript).toEqual([])
+    },
+  )
 })

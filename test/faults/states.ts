@@ -101,7 +101,8 @@ export const STATES = {
   },
   'zoo.cfg with servers that do not run yet': {
     harms: 'its next start',
-    named: /\b8,9\b/,
+    // With groups, the server rejects the file before it looks for the new servers.
+    named: /\b8,9\b|Server 8is not in a group/,
     needs: 'static servers',
     apply: shell(`printf 'server.%s=zk%s:2888:3888\\n' 8 8 9 9 >>${CONFIG}`, without("'^server.[89]='"), 'all'),
   },

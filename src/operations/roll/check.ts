@@ -45,12 +45,18 @@ export async function checkRoll(
   const downtime = infeasible?.code === 'refused.no-spare' && accept.includes(DOWNTIME)
   const mayBeHandshakeFailure =
     unhealthy !== null && HANDSHAKE_REFUSALS.includes(unhealthy.code) && allVotersAnswer(view)
-  const refused =
+  const refused: Refusal | null =
     (ids.length === 0 ? null : firstRefusal(unsafe, accept)) ??
-    (mayBeHandshakeFailure ? null : (unhealthy ?? kind.refused)) ??
-    (downtime ? null : infeasible)
+    (mayBeHandshakeFailure ? null : (unhealthy ?? kind.refused ?? null))
+  const blocked = downtime ? null : infeasible
   const idle = ids.length === 0 && kind.kind !== 'reconfig enable'
-  if (refused !== null || idle) return refusedRoll(refused ?? unhealthy)
+  if (refused !== null || idle) return refusedRoll(refused ?? blocked ?? unhealthy)
+  if (blocked !== null) {
+    // Advice about a server list is useless while the server rejects the file that contains it.
+    const { answers } = await rollPreflight(view, steps, surveys, roll)
+    const aboutFiles = answers.filter(({ question }) => question === 'config')
+    return refusedRoll(firstRefusal(aboutFiles, accept) ?? blocked)
+  }
   const [preflight, paths] = await Promise.all([
     rollPreflight(view, steps, surveys, roll),
     checkPaths(view, ids, roll, surveys),
