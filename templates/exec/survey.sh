@@ -94,28 +94,74 @@ candidates() {
   printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
     /pulsar/conf/zookeeper.conf /opt/*pulsar*/conf/zookeeper.conf
 }
-# Several servers can share a host. One is identified by its data directory, or by its id together with its port.
+is_standalone() { ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$1"; }
+names_port() { [ "$port" = any ] || { [ -n "$port" ] && grep -qw "$port" "$1" "$(setting dynamicConfigFile "$1")"; }; }
+# Sets "directory" and "myid" to those of the configuration $1.
+read_identity() {
+  directory=$(setting dataDir "$1") myid=""
+  case $directory in /* | "") ;; *) directory=$(absolute "$directory" "$(base_of "$1" "$directory")") ;; esac
+  [ -z "$directory" ] || read -r myid <"$directory/myid"
+}
+# Prints "UID:INODE" for each socket that listens on the client port. The kernel lists listening sockets first.
+listeners() {
+  case $port in "" | any) return ;; esac
+  for table in tcp tcp6; do
+    sed -n "1d; / 0A /!q; s/^ *[0-9]*: [0-9A-F]*:$(printf %04X "$port") \([^ ]* \)\{5\} *\([0-9]*\)  *[0-9]* \([0-9]*\) .*/\2:\3/p" "/proc/self/net/$table"
+  done
+}
+# Whether the process $1, with the configuration $2, has one of "sockets" or the member's transaction log open.
+# If its descriptors are hidden, it must have the socket's user and network namespace, and be configured for the port.
+serves() {
+  [ "$port" != any ] || return 0
+  links=$(ls -l "$1/fd")
+  case $links in *" -> ${given_logs:-$given_data}/version-2/log."*) return 0 ;; esac
+  for socket in $sockets; do
+    case $links in
+      *"socket:[${socket#*:}]"*) return 0 ;;
+      *" -> "*) ;;
+      *) grep -q "^Uid:.*[^0-9]${socket%:*}\$" "$1/status" && grep -qw "${socket#*:}" "$1/net/tcp" "$1/net/tcp6" && names_port "$2" && return 0 ;;
+    esac
+  done
+  return 1
+}
+# Servers can listen on one port at different addresses, so members with another id are left out.
+serving_configs() {
+  printf "%s\n" "$servers" | while read -r running file; do
+    if [ ! -f "$file" ] || ! serves "$running" "$file"; then continue; fi
+    read_identity "$file"
+    if [ "${myid:-$id}" = "$id" ] || is_standalone "$file"; then printf "%s\n" "$file"; fi
+  done
+}
+is_running() { case $servers$newline in *" $1$newline"*) ;; *) false ;; esac; }
+# Several servers can share a host. One is identified by its data directory or, if none is given, by its id and port.
+# Unless that finds a running server, the process on the client port decides, because its files may have changed.
 # A diagnosis must also find a server whose myid is wrong, so it falls back on the first candidate.
 choose() {
-  source="" first="" seen=""
+  matched="" moved="" guessed="" first="" seen=""
   while IFS= read -r file; do
     [ -f "$file" ] || continue
     case $seen in *"|$file|"*) continue ;; esac
-    directory=$(setting dataDir "$file") seen="$seen|$file|" myid=""
-    case $directory in /* | "") ;; *) directory=$(absolute "$directory" "$(base_of "$file" "$directory")") ;; esac
-    if same "$directory" "$given_data"; then source=matched first=$file; break; fi
-    [ -z "$directory" ] || read -r myid <"$directory/myid"
+    seen="$seen|$file|" first=${first:-$file}
+    read_identity "$file"
+    if same "$directory" "$given_data"; then matched=$file; break; fi
     # A standalone server needs no myid. Its data tells it from an unused sample.
-    if [ -z "$myid" ] && [ -n "$directory" ] && [ -d "$directory/version-2" ] && ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$file"; then
+    if [ -z "$myid" ] && [ -n "$directory" ] && [ -d "$directory/version-2" ] && is_standalone "$file"; then
       case $port in "") ;; any | "$(setting clientPort "$file")" | "$(setting secureClientPort "$file")") myid=$id ;; esac
     fi
-    if [ "$source" != matched ] && [ "$myid" = "$id" ]; then
-      if [ "$port" = any ] || { [ -n "$port" ] && grep -qw "$port" "$file" "$(setting dynamicConfigFile "$file")"; }; then source=matched first=$file
-      elif [ -z "$source" ]; then source=guessed first=$file; fi
-    fi
-    first=${first:-$file}
+    [ "$myid" = "$id" ] || continue
+    if ! names_port "$file"; then guessed=${guessed:-$file}
+    elif [ -n "$given_data" ]; then moved=${moved:-$file}
+    else matched=$file; break; fi
   done
-  [ "$source" != matched ] && [ -z "$diagnosis" ] || printf "%s %s\n" "${source:-guessed}" "$first"
+  if [ -z "$matched" ] || ! is_running "$matched"; then
+    sockets=$(listeners)
+    serving=$(serving_configs)
+    case $serving in "" | *"$newline"*) ;; *) matched=$serving ;; esac
+    # A file with another dataDir was edited if its server runs. Otherwise it belongs to another installation.
+    if is_running "$moved" || { [ -n "$sockets" ] && [ ! -r /proc/1/cmdline ]; }; then matched=${matched:-$moved}; fi
+  fi
+  if [ -n "$matched" ]; then printf "matched %s\n" "$matched"
+  elif [ -n "$diagnosis" ]; then printf "guessed %s\n" "${moved:-${guessed:-$first}}"; fi
 }
 source=inventory
 if [ -z "$config" ] && [ -n "$diagnosis$port$given_data" ]; then config=$(candidates | choose); source=${config%% *} config=${config#* }; fi
@@ -148,13 +194,22 @@ else
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"
   opens_lines "$(words "$process/cmdline" |
     sed -n -e "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p" -e "s|^-Dzookeeper.ssl.[A-Za-z.]*.location=||p")"
-  used_logs=$(ls -l "$process/fd" | sed -n "s|^l.w.* -> \(/.*\)/version-2/log[.][0-9a-f]*\$|\1|p")
-  used_logs=${used_logs%%"$newline"*}
+  written=$(ls -l "$process/fd" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p") unlinked=""
+  IFS=$newline; set -f; set -- $written; set +f; unset IFS
+  for entry do
+    file=${entry%" (deleted)"}
+    case ${file##*/version-2/log.} in *[!0-9a-f]*) continue ;; esac
+    [ "$file" = "$entry" ] || unlinked=$unlinked$file$newline
+    file=${file#* }
+    used_logs=${used_logs:-${file%/version-2/*}}
+  done
   section logs "$used_logs"
-  section descriptors "$(ls "$process/fd" | wc -l)"
+  section unlinked; printf %s "$unlinked"
+  set -- "$process"/fd/*
+  [ ! -h "$1" ] || section descriptors $#
   if [ -n "$diagnosis" ]; then
     section cgroup; cat "$process/cgroup"
-    section open; ls -l "$process/fd" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p"
+    section open; printf "%s\n" "$written"
   fi
 fi
 section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3 \4 \2/" "${process:-/proc/self}/mountinfo"

@@ -1,9 +1,10 @@
 /* The survey on this machine. The server is a mock: a shell with the command line of a JVM. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, chownSync, mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { type SurveyOptions, surveyHost } from '../../../src/ensemble/survey/survey.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 
@@ -28,12 +29,21 @@ function install() {
   return { conf, data, logs, config }
 }
 
-async function start(config: string, flags: readonly string[] = [], wrapper = ''): Promise<number> {
+async function start(
+  config: string,
+  flags: readonly string[] = [],
+  wrapper = '',
+  inherited: readonly number[] = [],
+): Promise<number> {
   const script = `exec ${wrapper} bash --norc -c 'exec -a java bash --norc -c "echo; read _" "$@"' bash "$@"`
   const env = { PATH: process.env.PATH, JAVA_TOOL_OPTIONS: '-Dtool=1' }
-  const child = spawn('sh', ['-c', script, 'sh', ...flags, MAIN, config], { env, cwd: '/' })
+  const child = spawn('sh', ['-c', script, 'sh', ...flags, MAIN, config], {
+    env,
+    cwd: '/',
+    stdio: ['pipe', 'pipe', 'pipe', ...inherited],
+  })
   onTestFinished(() => void child.kill('SIGKILL'))
-  await once(child.stdout, 'data')
+  await once(child.stdout!, 'data')
   return child.pid!
 }
 
@@ -140,8 +150,69 @@ asRoot('judges version-2, the data files and the configuration with the credenti
   expect(JSON.stringify(found)).not.toContain('secret')
 })
 
-test('finds the directory of the log that the server has open', async () => {
+test('finds the directory of the log that the server has open, even if it is deleted', async () => {
   const { config, data } = install()
-  await start(config, [], `sh -c 'exec 7>"$0/version-2/log.1a" "$@"' "${data}"`)
+  const pid = await start(config, [], `sh -c 'exec 7>"$0/version-2/log.1a" "$@"' "${data}"`)
+  expect((await survey({ config })).process).toMatchObject({
+    logDirectory: data,
+    openFiles: readdirSync(`/proc/${pid}/fd`).length,
+  })
+  rmSync(data, { recursive: true })
   expect((await survey({ config })).process!.logDirectory).toBe(data)
+})
+
+describe('without config in the inventory', () => {
+  type Installation = ReturnType<typeof install>
+
+  /** The mock inherits a listening socket. */
+  async function listen({ config }: Installation): Promise<{ pid: number; port: number }> {
+    const socket = createServer().listen(0, '127.0.0.1')
+    await once(socket, 'listening')
+    const { port } = socket.address() as AddressInfo
+    writeFileSync(config, `\nclientPort=${port}\n`, { flag: 'a' })
+    const pid = await start(config, [], '', [(socket as unknown as { _handle: { fd: number } })._handle.fd])
+    socket.close()
+    return { pid, port }
+  }
+  const edit = ({ config, conf }: Installation): void => writeFileSync(config, `dataDir=${conf}\n`, { flag: 'a' })
+
+  test.each<[string, (files: Installation) => void]>([
+    ['has no myid', ({ data }) => rmSync(join(data, 'myid'))],
+    ['has lost its dataDir', ({ data }) => rmSync(data, { recursive: true })],
+    ['has an edited dataDir', edit],
+  ])('the client port identifies a server that %s', async (_, change) => {
+    const [other, own] = [install(), install()]
+    await listen(other)
+    const { pid, port } = await listen(own)
+    for (const files of [other, own]) change(files)
+    for (const exec of process.getuid?.() === 0 ? [null, `${NOBODY} sh -c`] : [null]) {
+      for (const dataDir of [null, own.data])
+        expect(await survey({ exec }, { port, dataDir })).toMatchObject({ configSource: 'matched', process: { pid } })
+    }
+  })
+
+  test('the process on the port outranks an unused file that names the reported dataDir', async () => {
+    const [unused, own] = [install(), install()]
+    const { pid, port } = await listen(own)
+    writeFileSync(unused.config, `dataDir=${own.data}\n`)
+    edit(own)
+    const found = await survey({ exec: `env ZOOCFGDIR="${unused.conf}" sh -c` }, { port, dataDir: own.data })
+    expect(found).toMatchObject({ process: { pid }, dataDir: { path: own.conf } })
+  })
+
+  test('another member on the port is not taken for this one', async () => {
+    const { port } = await listen(install())
+    expect(await survey({ id: 202 }, { port })).toMatchObject({ configSource: undefined, process: undefined })
+  })
+
+  test('a stopped installation with the same id and port, but another dataDir, is ignored', async () => {
+    const [old, { data }] = [install(), install()]
+    const fields = { exec: `env ZOOCFGDIR="${old.conf}" sh -c`, dataDir: data }
+    expect(await survey(fields, { port: 20_181 })).toMatchObject({
+      configSource: undefined,
+      dataLogDir: { path: data },
+    })
+    const diagnosed = await survey(fields, { port: 20_181, diagnosis: true })
+    expect(diagnosed).toMatchObject({ configSource: 'guessed', dataLogDir: { path: data } })
+  })
 })
