@@ -2,7 +2,7 @@
  * Fetches the certificates that a port presents in a TLS handshake. They are read as soon as they arrive, so this also
  * works if the port requires a client certificate and aborts the handshake without one.
  *
- * Only the handshake is sent, and the connection is closed at once, which releases a server that waits for more (an
+ * By default only the handshake is sent, and the connection is closed at once, which releases a server that waits for more (an
  * election port waits for syncLimit ticks). Never use this on a plaintext election port, which would read the first
  * bytes of the handshake as a server id (QuorumCnxManager.handleConnection).
  */
@@ -27,6 +27,8 @@ export type ServedChain =
       readonly protocol: string | null
       /** The server aborted the handshake because the client certificate was missing or not trusted. */
       readonly refusedUs: boolean
+      /** The server replied to `command`. */
+      readonly replied?: true
     }
   /** `closed`: nothing listens. `plain`: the port does not use TLS. `silent`: no response in time. */
   | { readonly state: 'closed' | 'plain' | 'silent' | 'unreachable'; readonly why: string }
@@ -38,6 +40,10 @@ const POST_HANDSHAKE_MS = 150
 export interface ChainOptions extends ExchangeOptions {
   /** Closes the connection once the chain has arrived, so that the server logs a disconnect rather than a rejection. */
   readonly closeAfterChain?: boolean
+  /** Does the same only if the server asks for a client certificate. */
+  readonly closeIfAsked?: boolean
+  /** A four-letter command to send after the handshake, so that a client port does not count a dropped connection. */
+  readonly command?: string
   /** An existing stream to run the handshake on, instead of a new connection. */
   readonly wire?: Duplex
 }
@@ -78,7 +84,9 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
         failed(error as Error)
       }
       protocol = socket.getProtocol()
-      if (options.closeAfterChain && certificates.length > 0) abort()
+      // A client learns the server's signature algorithms only from a CertificateRequest.
+      const closes = options.closeAfterChain || (options.closeIfAsked && socket.getSharedSigalgs()?.length > 0)
+      if (closes && certificates.length > 0) abort()
     }
     const abort = () => {
       socket.destroy()
@@ -93,7 +101,8 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
     socket.on('keylog', captureChain)
     socket.on('secureConnect', () => {
       captureChain()
-      setTimeout(() => socket.end(), POST_HANDSHAKE_MS)
+      if (options.command === undefined) setTimeout(() => socket.end(), POST_HANDSHAKE_MS)
+      else socket.write(options.command)
     })
     const failed = (error: Error) => {
       problem ??= error
@@ -101,14 +110,23 @@ export async function servedChain(endpoint: Endpoint, options: ChainOptions): Pr
     }
     socket.on('error', failed)
     wire.on('error', failed)
-    socket.on('data', () => {})
+    let replied = false
+    socket.on('data', () => {
+      replied = true
+    })
     socket.on('close', async () => {
       clearTimeout(deadline)
       options.signal?.removeEventListener('abort', abort)
       wire.destroy()
       if (options.signal?.aborted) return reject(interrupted())
       if (certificates.length > 0)
-        return resolve({ state: 'tls', chain: certificates, protocol, refusedUs: problem !== null })
+        return resolve({
+          state: 'tls',
+          chain: certificates,
+          protocol,
+          refusedUs: problem !== null,
+          ...(replied && { replied }),
+        })
       const routeFault = timedOut ? await (wire as Transport).routeFault?.() : null
       resolve(failedHandshake(routeFault ?? problem, timedOut, options.timeoutMs))
     })

@@ -47,7 +47,8 @@ export async function diagnoseTls(endpoint: Endpoint, options: ExchangeOptions):
   return problem(`${tls.cert === undefined ? 'requires a' : 'rejects the'} TLS client certificate`, HINTS.client)
 }
 
-const isZooKeeper = (reply: string): boolean =>
+/** Whether a server sent this reply to srvr. */
+export const isZooKeeper = (reply: string): boolean =>
   /^Zookeeper version: /m.test(reply) ||
   reply.startsWith(NOT_SERVING) ||
   isNotAllowed(reply, 'srvr') ||

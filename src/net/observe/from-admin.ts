@@ -9,7 +9,7 @@ import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { overHttpOrHttps } from '../admin/admin-access.ts'
 import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
-import { fourLetterCommand, NOT_SERVING } from '../admin/four-letter.ts'
+import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
 import type { Endpoint } from '../exchange.ts'
 import { RelayError } from '../transport.ts'
 import { notAllowed } from './from-four-letter.ts'
@@ -44,6 +44,7 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
     via: 'admin',
     state,
     ...(srvr?.startsWith(NOT_SERVING) ? { refusesClients: true } : {}),
+    clientPortAnswered: /^clientPort=/m.test(conf ?? '') || isNotAllowed(conf ?? '', 'conf'),
     id: identity.id,
     version: versionFrom(text(counters.version) ?? text(bean.version)),
     zxid: zxidFrom(bodyOf(zab).last_zxid) ?? decimalZxid(inner.last_processed_zxid),

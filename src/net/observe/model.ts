@@ -105,6 +105,8 @@ export interface MemberResponse {
   readonly state: Exclude<MemberState, 'down'>
   /** Whether the member leads with leaderServes=no, so that its client port accepts no sessions. */
   readonly refusesClients?: boolean
+  /** The AdminServer supplied this response, and the client port replied too. */
+  readonly clientPortAnswered?: boolean
   /** The id that the server itself reports. */
   readonly id: number | null
   readonly version: string | null

@@ -124,7 +124,7 @@ function portsOf({ address, answer }: ObservedMember, tls: TlsMaterial | null): 
 }
 
 /** Servers report -1 for a port that is not configured. */
-function portFrom(text: string | undefined): number | null {
+export function portFrom(text: string | undefined): number | null {
   return /^[1-9]\d{0,4}$/.test(text ?? '') ? Number(text) : null
 }
 

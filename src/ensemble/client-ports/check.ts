@@ -1,0 +1,117 @@
+/* Answers whether clients can use each client port of a member now, as seen from this machine. */
+import { type Member, memberId, settingOf } from '../../config/member.ts'
+import { observeMember } from '../../net/observe/member.ts'
+import type { Membership } from '../../net/observe/membership.ts'
+import { idOf, type ObservedMember, type ObserveOptions } from '../../net/observe/model.ts'
+import { accessOf } from '../access.ts'
+import type { Target } from '../inventory/target.ts'
+import type { Survey } from '../survey/model.ts'
+import { type ClientPort, configuredPorts, hasAnswered, type PortSources } from './configured.ts'
+import { hasSucceeded, judgePort, type PortVerdict, type ServerLoad } from './judge.ts'
+import type { Probe } from './probe.ts'
+
+export type PortAnswer = ClientPort & PortVerdict & { readonly probe: Probe }
+
+export interface PortCheckOptions {
+  /** Adds the ports that only the member's zoo.cfg names. */
+  readonly survey?: Survey | undefined
+  /** Used if the member does not report the membership itself. */
+  readonly membership?: Membership | null | undefined
+  /** The target's credentials, if the caller has already loaded them. */
+  readonly access?: ObserveOptions | undefined
+  readonly signal: AbortSignal
+}
+
+/** A port that need not be reachable must not hold up every check for the whole timeout. */
+const POSSIBLE_PORT_TIMEOUT_MS = 1000
+const DEFAULT_MAX_CLIENT_CNXNS = 60
+
+/**
+ * `observed` must be a fresh sample, because a port that replied to it is not tried again. The list is empty for a member
+ * that serves no clients. Throws `interrupted`, and `input.*` for unreadable credentials.
+ */
+export async function checkClientPorts(
+  observed: ObservedMember,
+  target: Target,
+  options: PortCheckOptions,
+): Promise<readonly PortAnswer[]> {
+  const access = { ...(options.access ?? (await accessOf(target))), signal: options.signal }
+  const member = await orAtPlainPort(observed, target, access)
+  if (!servesClients(member)) return []
+  const sources = await sourcesOf(member, target, options)
+  const ports = configuredPorts(sources)
+  const probes = await Promise.all(ports.map((port) => probePort(port, sources, access)))
+  const hasFailure = probes.some((probe) => !hasSucceeded(probe) && probe.outcome !== 'untested')
+  const load = loadOf(sources, hasFailure ? await observeMember(member.address, access) : member)
+  return ports.map((port, i) => ({ ...port, ...judgePort(port, probes[i]!, load), probe: probes[i]! }))
+}
+
+const servesClients = ({ answer }: ObservedMember): boolean =>
+  answer !== null && answer.state !== 'looking' && !answer.refusesClients
+
+/** A member whose TLS port fails may still report its state on the plaintext port. */
+async function orAtPlainPort(member: ObservedMember, target: Target, access: ObserveOptions): Promise<ObservedMember> {
+  const { address, answer, failures, unreachable } = member
+  const clientPort = target.servers.find(({ id }) => id === address.id)?.ports.client ?? null
+  const hasTlsFailure = answer === null && failures.at(-1)?.code === 'server.tls' && unreachable !== 'tls'
+  return hasTlsFailure && clientPort !== null ? observeMember({ ...address, clientPort, admin: null }, access) : member
+}
+
+async function sourcesOf(member: ObservedMember, target: Target, options: PortCheckOptions): Promise<PortSources> {
+  const server = target.servers.find(({ id }) => id === idOf(member))
+  const file = await configOf(member, target, options.survey)
+  const container = server?.exec && (await import('../../net/platform/container.ts')).containerOf(server)
+  return {
+    member,
+    inventory: target.source.kind === 'inventory' ? server?.ports : undefined,
+    membership: member.answer?.membership ?? options.membership ?? file?.config.ensemble,
+    fileSetting: file && ((key) => settingOf(file.config, key)?.value),
+    isFileUncertain: file?.isUncertain,
+    isContainer: Boolean(container) || options.survey?.process?.pid === 1,
+  }
+}
+
+async function configOf(
+  member: ObservedMember,
+  { source, servers }: Target,
+  survey: Survey | undefined,
+): Promise<{ readonly config: Member; readonly isUncertain: boolean } | undefined> {
+  if (survey !== undefined) {
+    const { nextStartOf, predatesConfig } = await import('../preflight/next-start.ts')
+    const next = nextStartOf(idOf(member) ?? 0, survey)
+    if (typeof next !== 'string') return { config: next.config, isUncertain: predatesConfig(survey) }
+  }
+  if (source.kind !== 'config') return undefined
+  const config = (await import('../../config/files/load.ts')).loadMember(source.file).member
+  if (servers.length === 0 || memberId(config) === BigInt(idOf(member) ?? -1)) return { config, isUncertain: false }
+  // Another member probably has the same ports, unless it shares its host.
+  const hasOwnHost = servers.filter(({ clientHost }) => clientHost === member.address.host).length === 1
+  return hasOwnHost ? { config, isUncertain: true } : undefined
+}
+
+async function probePort(
+  { kind, host, port, exposure }: ClientPort,
+  { member, fileSetting }: PortSources,
+  access: ObserveOptions,
+): Promise<Probe> {
+  if (exposure === 'none') return { outcome: 'untested', detail: 'it is bound to loopback or mapped to another number' }
+  const isVerified = hasAnswered(member) && (kind === 'plain') === (member.address.clientPort !== null)
+  if (isVerified && kind === 'plain') return { outcome: 'answered' }
+  const { probeCommand, probeTls } = await import('./probe.ts')
+  const timeoutMs = Math.min(access.timeoutMs, exposure === 'possible' ? POSSIBLE_PORT_TIMEOUT_MS : Infinity)
+  if (kind === 'plain') return probeCommand({ host, port }, { ...access, timeoutMs })
+  const isCertificateOptional = fileSetting?.('ssl.clientAuth')?.toLowerCase() === 'want'
+  return probeTls({ host, port, tls: access.tls }, { ...access, timeoutMs, isVerified, isCertificateOptional })
+}
+
+function loadOf({ member, fileSetting }: PortSources, later: ObservedMember): ServerLoad {
+  const [before, after] = [member, later].map(({ answer }) => answer?.metrics.get('connection_rejected'))
+  const perClient = member.answer?.settings.get('maxClientCnxns') ?? fileSetting?.('maxClientCnxns')
+  const limits = [perClient ?? DEFAULT_MAX_CLIENT_CNXNS, fileSetting?.('maxCnxns')].map(Number)
+  return {
+    isServing: servesClients(later),
+    rejected: before === undefined || after === undefined ? undefined : after - before,
+    connections: later.answer?.metrics.get('num_alive_connections'),
+    limit: Math.min(...limits.filter((limit) => limit > 0)),
+  }
+}

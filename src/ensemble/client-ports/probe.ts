@@ -1,0 +1,75 @@
+/*
+ * Tries one client port with srvr, which opens no session and causes no warning in the server's log. The exception is a
+ * TLS port that requires a certificate which zkops lacks: it logs one line for every connection, whatever is sent.
+ */
+import type { X509Certificate } from 'node:crypto'
+import { fourLetterCommand } from '../../net/admin/four-letter.ts'
+import { type Endpoint, type ExchangeOptions, StalledError } from '../../net/exchange.ts'
+import { servedChain } from '../../net/served-chain.ts'
+import { isZooKeeper } from '../../net/tls-diagnosis.ts'
+import { RELAY_FAILURE } from '../../net/transport.ts'
+import { ZkopsError } from '../../support/errors.ts'
+
+/**
+ * `presented`: the server sent its certificate, and zkops has none to finish the handshake with. `mismatch`: one side
+ * rejected the other's certificate. `closed`: the connection ended without a reply. `foreign`: the reply was not
+ * ZooKeeper's. `untested`: the failure says nothing about the port.
+ */
+export type ProbeOutcome =
+  | 'answered'
+  | 'presented'
+  | 'mismatch'
+  | 'closed'
+  | 'foreign'
+  | 'refused'
+  | 'silent'
+  | 'untested'
+
+export interface Probe {
+  readonly outcome: ProbeOutcome
+  readonly detail?: string
+  /** The certificates of a TLS port. */
+  readonly chain?: readonly X509Certificate[]
+}
+
+/** Throws `interrupted`. */
+export async function probeCommand({ host, port, tls }: Endpoint, options: ExchangeOptions): Promise<Probe> {
+  try {
+    const reply = await fourLetterCommand(host, port, 'srvr', { ...options, tls })
+    return { outcome: reply === '' ? 'closed' : isZooKeeper(reply) ? 'answered' : 'foreign' }
+  } catch (error) {
+    if (!(error instanceof ZkopsError) || error.code === 'interrupted') throw error
+    if (error.code === 'server.tls') return { outcome: 'mismatch', detail: error.message }
+    if (error.code !== 'server.timeout') return connectFailure(error.message)
+    const awaited = error instanceof StalledError ? 'reply' : 'connection'
+    return { outcome: 'silent', detail: `no ${awaited} within ${options.timeoutMs} ms` }
+  }
+}
+
+export interface TlsProbeOptions extends ExchangeOptions {
+  /** A query with these TLS settings has just succeeded, so only the certificates are needed. */
+  readonly isVerified: boolean
+  /** The server asks for a client certificate, but accepts a client without one. */
+  readonly isCertificateOptional: boolean
+}
+
+/** Without TLS settings in `endpoint`, the server's certificate is not verified. Throws `interrupted`. */
+export async function probeTls(endpoint: Endpoint, options: TlsProbeOptions): Promise<Probe> {
+  const { isVerified, isCertificateOptional } = options
+  const isAnonymous = endpoint.tls?.cert === undefined
+  const closeIfAsked = isAnonymous && !isVerified && !isCertificateOptional
+  const served = await servedChain(endpoint, { ...options, command: 'srvr', closeIfAsked })
+  if (served.state !== 'tls') return served.state === 'plain' ? { outcome: 'closed' } : connectFailure(served.why)
+  const { chain, replied } = served
+  if (isVerified) return { outcome: 'answered', chain }
+  if (isAnonymous && !replied) return { outcome: 'presented', chain }
+  if (endpoint.tls == null) return { outcome: 'answered', chain }
+  const verified = await probeCommand(endpoint, options)
+  // With TLS 1.3, a server may close the connection of a rejected client before its alert arrives.
+  return { ...verified, outcome: verified.outcome === 'closed' && !replied ? 'mismatch' : verified.outcome, chain }
+}
+
+function connectFailure(detail: string): Probe {
+  if (detail.includes(RELAY_FAILURE) || /ENOTFOUND|EAI_|EMFILE/.test(detail)) return { outcome: 'untested', detail }
+  return detail.includes('connection refused') ? { outcome: 'refused' } : { outcome: 'silent', detail }
+}
