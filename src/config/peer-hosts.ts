@@ -8,6 +8,12 @@ export function wildcardEntries({ servers }: Ensemble): readonly ServerLine[] {
   return [...servers.values()].filter(({ addresses }) => addresses.some(({ host }) => hostKind(host) === 'wildcard'))
 }
 
+/** Returns an entry with a loopback host, if the list also has another host, from which that entry is unreachable. */
+export function unreachableLoopback(lines: readonly ServerLine[]): ServerLine | undefined {
+  const isLocal = ({ addresses }: ServerLine): boolean => addresses.every(({ host }) => hostKind(host) === 'loopback')
+  return lines.every(isLocal) ? undefined : lines.find(isLocal)
+}
+
 /** Resolves wildcard hosts from the other members' lists, or else from `listed`. Unresolved ones are left unchanged. */
 export function withPeerHosts<T extends Ensemble>(
   ensemble: T,

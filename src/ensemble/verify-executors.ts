@@ -128,7 +128,9 @@ async function judgeRoute(route: Route, options: ExecutorOptions): Promise<Judge
     return refuse('executor', `${result.detail}. ${fix}`)
   }
   const unverified = peers.find(({ state }) => state !== 'verified' && state !== 'inferred')
-  if (result.state === 'verified' && unverified === undefined) return { refused: null, findings: [] }
+  // An only server needs no myid, and shares its host with no other member.
+  const isVerified = result.state === 'verified' || (result.state === 'inferred' && options.members.length === 1)
+  if (isVerified && unverified === undefined) return { refused: null, findings: [] }
   const message = `cannot verify that ${subject} reaches that server: ${(unverified ?? result).detail}`
   const inferred = unverified === undefined && (result.state === 'inferred' || peers.length > 0)
   if (plausible || inferred || options.accept?.includes(RISK)) {

@@ -21,6 +21,7 @@ const RISKS = [
   'downtime',
   'downgrade',
   'login',
+  'client-port',
 ]
 
 /** Flags shared by all commands that start a rolling restart. */

@@ -29,7 +29,7 @@ export default class ReconfigEnable extends OnlineChangeCommand {
     ...ROLLBACK,
     'auth-user': { ...ROLL['auth-user'], summary: 'Name of the superuser to set up and authenticate as.' },
     'allow-downtime': Flags.boolean({
-      summary: 'Restart a voter that the quorum needs, as in an ensemble of two.',
+      summary: 'Restart a voter that the quorum needs, as --accept downtime does.',
       helpGroup: 'CHANGE',
     }),
     'assume-no-superuser': Flags.boolean({

@@ -5,7 +5,7 @@ import { quoted } from '../../support/shell-words.ts'
 import { canonicalServer, readEnsemble, type ServerLine } from '../ensemble.ts'
 import { normalizeSettingValue } from '../keys/meaning.ts'
 import { effectiveOf, type Member, memberId } from '../member.ts'
-import { wildcardEntries } from '../peer-hosts.ts'
+import { unreachableLoopback, wildcardEntries } from '../peer-hosts.ts'
 import type { Release } from '../release.ts'
 import { NO_FACTS } from '../rules/facts.ts'
 import { rule as juteDiffers } from '../rules/jute-maxbuffer-differs.ts'
@@ -46,6 +46,7 @@ export function refuseJoiners(
     // An id that appears only in a file has been used before.
     firstRefusal(joiners, (joiner) => idTaken(joiner, [...present, ...inputs.base.ensemble.servers.values()])) ??
     firstRefusal(joiners, (joiner) => addressTaken(joiner, [...present, ...joiners.map(({ line }) => line)])) ??
+    loopbackHost(present, joiners) ??
     twoParticipants(joiners) ??
     (groups.size > 0 ? firstRefusal(joiners, ungroupedVoterRefusal) : undefined) ??
     membersDisagree(members, release) ??
@@ -71,6 +72,16 @@ function wildcardHost({ present, joiners }: JoinerInputs): Refusal | undefined {
     : "To find the real host, pass --from with a directory of several members' files, or --ensemble or --connect"
   const reason = `server.${entry.id}=${entry.setting.value} has a wildcard host, which other servers cannot connect to. ${remedy}`
   return refusal('wildcard-host', reason)
+}
+
+function loopbackHost(present: readonly ServerLine[], joiners: readonly Joiner[]): Refusal | undefined {
+  const entry = unreachableLoopback([...present, ...joiners.map(({ line }) => line)])
+  if (entry === undefined) return undefined
+  const remedy = present.includes(entry)
+    ? 'Give that member its real host first: see "zkops reconfig address --help"'
+    : 'Pass its real host in --server'
+  const reason = `server.${entry.id}=${entry.setting.value} has a loopback host, which servers on other hosts cannot connect to. ${remedy}`
+  return refusal('loopback-host', reason)
 }
 
 function oldRelease({ minor, name }: Release): Refusal | undefined {

@@ -1,7 +1,7 @@
 /* The certificates in a member's quorum key store and trust store on disk. Private keys stay on the member's host. */
 import type { X509Certificate } from 'node:crypto'
 import { dirname, isAbsolute } from 'node:path'
-import { type MemberStore, type StoreRole, storesOf } from '../../config/files/member-store.ts'
+import { type MemberStore, type StorePrefix, type StoreRole, storesOf } from '../../config/files/member-store.ts'
 import { issuerChain, openStore } from '../../config/files/open-store.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -13,18 +13,22 @@ export type QuorumStore =
   /** A server cannot load an `unusable` store. */
   | { readonly state: 'unusable' | 'unknown'; readonly why: string }
 
-const PREFIX = 'ssl.quorum.'
 const [MISSING, UNREADABLE, BINARY, NO_KEYTOOL] = [3, 4, 5, 6]
 
-/** `host` is null if the files are on this machine. Throws as `MemberHost.run` does. */
-export async function readQuorumStore(config: Member, role: StoreRole, host: MemberHost | null): Promise<QuorumStore> {
-  const setting = (key: string): string | undefined => settingOf(config, PREFIX + key)?.value
+/** `host` is null if the files are on this machine. The prefix `ssl.` selects the client stores. Throws as `MemberHost.run` does. */
+export async function readQuorumStore(
+  config: Member,
+  role: StoreRole,
+  host: MemberHost | null,
+  prefix: StorePrefix = 'ssl.quorum.',
+): Promise<QuorumStore> {
+  const setting = (key: string): string | undefined => settingOf(config, prefix + key)?.value
   const file = setting(`${role}.location`)
   if (file === undefined || !isAbsolute(file) || setting('context.supplier.class') !== undefined) {
-    return { state: 'unknown', why: `zoo.cfg has no absolute ${PREFIX}${role}.location` }
+    return { state: 'unknown', why: `zoo.cfg has no absolute ${prefix}${role}.location` }
   }
   if (host === null) {
-    return storeOf(file, role, storesOf(config).find((one) => one.prefix === PREFIX && one.role === role)!.outcome)
+    return storeOf(file, role, storesOf(config).find((one) => one.prefix === prefix && one.role === role)!.outcome)
   }
   const pem = await host.run(pemScript(file))
   if (pem.exitCode === MISSING) return { state: 'unusable', why: `${file} does not exist` }

@@ -31,6 +31,10 @@ export function judgeMembership({ id, answer, expected, release }: MembershipEvi
   if (list === undefined) return unknown(`cannot read ${file}`)
   if (answer?.state === 'standalone') return passIfExamined([{ subject: file }])
   const allowsStandalone = release.minor === 4 || isOn(config, 'standaloneEnabled', release)
+  const isSoleServer = expected?.servers.size === 1 && expected.servers.has(BigInt(id))
+  if (answer === null && isSoleServer && allowsStandalone && (list?.servers.size ?? 0) <= 1) {
+    return unknown('the only server is down, so it may have been standalone before')
+  }
   const isPartial = expected?.from === 'voting-view'
   // A joiner stores the ensemble's list, which has no entry for it until it is added. A voting view also lacks observers.
   const joins = expected?.servers.has(BigInt(id)) === false && !(isPartial && answer?.state === 'observing')

@@ -16,16 +16,21 @@ const jaasFiles = ({ config }: NextStart): readonly string[] => {
   return file === undefined ? [] : [file]
 }
 
+export function servesClientTls({ config }: NextStart, release: Release): boolean {
+  const inEntry = [...config.ensemble.servers.values()].some(({ secureClient }) => secureClient != null)
+  const hasPort = inEntry || settingOf(config, 'secureClientPort') !== undefined
+  return release.minor > 4 && (hasPort || isOn(config, 'client.portUnification', release))
+}
+
 /** The JAAS file and the TLS stores that the server would open. */
 export function securityFiles(next: NextStart, release: Release): readonly string[] {
   const valuesOf = (keys: readonly string[]) => keys.flatMap((key) => settingOf(next.config, key)?.value ?? [])
-  const hasAny = (...keys: string[]): boolean =>
-    release.minor > 4 && keys.some((key) => isOn(next.config, key, release))
-  const servesTls = hasAny('client.portUnification') || (release.minor > 4 && valuesOf(['secureClientPort']).length > 0)
+  const hasQuorumTls =
+    release.minor > 4 && ['sslQuorum', 'portUnification'].some((key) => isOn(next.config, key, release))
   return [
     ...jaasFiles(next),
-    ...valuesOf(hasAny('sslQuorum', 'portUnification') ? QUORUM_STORES : []),
-    ...valuesOf(servesTls ? CLIENT_STORES : []),
+    ...valuesOf(hasQuorumTls ? QUORUM_STORES : []),
+    ...valuesOf(servesClientTls(next, release) ? CLIENT_STORES : []),
   ]
 }
 

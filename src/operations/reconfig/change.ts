@@ -139,7 +139,7 @@ export async function planAndCheck(
     pathChecks(seen, change, accept, signal),
     preflightChecks(seen, change, path.at(-1), accept, signal),
   ])
-  const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line))
+  const moving = [...movedEntries(wanted, before)].flatMap(([id, line]) => movedChecks(id, line, currentState))
   const servers = [...joining.flat(), ...moving].map((check) => applyStrict(check, strict))
   const hosts = preflight.map((check) => (check.code === 'reconfig.accepted' ? check : applyStrict(check, strict)))
   const disk = hosts.find(({ check }) => check === 'PRE7')

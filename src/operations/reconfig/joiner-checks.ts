@@ -4,6 +4,8 @@
  */
 
 import type { ServerLine } from '../../config/ensemble.ts'
+import { unreachableLoopback } from '../../config/peer-hosts.ts'
+import { hostKind } from '../../config/topology.ts'
 import type { Access } from '../../ensemble/access.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { GUESSED_ADMIN_PORT, stateOf } from '../../net/observe/model.ts'
@@ -22,14 +24,19 @@ export async function joinerChecks(
 ): Promise<readonly PreCheck[]> {
   const check = `joiner ${joiner.id}`
   const autocreate = await autocreateOff(check, joiner, seen.sessions.access)
-  return [identity(check, joiner, committed), inSync(check, joiner, currentState), loopback(check, joiner), autocreate]
+  return [
+    identity(check, joiner, committed),
+    inSync(check, joiner, currentState),
+    loopback(check, joiner, currentState),
+    autocreate,
+  ]
 }
 
 /** Checks for a member whose addresses or ports change. */
-export function movedChecks(id: number, line: ServerLine): readonly PreCheck[] {
+export function movedChecks(id: number, line: ServerLine, currentState: CurrentState): readonly PreCheck[] {
   const check = `member ${id}`
   return [
-    loopback(check, { id, line }),
+    loopback(check, { id, line }, currentState),
     notChecked(check, 'new ports reachable from the members', SETUP_GAPS.closedPorts),
   ]
 }
@@ -97,12 +104,17 @@ function inSync(check: string, { id, member }: JoinerObservation, { seen }: Curr
   return passed(check, about, `${zab}${zxid}`)
 }
 
-function loopback(check: string, { id, line }: Pick<JoinerObservation, 'id' | 'line'>): PreCheck {
+function loopback(
+  check: string,
+  { id, line }: Pick<JoinerObservation, 'id' | 'line'>,
+  { membership }: CurrentState,
+): PreCheck {
   const about = 'address'
-  const hosts = line.addresses.map(({ host }) => host)
-  const own = hosts.find((host) => /^(localhost|127\.\d+\.\d+\.\d+|\[?::1\]?|\[?0:0:0:0:0:0:0:1\]?)$/i.test(host))
-  if (own === undefined) return passed(check, about, hosts.join(', '))
-  return warned(check, about, `server.${id} uses the loopback address ${own}`, 'reconfig.loopback')
+  const hostsOf = ({ addresses }: ServerLine): readonly string[] => addresses.map(({ host }) => host)
+  const entry = unreachableLoopback([...new Map(membership.lines).set(id, line).values()]) ?? line
+  const local = hostsOf(entry).find((host) => hostKind(host) === 'loopback')
+  if (local === undefined) return passed(check, about, hostsOf(line).join(', '))
+  return warned(check, about, `server.${entry.id} uses the loopback address ${local}`, 'reconfig.loopback')
 }
 
 /** Reads only this system property, because others may contain secrets. */

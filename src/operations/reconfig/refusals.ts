@@ -4,11 +4,12 @@
  */
 
 import { canonicalServer, normalizeHost, type ServerLine } from '../../config/ensemble.ts'
+import { unreachableLoopback } from '../../config/peer-hosts.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
-import { votersOf } from '../../quorum/quorum.ts'
+import { membersOf, quorumSystem, universeOf, votersOf } from '../../quorum/quorum.ts'
 import { type Refusal, refusal as refuse } from '../../support/change.ts'
 import type { ACCEPTABLE_RISKS } from '../../support/reconfig-risks.ts'
-import { type CurrentState, isHierarchical, leaderOf, linesOf } from './current-state.ts'
+import { type CurrentState, isHierarchical, leaderOf, lineOf, linesOf } from './current-state.ts'
 import { type DesiredChange, isMoved, movedEntries, newLines, type Path } from './wanted.ts'
 
 export type Acceptable = (typeof ACCEPTABLE_RISKS)[number]
@@ -39,7 +40,9 @@ export function refusedRequest(
     const hasPort =
       accept.has('no-client-part') || currentState.tlsOnly === true || currentState.returning?.has(id) === true
     const entryRefusal =
-      refusedId(id, line, currentState, accept) ?? refusedEntry(id, line, hasPort) ?? refusedJoiner(id, currentState)
+      refusedId(id, line, currentState, accept) ??
+      refusedEntry(id, line, hasPort) ??
+      refusedJoiner(id, line, currentState)
     if (entryRefusal !== undefined) return entryRefusal
   }
   for (const [id, line] of movedEntries(wanted, currentState)) {
@@ -90,7 +93,7 @@ function refusedId(
   return id < 1 || id > 255 ? refuse('id', `invalid server id ${id}: expected 1 to 255`) : undefined
 }
 
-function refusedJoiner(id: number, { seen }: CurrentState): Refusal | undefined {
+function refusedJoiner(id: number, line: ServerLine, { seen, membership }: CurrentState): Refusal | undefined {
   const member = seen.get(id)
   if (member === undefined || !member.runs) {
     const why = member === undefined ? 'was not found' : 'is not running'
@@ -100,7 +103,9 @@ function refusedJoiner(id: number, { seen }: CurrentState): Refusal | undefined 
     )
   }
   if (member.connectedAs === null) {
-    return refuse('joiner-behind', `server ${id} has not found the leader: ${LOOKING_ADVICE}`)
+    const local = unreachableLoopback([...membership.lines.values(), line])
+    const cause = local && `server.${local.id} has a loopback host, which servers on other hosts cannot connect to`
+    return refuse('joiner-behind', `server ${id} has not found the leader: ${cause ?? LOOKING_ADVICE}`)
   }
   if (!member.synced) {
     return refuse('joiner-behind', `server ${id} is not in sync with the leader: wait for the broadcast phase`)
@@ -152,8 +157,9 @@ export function refusedPath(
   const { membership, standaloneEnabled } = currentState
   const before = votersOf(membership).length
   for (const [i, step] of path.entries()) {
-    const shared = refusedAddress(path[i - 1] ?? membership, step)
-    if (shared !== undefined) return shared
+    const previous = path[i - 1] ?? membership
+    const refused = refusedAddress(previous, step) ?? refusedHandover(previous, step, currentState)
+    if (refused !== undefined) return refused
     const voters = votersOf(step).length
     const last = i === path.length - 1
     if (voters < 2 && standaloneEnabled) {
@@ -172,6 +178,34 @@ export function refusedPath(
     )
   }
   return accept.has('leader') ? undefined : refusedLeader(path, currentState)
+}
+
+/**
+ * A leader whose quorum address changes hands over to another voter that has acknowledged the change. If it is a quorum
+ * by itself, it waits for none: Leader.getDesignatedLeader throws, and the server repeats its election without end.
+ */
+function refusedHandover(before: ParsedMembership, after: ParsedMembership, state: CurrentState): Refusal | undefined {
+  const leader = leaderOf(state)
+  if (leader === undefined) return undefined
+  const [from, to] = [before, after].map(({ lines }) =>
+    lines
+      .get(leader)
+      ?.addresses.map((one) => portsOf(one)[0])
+      .sort()
+      .join(),
+  )
+  if (from === undefined || to === undefined || from === to) return undefined
+  const universe = universeOf([after])
+  if (!quorumSystem(after, universe).isQuorum(membersOf(universe, [leader]))) return undefined
+  const servers = after.servers.size === 1 ? 'the server' : 'all members'
+  const steps = [
+    `1. Make sure that "zkops health check${state.flags ?? ''}" reports no error.`,
+    `2. Stop ${servers}.`,
+    `3. On ${servers}, set "${lineOf(after, leader)}" in the file that dynamicConfigFile in zoo.cfg names.`,
+    `4. Start ${servers}, and update zkops.yaml`,
+  ]
+  const why = `server ${leader} is a quorum by itself, so no member would take over, and ZooKeeper would stop serving`
+  return refuse('no-successor', `${why}. Move it during an outage instead: ${steps.join(' ')}`)
 }
 
 function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefined {

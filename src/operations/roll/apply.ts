@@ -29,10 +29,11 @@ import { lockCheck, lockSession } from './lock.ts'
 import { loginBaseline, loginCheck, loginRegression } from './login.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
+import { DOWNTIME } from './rollout.ts'
 import { type Attempt, restartMember, type Step } from './step.ts'
 import { traceOf } from './trace.ts'
 import { verifyRoll } from './verify.ts'
-import type { RollMember, RollView } from './view.ts'
+import { hasQuorumWithout, type RollMember, type RollView } from './view.ts'
 import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
 
 /** How long to wait for the gates to open, because a single poll may miss a busy member. */
@@ -112,7 +113,8 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
         left.splice(left.indexOf(plannedStep), 1)
         rolled.push(step.rolled)
         progress.step(`${member.name} is back after ${secondsText(step.rolled.commandsMs + step.rolled.readyMs)}`)
-        if (kind.downtime !== true && !work.outage) refuseNewLeader(member, view, step.view)
+        if (!work.outage && (view.rollout !== undefined || hasQuorumWithout(view, member.id)))
+          refuseNewLeader(member, view, step.view)
         if (left.length === 0) return
         await clock.sleep(work.settleMs, signal)
         rolled.splice(-1, 1, { ...step.rolled, settleMs: work.settleMs })
@@ -171,7 +173,9 @@ async function waitForGates(work: RollWork, due: readonly RollStep[]): Promise<N
   const ids = new Set(due.map(({ id }) => id))
   const { gate } = kind.phases[due[0]!.phase]!
   const blocked = (view: RollView, id: number): string | undefined =>
-    work.outage ? blockedInOutage(view, id) : blockedBy(view, id, plan.base.configuration, kind.downtime)
+    work.outage
+      ? blockedInOutage(view, id)
+      : blockedBy(view, id, plan.base.configuration, work.accept.includes(DOWNTIME))
   const started = clock.now()
   for (;;) {
     const view = await observer.poll(true)

@@ -7,6 +7,7 @@ import { lockRefusal } from './lock.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
 import { preflightFindings, preflightNotes, rollPreflight, type Surveys } from './preflight.ts'
 import { DOWNTIME, rolloutNotes, rolloutRefusal } from './rollout.ts'
+import { downtimeNotes } from './view.ts'
 import type { RollStep, Unplanned } from './work.ts'
 
 export interface RollJudgement extends PathJudgement {
@@ -70,6 +71,7 @@ export async function checkRoll(
     notes: [
       ...(view.rollout === undefined ? [] : rolloutNotes(view, view.rollout)),
       ...(outage ? ['downtime: clients wait until a quorum of the members has been restarted'] : []),
+      ...(outage || view.rollout !== undefined || kind.kind === 'reconfig enable' ? [] : downtimeNotes(view, ids)),
       ...preflightNotes(answers),
       ...paths.notes,
     ],

@@ -4,12 +4,13 @@
  */
 
 import { CUT_OFF, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
+import { memberName } from '../../ensemble/overview.ts'
 import { addressKey, idOf, stateOf } from '../../net/observe/model.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
-import { isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
+import { ACCEPT_DOWNTIME, isLeaving, listMismatch, runningList, stepProblem, votesIn } from './rollout.ts'
 import {
   configText,
   hasQuorumWithout,
@@ -86,11 +87,18 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
     why,
     counterexample: Object.fromEntries(seen.map((member) => [member.name, stateText(member)])),
   })
-  if (downtime && members.length === 1 && members[0]!.state === 'standalone') return null
   if (downtime && isOnlyMissingVoter(view, ids[0]) && ids.length === 1) return null
-  if (!overview.isEnsemble || members.some(({ state }) => state === 'standalone')) {
-    return refuse('standalone', 'a standalone server cannot be restarted without downtime')
+  const answering = overview.members.filter(({ answer }) => answer !== null)
+  const standalone = answering.find((member) => stateOf(member) === 'standalone')
+  if (standalone !== undefined && answering.length > 1) {
+    const why = `${memberName(standalone)} is standalone, and not in one ensemble with the others. Find the cause with "zkops health check"`
+    return refuse('standalone', why)
   }
+  if (downtime && standalone !== undefined && members.length === 1) return null
+  if (standalone !== undefined) {
+    return refuse('standalone', `a standalone server cannot be restarted without downtime. ${ACCEPT_DOWNTIME}`)
+  }
+  if (!overview.isEnsemble) return refuse('standalone', 'the server does not report that it is in an ensemble')
   if (leaders.length === 0) return refuse('no-leader', `${noLeaderText(view)}. ${noLeaderHint(view)}`)
   if (leaders.length > 1) return refuse('two-leaders', `multiple leaders: servers ${leaders.join(' and ')}`)
   const silent = members.filter(({ answer, state }) => answer !== null && ['serving', 'unknown'].includes(state))
@@ -134,7 +142,7 @@ export function refusalOf(view: RollView, ids: readonly number[], downtime = fal
   const system = membership !== null && membership.groups.size > 0 ? 'quorum of the groups' : 'majority'
   const others = votersIn(view).filter(({ ready, id }) => ready && id !== essential.id)
   const why = `without ${essential.name}, ${plural(others.length, 'serving voter')} would remain, which is not a ${system}`
-  if (missing.length === 0) return refuse('no-spare', why)
+  if (missing.length === 0) return refuse('no-spare', `${why}. ${ACCEPT_DOWNTIME}`)
   const [{ name, platform }] = missing as [RollMember]
   return degraded(`${platform ? names(missing) : name} is not serving, and ${why}: start ${name} first`)
 }
@@ -159,10 +167,10 @@ export function blockedInOutage(view: RollView, id: number): string | undefined 
   return down.length === 0 ? undefined : `${names(down)} does not answer`
 }
 
-/** Whether `id` is the only voter that does not answer. Starting it needs no leader. */
+/** Whether there is no leader, and `id` is the only voter that does not answer. Starting it needs no leader. */
 function isOnlyMissingVoter(view: RollView, id: number | undefined): boolean {
   const silent = votersIn(view).filter(({ answer }) => answer === null)
-  return silent.length === 1 && silent[0]!.id === id
+  return view.leaders.length === 0 && silent.length === 1 && silent[0]!.id === id
 }
 
 function stateText({ state, answer, unreached }: RollMember): string {

@@ -10,7 +10,7 @@ import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
-import { noAnswerError } from '../../ensemble/outage.ts'
+import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
 import type { Rollout, RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { type Judgement, verifyExecutors } from '../../ensemble/verify-executors.ts'
 import {
@@ -32,7 +32,7 @@ import { rollFinding } from './findings.ts'
 import { inRestartOrder, refusalOf } from './gates.ts'
 import { pendingSettings } from './pending-settings.ts'
 import { pendingRollout, type Surveys, surveyMembers } from './preflight.ts'
-import { isLeaving, rolloutObserver } from './rollout.ts'
+import { DOWNTIME, isLeaving, rolloutObserver } from './rollout.ts'
 import { actionMember, configText, observerOf, type RollMember, type RollView, votersIn } from './view.ts'
 import type { RollContext, RollEnv, RollKind, RollKindOf, RollOptions, RollStep, RollWork, Unplanned } from './work.ts'
 
@@ -51,7 +51,9 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
   const found = await findTargetToChange(options.live)
   const observer = await observerOf(found, context.signal, options.accept)
   const view = observer.first
-  if (view.members.every(({ answer }) => answer === null)) {
+  // The undo of a failed roll has to start an only server that is down.
+  const startsSoleServer = view.members.length === 1 && options.accept?.includes(DOWNTIME) && !isCutOff(view.overview)
+  if (view.members.every(({ answer }) => answer === null) && !startsSoleServer) {
     throw noAnswerError(targetName(found.target), view.overview, found.target.flags)
   }
   const limits = healthView(view.overview, expectationsOf(found.target), null)
@@ -174,11 +176,19 @@ async function changeOf(
   return { plan: withNotes(plan, notes), refused: null, findings, apply: () => applyRoll(work) }
 }
 
-function ensembleRefusal(view: RollView, ids: readonly number[], { kind, flags, to }: Unplanned): Refusal | null {
+function ensembleRefusal(
+  view: RollView,
+  ids: readonly number[],
+  { kind, flags, to, accept }: Unplanned,
+): Refusal | null {
   const missing = votersIn(view).filter(({ ready }) => !ready)
   const id = missing.length === 1 ? missing[0]!.id : undefined
   // The gates check the other members once the repaired one is back.
-  const refused = refusalOf(view, id !== undefined && kind.repairs?.includes(id) ? [id] : ids, kind.downtime)
+  const refused = refusalOf(
+    view,
+    id !== undefined && kind.repairs?.includes(id) ? [id] : ids,
+    accept.includes(DOWNTIME),
+  )
   if (missing.some(({ unreached }) => unreached)) return refused
   // The command of an upgrade may contain {to}, which a plain restart cannot fill.
   if (refused?.code !== 'refused.degraded' || id === undefined || to !== undefined) return refused

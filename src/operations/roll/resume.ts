@@ -11,7 +11,6 @@ import { type JournalOptions, journalName, unfinishedChange } from '../../change
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
-import type { FoundTarget } from '../../ensemble/inventory/target.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange, withNotes } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
@@ -23,6 +22,7 @@ import { kindOf, type OtherKinds } from './kinds.ts'
 import { type LoginBaseline, loginRegression } from './login.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
 import { checkExecutors, envOf, planStep, withRollout } from './prepare.ts'
+import { DOWNTIME } from './rollout.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import { configText, type Observer, observerOf, type RollMember, type RollView, sameConfig } from './view.ts'
 import type { KindName, RollContext, RollJournal, RollStep, RollWork, Unplanned } from './work.ts'
@@ -46,10 +46,13 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
     return idleChange(emptyPlan('roll resume', { ensemble }, 'nothing to undo'), found.findings)
   const { steps, settleMs, waitMs, to, kind: kindData, exec: originalExec, ...chosen } = journal.data
   const exec = options.exec ?? originalExec ?? undefined
-  const accept = [...new Set([...(chosen.accept ?? []), ...(options.accept ?? [])])]
+  const implied = kindData != null && 'downtime' in kindData && kindData.downtime ? [DOWNTIME] : []
+  const accept = [...new Set([...implied, ...(chosen.accept ?? []), ...(options.accept ?? [])])]
   const rollback = options.rollback ?? chosen.rollback ?? true
   const ids = [...new Set(steps.map(({ id }) => id))]
-  const observer = await waitForElection(found, Math.min(waitMs, ELECTION_MS), context.signal, accept)
+  const soleId = journal.plan.base.members?.length === 1 ? ids[0] : undefined
+  const observe = (): Promise<Observer> => observerOf(found, context.signal, accept, soleId)
+  const observer = await waitForElection(observe, Math.min(waitMs, ELECTION_MS), context.signal)
   const listed = observer.first.members.filter(({ id }) => ids.includes(id))
   const env = await envOf({
     found,
@@ -109,14 +112,13 @@ const POLL_MS = 250
 
 /** A roll killed during the leader's restart leaves an election, in which members do not even report their ids. */
 async function waitForElection(
-  found: FoundTarget,
+  observe: () => Promise<Observer>,
   timeoutMs: number,
   signal: AbortSignal,
-  accept: readonly string[],
 ): Promise<Observer> {
   const until = clock.now() + timeoutMs
   for (;;) {
-    const observer = await observerOf(found, signal, accept)
+    const observer = await observe()
     const { leaders, members, overview } = observer.first
     const notReady = members.filter(({ ready, role }) => !ready && role === 'participant')
     // One voter may have been left stopped. A voter that responds is still rejoining.
@@ -201,7 +203,7 @@ async function checkRemaining(
   const executors = await checkExecutors(members, roll)
   if (executors.refused !== null) return refusedRoll(executors.refused)
   // The first member may have been left stopped. The others are checked after it has rejoined.
-  const unhealthy = refusalOf(roll.observer.first, [first.id], roll.kind.downtime)
+  const unhealthy = refusalOf(roll.observer.first, [first.id], roll.accept.includes(DOWNTIME))
   // The refusals specific to this kind of roll apply only to the state before the roll began.
   const checked = await checkRoll(left, { ...evidence, unhealthy }, { ...roll, kind: { ...roll.kind, refused: null } })
   return { ...checked, findings: [...executors.findings, ...checked.findings] }

@@ -7,8 +7,9 @@ import { listText } from '../../quorum/rolling-change.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import { type Observer, type RollMember, type RollView, viewOf } from './view.ts'
 
-/** The value of --accept that allows a rollout during which the ensemble has no quorum for a time. */
+/** The value of --accept that allows a roll during which the ensemble has no quorum for a time. */
 export const DOWNTIME = 'downtime'
+export const ACCEPT_DOWNTIME = `To accept the outage, pass --accept ${DOWNTIME}`
 
 const textOf = (list: Membership): string => listText(quorumList(list))
 
@@ -92,7 +93,7 @@ export function rolloutRefusal(view: RollView, rollout: Rollout, ids: readonly n
   for (const id of ids) {
     const problem = problemOf(voters, leader, rollout, id)
     if (problem !== undefined) {
-      return refusal('no-spare', `${problem}. To accept an outage instead, pass --accept ${DOWNTIME}`, { server: id })
+      return refusal('no-spare', `${problem}. ${ACCEPT_DOWNTIME}`, { server: id })
     }
     const list = nextList(rollout, id)
     voters = [...voters.filter((voter) => voter.id !== id), ...(votesIn(list, id) ? [{ id, list }] : [])]

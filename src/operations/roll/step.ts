@@ -134,7 +134,7 @@ async function waitForExit(member: RollMember, trace: Trace, { waitMs, signal, f
   while (!(await hasExited())) {
     if (clock.now() > deadline) {
       throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
-        hint: 'Find out why the process does not exit. SIGKILL does not harm its data.',
+        hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',
       })
     }
     await clock.sleep(PORT_MS, signal)

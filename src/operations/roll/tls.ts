@@ -70,6 +70,10 @@ interface Phase {
 export function tlsKind(options: TlsOptions, onDiffs: (diffs: readonly PhaseDiff[]) => void): RollKindOf {
   return async (env) => {
     const { members, observer } = env
+    if (members.every(({ state }) => state === 'standalone')) {
+      const why = 'a standalone server has no quorum connections. For client TLS, use "zkops roll config"'
+      return { kind: 'roll tls', phases: [], refused: { code: 'refused.standalone', why, counterexample: null } }
+    }
     const files = new Map(
       await Promise.all(members.map(async (member) => [member.id, await readConfig(member, env)] as const)),
     )

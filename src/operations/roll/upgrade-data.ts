@@ -25,7 +25,8 @@ export async function checkDirectories(
     const dataPaths = localDataPaths(member, env)
     if (dataPaths === undefined) continue
     const { diagnose } = await import('../data/doctor/doctor.ts')
-    const options = { ...dataPaths, server: to.name, role: 'quorum', jvmFlags: [], peers: [] } as const
+    const role = member.state === 'standalone' ? 'standalone' : 'quorum'
+    const options = { ...dataPaths, server: to.name, role, jvmFlags: [], peers: [] } as const
     const { prediction, loss, alternatives, unknowns } = await diagnose({ ...options, signal: env.signal, progress })
     // The first alternative is for the newest patch release, which is the most likely to be installed.
     if (alternatives[0]?.outcome === 'serves') {

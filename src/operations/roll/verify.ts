@@ -3,10 +3,11 @@ import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { Check } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { syncCountProblem, UNREACHED } from './gates.ts'
 import { isLeaving, rolloutCheck } from './rollout.ts'
-import { listsDiffer, sameConfig } from './view.ts'
+import { listsDiffer, sameConfig, votersIn } from './view.ts'
 import type { RolledMember, RollWork } from './work.ts'
 
 export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]): Promise<readonly Check[]> {
@@ -29,18 +30,14 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
   const isUnchanged =
     configs.length > 0 ? sameConfig(planned, ...configs) : changes.length > 0 ? !changes.some(Boolean) : null
   const check = (name: string, ok: boolean | null, detail: string): Check => ({ check: name, ok, detail })
-  return [
-    check(
-      'every member serves',
-      notReady.length === 0,
-      notReady.length === 0
-        ? `${view.members.length} members`
-        : notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`).join(', '),
-    ),
+  const leader = view.members.find(({ state }) => state === 'leading')
+  const isCounted = votersIn(view).length === 1 || leader?.answer?.metrics.has('synced_followers') === true
+  const uncounted = isCounted ? '' : `; its count was not checked: ${SETUP_GAPS.unreported}`
+  const quorumChecks = [
     check(
       'one leader, and it counts all voters in sync',
       view.leaders.length === 1 && syncProblem === undefined,
-      syncProblem ?? `server ${view.leaders.join(' and ') || '?'} is the leader`,
+      syncProblem ?? `server ${view.leaders.join(' and ') || '?'} is the leader${uncounted}`,
     ),
     view.rollout
       ? rolloutCheck(view, view.rollout, ids)
@@ -52,6 +49,16 @@ export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]
               ? SETUP_GAPS.noMembership
               : versions.map(hex64).join(', ') || 'compared by the voting view'),
         ),
+  ]
+  return [
+    check(
+      'every member serves',
+      notReady.length === 0,
+      notReady.length === 0
+        ? plural(view.members.length, 'member')
+        : notReady.map(({ name, state, unreached }) => `${name} is ${unreached ? UNREACHED : state}`).join(', '),
+    ),
+    ...(view.members.every(({ state }) => state === 'standalone') ? [] : quorumChecks),
     check(
       'each has a new process',
       restarted.length === ids.length,

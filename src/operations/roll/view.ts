@@ -67,15 +67,17 @@ export interface Observer {
   poll(lists?: boolean): Promise<RollView>
 }
 
-/** Throws the errors of `observeFound`. */
+/** `soleId` is the id of an ensemble's only server, if a journal records it. Throws the errors of `observeFound`. */
 export async function observerOf(
   found: FoundTarget,
   signal: AbortSignal,
   accept: readonly string[] = [],
+  soleId?: number,
 ): Promise<Observer> {
   const { target } = found
   const access = await accessOf(target)
-  const { overview } = await observeFound(found, { access, observers: true, ownLists: true, signal })
+  const initial = await observeFound(found, { access, observers: true, ownLists: true, signal })
+  const overview = withSoleServer(initial.overview, soleId)
   const memberAddresses = overview.members.map(({ address }) => address)
   const allowDifferentLists = accept.includes('membership')
   const first = { ...viewOf(overview), allowDifferentLists }
@@ -90,13 +92,24 @@ export async function observerOf(
   return { first, poll }
 }
 
+/** A standalone server that no inventory lists becomes server 1. While it is down, only `soleId` identifies it. */
+function withSoleServer(overview: Overview, soleId: number | undefined): Overview {
+  const isDown = soleId !== undefined && overview.members.every(({ answer }) => answer === null)
+  const [only, ...others] = overview.members.filter((member) => !isDown || (idOf(member) ?? soleId) === soleId)
+  if (only === undefined || others.length > 0 || !(isDown || stateOf(only) === 'standalone')) return overview
+  const id = only.address.id ?? soleId ?? (only.answer?.id || 1)
+  return { ...overview, members: [{ ...only, address: { ...only.address, id } }] }
+}
+
 /** Later polls open no session, so data that requires a session is copied from the `first` view. */
 export function viewOf(overview: Overview, first?: RollView): RollView {
   const known = first?.membership ?? null
   const reported = overview.membership
   const membership = !isComplete(reported) && isComplete(known) ? known : (reported ?? known)
   const all = overview.members.flatMap((member) => memberOf(member, membership) ?? [])
-  const standalone = standaloneOf(first?.members ?? all)
+  // An only server that was down has not shown whether it is standalone.
+  const wasDown = first?.members.length === 1 && first.members[0]!.answer === null
+  const standalone = standaloneOf(first === undefined || wasDown ? all : first.members)
   const members =
     standalone === undefined
       ? all.filter(isMemberOf(membership))
@@ -203,6 +216,13 @@ export function hasQuorumWithout(view: RollView, id: number): boolean {
   const { membership } = view
   if (membership !== null) return isQuorum(membership, new Set(left.map((member) => BigInt(member.id))))
   return left.length * 2 > votersIn(view).length
+}
+
+/** Announces the restarts of `ids` that make the service unavailable even if all other members serve. */
+export function downtimeNotes(view: RollView, ids: readonly number[]): readonly string[] {
+  const healthy = { ...view, members: view.members.map((member) => ({ ...member, ready: true })) }
+  const needed = ids.flatMap((id) => (hasQuorumWithout(healthy, id) ? [] : [`server ${id}`])).join(' or ')
+  return needed === '' ? [] : [`downtime: ZooKeeper is unavailable to all clients while ${needed} restarts`]
 }
 
 /** Compares the leader's count of synced followers with the observed one. Undefined if it agrees or is unknown. */

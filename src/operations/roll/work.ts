@@ -56,7 +56,7 @@ export interface KindData {
   'roll config': { readonly folder: string }
   'roll upgrade': { readonly to: string }
   'roll tls': { readonly off: boolean; readonly phases: readonly { readonly to: Stage; readonly folder: string }[] }
-  /** `myid` is the file to create, if any. */
+  /** `myid` is the file to create, if any. Earlier releases record an accepted outage only in `downtime`. */
   'reconfig enable': { readonly folder: string; readonly downtime: boolean; readonly myid: string | null }
 }
 
@@ -65,8 +65,6 @@ export type KindName = keyof KindData
 /** What a kind of roll adds to the order, the gates and the journal. */
 export interface RollKind<K extends KindName = KindName> {
   readonly kind: K
-  /** Allows restarting a member that the quorum needs. The kind must announce the downtime. */
-  readonly downtime?: boolean
   /** Each phase is completed on all members, one at a time, before the next begins. */
   readonly phases: readonly RollPhase[]
   /** Members whose file was installed by a failed roll. One of them may be down, and is then repaired first. */
@@ -145,6 +143,8 @@ export interface RollData {
 export interface RollBase extends PlanBase {
   /** The membership, which must not change during the roll, except to `deployed`. */
   readonly configuration: string | null
+  /** The members when the roll was planned. */
+  readonly members?: readonly Pick<RollMember, 'id' | 'version'>[]
   /** The static server list that the roll activates. */
   readonly deployed?: string
 }

@@ -111,7 +111,12 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   'refused.no-spare': {
     summary: 'Restarting a member would lose quorum.',
     cause: 'The other voters are not a majority, or do not have enough weight.',
-    remedy: 'Add voters first. "reconfig enable" accepts the outage with --allow-downtime.',
+    remedy: 'Add voters first, or accept the outage with --accept downtime.',
+  },
+  'refused.no-successor': {
+    summary: 'The change moves a leader that is a quorum by itself.',
+    cause: 'A moved leader must hand over to another voter. Without one, it repeats its election and never serves.',
+    remedy: 'Follow the printed steps, which edit the entry in the dynamic file during an outage.',
   },
   'refused.not-authorised': {
     summary: 'The session may not write /zookeeper/config.',
@@ -169,7 +174,7 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   'refused.standalone': {
     summary: 'The server is standalone.',
     cause: 'A standalone server accepts no reconfig request, and cannot restart without downtime.',
-    remedy: 'Convert it to an ensemble of one with "reconfig enable", or restart it manually.',
+    remedy: 'For a roll, pass --accept downtime. For a membership change, run "reconfig enable" first.',
   },
   'refused.strict': {
     summary: 'A pre-check warning was treated as an error.',
@@ -210,6 +215,11 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
     summary: 'A failure during the change could lose quorum or data.',
     cause: 'The quorum simulation found a counterexample.',
     remedy: 'Restore the members that are down or take smaller steps. To accept the risk, pass --accept unsafe.',
+  },
+  'refused.loopback-host': {
+    summary: 'A server list mixes loopback addresses and other hosts.',
+    cause: 'A server on another host would connect to itself instead of the member with the loopback address.',
+    remedy: 'Use host names that all members can reach. "reconfig address" changes the entry of a member.',
   },
   'refused.wildcard-host': {
     summary: 'A server entry has a wildcard host such as 0.0.0.0.',

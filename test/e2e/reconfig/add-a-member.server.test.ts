@@ -151,7 +151,7 @@ test.runIf(FULL)('a weighted ensemble needs downtime, and then accepts an observ
   const { run, guide, enable, undo, startJoiner } = guideRunner(deployment)
   deployment.writeInventory()
   await run(guide('(umask'))
-  expect(await run(enable, 5)).toContain('--allow-downtime')
+  expect(await run(enable, 5)).toContain('--accept downtime')
   await run(`${enable} --allow-downtime`)
   await run(
     `${guide('zkops config joiner').replace(' --data-dir', ':observer --data-dir')} --conf-dir ${deployment.member(4).dir} --execute`,

@@ -170,6 +170,7 @@ describe('refusals', async () => {
     ['two-participants', { ids: [4, 5], servers: ['zk4', 'zk5:2888:3888:observer'] }],
     ['address-taken', { ids: [4, 5], servers: ['zk4:1:2:observer', 'zk4:1:3:observer'] }],
     ['shared-directory', { ids: [4, 5], servers: ['zk4:1:2:observer', 'zk4:3:4:observer'] }],
+    ['loopback-host', { servers: ['localhost:2888:3888;2181'] }],
     ['no-reconfig', { zookeeper: '3.4' }],
   ])('%s: %j', async (code, over) => {
     const { change, next } = await plan(over)

@@ -60,6 +60,19 @@ const requests = (...args: Parameters<typeof plan>) =>
     ...(members === null ? {} : { members }),
   }))
 
+test.each([
+  ['zk1:2889:3888;2181', 'refused.no-successor'],
+  ['other:2888:3888;2181', 'refused.no-successor'],
+  ['zk1:2888:3889;2181', undefined],
+  ['zk1:2888:3888;2182', undefined],
+])('moving the only voter to %s gives %s, whatever is accepted', (spec, code) => {
+  const wanted: Wanted = { kind: 'address', server: `server.1=${spec}` }
+  for (const observers of [[], [2]]) {
+    expect(plan(wanted, { voters: [1], observers }, 'leader', 'unsafe').refused?.code).toBe(code)
+  }
+  expect(plan(wanted, { leader: 1 }, 'leader').refused).toBeNull()
+})
+
 describe('steps and their undo', () => {
   test.each<readonly [string, Wanted, World, readonly object[], string]>([
     ['add one', add(4), { joiners: [4] }, [{ joining: line(4) }], 'zkops reconfig remove 4'],

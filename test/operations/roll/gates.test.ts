@@ -58,6 +58,20 @@ test.each<[string, Spec, string | undefined]>([
   ['a voter without weight in groups', { states: 'LFFFFFFF', more: EIGHT() }, undefined],
 ])('%s: %j → %s', (_, spec, code) => expect(refused(spec)).toBe(code))
 
+test.each(['A', 'L', 'LF'])('%s restarts only with accepted downtime, and the refusal says so', (states) => {
+  const view = rollView({ states })
+  expect(refusalOf(view, [1])?.why).toContain('--accept downtime')
+  expect(refusalOf(view, [1], true)).toBeNull()
+})
+
+test.each([
+  ['ALF', 'standalone'],
+  ['A?-', 'standalone'],
+  ['LF-', 'degraded'],
+])('accepted downtime does not excuse %s', (states, code) => {
+  expect(refusalOf(rollView({ states }), [1], true)?.code).toBe(`refused.${code}`)
+})
+
 test('a count of voters cannot be mistaken for a server id', () => {
   expect(refusalOf(rollView({ states: 'LF' }), [1])?.why).toContain('without server 1, 1 serving voter would remain')
 })

@@ -1,13 +1,14 @@
 /* `reconfig enable` as a rolling configuration change, which supplies the lint, the journal and the rollback. */
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
-import type { Refusal } from '../../../support/change.ts'
+import { hostKind } from '../../../config/topology.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { hasQuorumWithout, type RollMember, type RollView, votersIn } from '../../roll/view.ts'
+import { downtimeNotes, type RollMember, type RollView } from '../../roll/view.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
+import { linesOf } from '../current-state.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type Restart, undoOf } from './edits.ts'
@@ -20,7 +21,6 @@ type EnableData = KindData[typeof KIND]
 
 interface KindOptions {
   readonly sessions: Sessions
-  readonly allowDowntime: boolean
   readonly show: (diffs: readonly ConfigDiff[]) => void
 }
 
@@ -32,15 +32,14 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const base = await configKind(wanted, options.show, { membership: true, force: () => true })(env)
   const standalone = restarts.find(({ member }) => member.state === 'standalone')
   const myid = standalone === undefined ? {} : await planMyid(standalone, env)
-  const outage = downtimeFindings(restarts, view)
-  const downtime = outage.length > 0
+  const warnings = restartWarnings(restarts, view)
+  const downtime = warnings.some(({ code }) => code === 'reconfig.downtime')
   const data: EnableData = { ...base.data!, downtime, myid: myid.create ?? null }
-  const accepted = !downtime || options.allowDowntime || votersIn(view).length === 1
   const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and restart its server`
   return {
     ...extend(base, data, env, options.sessions),
-    refused: myid.refused ?? base.refused ?? (accepted ? null : downtimeRefusal(outage[0]!)),
-    findings: [...outage, ...(base.findings ?? [])],
+    refused: myid.refused ?? base.refused ?? null,
+    findings: [...warnings, ...(base.findings ?? [])],
     undo: downtime ? restore : (undoOf(restarts, env.members.length, env.flags) ?? 'nothing to undo: no file changes'),
   }
 }
@@ -57,28 +56,30 @@ export function resumedEnable(data: EnableData): RollKindOf {
   }
 }
 
-/** Warns about the restarts that make the service unavailable. */
-export function downtimeFindings(restarts: readonly Restart[], view: RollView): readonly Finding[] {
-  const healthy = { ...view, members: view.members.map((member) => ({ ...member, ready: true })) }
-  const needed = restarts.flatMap(({ member }) => (hasQuorumWithout(healthy, member.id) ? [] : [member.name]))
-  if (needed.length === 0) return []
-  const message = `downtime: ZooKeeper is unavailable to all clients while ${needed.join(' or ')} restarts`
-  return [reconfigFinding('reconfig.downtime', 'warning', message)]
+/** Warns about restarts that make the service unavailable, and about a first entry that no other host can join. */
+export function restartWarnings(restarts: readonly Restart[], view: RollView): readonly Finding[] {
+  const ids = restarts.map(({ member }) => member.id)
+  const outage = downtimeNotes(view, ids).map((note) => reconfigFinding('reconfig.downtime', 'warning', note))
+  return [...outage, ...restarts.flatMap(loopbackWarnings)]
 }
 
-function downtimeRefusal({ message }: Finding): Refusal {
-  const why = `${message}, because the other voters are not a quorum. To accept that, pass --allow-downtime`
-  return { code: 'refused.no-spare', why, counterexample: null }
+function loopbackWarnings({ member: { id, state }, edits }: Restart): readonly Finding[] {
+  const entry = edits.get(`server.${id}`)
+  if (state !== 'standalone' || entry == null) return []
+  const { host } = linesOf([`server.${id}=${entry}`]).get(id)!.addresses[0]!
+  if (hostKind(host) !== 'loopback') return []
+  const message = `server.${id} would use the loopback address ${host}, so no server on another host could join. Changing it later needs another outage`
+  const remedy = 'Before you continue, name the server by its host name in zkops.yaml or --connect.'
+  return [{ ...reconfigFinding('reconfig.loopback', 'warning', message), remedy }]
 }
 
 function extend(base: RollKind, data: EnableData, env: RollEnv, sessions: Sessions): RollKind {
-  const { myid, downtime } = data
+  const { myid } = data
   const phase = base.phases[0]!
   return {
     ...base,
     kind: KIND,
     data,
-    downtime,
     phases: [
       {
         ...phase,

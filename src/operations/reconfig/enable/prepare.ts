@@ -13,12 +13,13 @@ import type { Finding } from '../../../support/finding.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
 import { refusalOf } from '../../roll/gates.ts'
 import { prepareRoll } from '../../roll/prepare.ts'
-import { actionMember, observerOf, type RollView, viewOf } from '../../roll/view.ts'
+import { DOWNTIME } from '../../roll/rollout.ts'
+import { actionMember, observerOf, type RollView, votersIn } from '../../roll/view.ts'
 import type { RollContext, RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type EnablePlan, planEdits } from './edits.ts'
-import { downtimeFindings, enableKind, KIND } from './kind.ts'
+import { enableKind, KIND, restartWarnings } from './kind.ts'
 import { type ManualStep, manualSteps, NO_EXECUTOR } from './manual.ts'
 import type { Login } from './superuser.ts'
 import { surveyMembers } from './survey.ts'
@@ -58,7 +59,7 @@ export async function prepareEnable(
   }
   const manualResult = ({ restarts, refused }: EnablePlan): PreparedEnable => {
     if (restarts.length === 0) return unchanged(found, refused, unchecked)
-    return { ...unchanged(found, NO_EXECUTOR, downtimeFindings(restarts, view)), manual: manualSteps(restarts, target) }
+    return { ...unchanged(found, NO_EXECUTOR, restartWarnings(restarts, view)), manual: manualSteps(restarts, target) }
   }
   if (!(await hasFiles(target, view, options.exec, context.signal))) {
     // Manual restarts are safe only on a healthy ensemble whose members are all known.
@@ -68,16 +69,18 @@ export async function prepareEnable(
 
   let files: readonly ConfigDiff[] = []
   let withoutRoll: PreparedEnable | undefined
-  const change = await prepareRoll({ ...options, kind: KIND }, context, async (env) => {
+  const implied = options.allowDowntime || votersIn(view).length === 1 ? [DOWNTIME] : []
+  const accept = [...new Set([...(options.accept ?? []), ...implied])]
+  const change = await prepareRoll({ ...options, accept, kind: KIND }, context, async (env) => {
     const planned = await plan(env)
     if (planned.restarts.length === 0 || (options.exec === undefined && !canRestart(env))) {
       withoutRoll = manualResult(planned)
-      return { kind: KIND, phases: [], downtime: true }
+      return { kind: KIND, phases: [] }
     }
     const show = (diffs: readonly ConfigDiff[]): void => {
       files = diffs
     }
-    return enableKind(planned.restarts, env, { sessions, allowDowntime: options.allowDowntime, show })
+    return enableKind(planned.restarts, env, { sessions, show })
   })
   return withoutRoll !== undefined && change.refused === null ? withoutRoll : { change, files, manual: [] }
 }
@@ -95,16 +98,13 @@ function unchanged(
   return { change, files: [], manual: [] }
 }
 
-/** A standalone server that no inventory lists has no id, and becomes server 1. */
 async function firstView(found: FoundTarget, signal: AbortSignal): Promise<RollView> {
   const { first } = await observerOf(found, signal)
   const { overview } = first
   if (overview.members.every(({ answer }) => answer === null)) {
     throw noAnswerError(targetName(found.target), overview, found.target.flags)
   }
-  const only = overview.members.length === 1 ? overview.members[0] : undefined
-  if (only?.answer?.state !== 'standalone' || only.address.id !== null) return first
-  return viewOf({ ...overview, members: [{ ...only, address: { ...only.address, id: only.answer.id || 1 } }] })
+  return first
 }
 
 function releaseRefusal({ overview }: RollView): Refusal | null {
