@@ -194,23 +194,15 @@ else
   section environment; words "$process/environ" | grep -E "$variables"; try head -c 0 "$process/environ"
   opens_lines "$(words "$process/cmdline" |
     sed -n -e "s|^-Djava.security.auth.login.config==*\(file:\)*/*/|/|p" -e "s|^-Dzookeeper.ssl.[A-Za-z.]*.location=||p")"
-  written=$(ls -l "$process/fd" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p") unlinked=""
-  IFS=$newline; set -f; set -- $written; set +f; unset IFS
-  for entry do
-    file=${entry%" (deleted)"}
-    case ${file##*/version-2/log.} in *[!0-9a-f]*) continue ;; esac
-    [ "$file" = "$entry" ] || unlinked=$unlinked$file$newline
-    file=${file#* }
-    used_logs=${used_logs:-${file%/version-2/*}}
-  done
+  written=$(ls -l "$process/fd" | sed -n "s|^l.w.* \([0-9][0-9]*\) -> /|\1 /|p")
+  case $written in */version-2/log.*) used_logs=${written%%/version-2/log.*}; used_logs=${used_logs##*"$newline"}; used_logs=${used_logs#* } ;; esac
   section logs "$used_logs"
-  section unlinked; printf %s "$unlinked"
+  section open; printf "%s\n" "$written"
+  read -r own _ </proc/self/mountinfo; read -r its _ <"$process/mountinfo"
+  [ -z "$own" ] || [ "$own" != "$its" ] || section namespace shared
   set -- "$process"/fd/*
   [ ! -h "$1" ] || section descriptors $#
-  if [ -n "$diagnosis" ]; then
-    section cgroup; cat "$process/cgroup"
-    section open; printf "%s\n" "$written"
-  fi
+  if [ -n "$diagnosis" ]; then section cgroup; cat "$process/cgroup"; fi
 fi
 section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3 \4 \2/" "${process:-/proc/self}/mountinfo"
 section accounts

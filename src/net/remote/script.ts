@@ -83,7 +83,9 @@ function loader(program: string, transport: Transport, mark: string): { code: st
   const run = (otherwise: string): string =>
     `case $_p in "[ "*"#$mark") eval "$_p" </dev/null ;; *) ${otherwise} ;; esac`
   if (transport === 'compressed') {
-    const decompress = `_p=$(echo ${gzipSync(text, { level: 9 }).toString('base64')} | base64 -d | gzip -dc)`
+    // A URL needs three bytes for each slash and plus sign.
+    const encoded = gzipSync(text, { level: 9 }).toString('base64').replaceAll('/', '_').replaceAll('+', '.')
+    const decompress = `_p=$(echo ${encoded} | tr _. /+ | base64 -d | gzip -dc)`
     return { code: `${decompress}; ${run('section resend argument')}` }
   }
   // Some executors never signal the end of the input, so only the known length is read.
