@@ -6,6 +6,7 @@ import { attempt } from '../support/attempt.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { systemErrorCode, writeFailure } from '../support/errors.ts'
 import { groupBy } from '../support/group.ts'
+import { reservedBytesFor } from './access/space.ts'
 
 interface PlannedFile {
   readonly path: string
@@ -83,9 +84,9 @@ function exists(path: string): boolean {
 
 function spaceOf(directory: string): Space | undefined {
   try {
-    const { blocks, bsize, bfree, bavail } = statfsSync(directory)
-    // Only root may use the reserved blocks.
-    const freeBytes = (process.geteuid?.() === 0 ? bfree : bavail) * bsize
+    const figures = statfsSync(directory)
+    const { blocks, bsize, bavail } = figures
+    const freeBytes = bavail * bsize + reservedBytesFor(process.geteuid?.(), figures)
     // Network file systems report their transfer size as the block size.
     const blockBytes = Math.min(bsize, 4096)
     return blocks === 0 ? undefined : { device: statSync(directory).dev, blockBytes, freeBytes }

@@ -25,11 +25,11 @@ export interface Mount {
   readonly fileSystemOptions: string
 }
 
-/** Finds the mount that contains a path. Undefined on systems without /proc. */
-export function mountOf(path: string): Mount | undefined {
+/** Finds the mount that contains a path for a process. Undefined on systems without /proc. */
+export function mountOf(path: string, pid: number | 'self' = 'self'): Mount | undefined {
   try {
     const real = `${realpathSync(path)}/`
-    return readFileSync('/proc/self/mountinfo', 'utf8')
+    return readFileSync(`/proc/${pid}/mountinfo`, 'utf8')
       .trim()
       .split('\n')
       .map((line) => line.split(' '))

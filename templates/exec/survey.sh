@@ -72,10 +72,15 @@ servers=$(for file in $(grep -l "zookeeper[.]server[.].*Mai[n]" /proc/[0-9]*/cmd
     printf "%s %s\n" "${file%/*}" "$name"
   }
 done)
-units=$(grep -l -E "^ExecStart=.*(zkServer|zookeeper-server|QuorumPeerMai[n]|ZOOMAIN|/zookeeper)" \
+# A line that begins with no key continues a command.
+units=$(grep -l -E "^ExecStart=.*(zookeeper-server|/zookeeper)|^[[:space:]]*(ExecStart *=|[-/\$\"a-z]).*(zkServer|zookeeper-server-|zookeeper[.]server[.].*Mai[n]|ZOOMAIN)" \
   /etc/systemd/system/*.service /run/systemd/generator*/*.service /usr/lib/systemd/system/*.service /lib/systemd/system/*.service)
+# A unit that is unreadable or runs a wrapper is recognized by its name.
+for unit in /etc/systemd/system/zookeeper.service /etc/systemd/system/zookeeper@.service /etc/systemd/system/zk.service; do
+  case $units in *"$unit"*) ;; *) [ ! -f "$unit" ] || units=$unit$newline$units ;; esac
+done
 unit_files() { for unit in $units; do printf "%s\n" "$unit" "/etc/systemd/system/${unit##*/}.d/"*.conf; done; }
-unit_text() { unit_files | while IFS= read -r file; do grep -v "^[#;]" "$file"; done; }
+unit_text() { unit_files | while IFS= read -r file; do [ ! -f "$file" ] || grep -v "^[#;]" "$file"; done; }
 
 # The directory at which the relative path $2 in the configuration $1 starts: the working directory of the server.
 # For a stopped server, it is the directory of the configuration or its parent.
@@ -87,8 +92,9 @@ base_of() {
 }
 candidates() {
   printf "%s\n" "$servers" | cut -d " " -f 2-
-  unit_text | sed -n -e "s|^ExecStart=.* \(/[^ ]*[.]cfg\).*|\1|p" -e "s|^ExecStart=.* \(/[^ ]*[.]properties\).*|\1|p" \
-    -e "s|.*ZOOCFGDIR=\"*\(/[^ \"]*\).*|\1/zoo.cfg|p" -e "s|^ExecStart=[^/]*\(/[^ ]*\)/bin/zkServer.*|\1/conf/zoo.cfg|p"
+  # Any path in a unit may be the configuration, its directory, or the start script.
+  [ -z "$units" ] || unit_text | tr " =\"\047" "\n" |
+    sed -n "/^\//!d; /log4j/d; s|/bin/zkServer.*|/conf|; /[.]cfg\$/p; /[.]properties\$/p; s|/*\$|/zoo.cfg|p"
   printf "%s/zoo.cfg\n" "${ZOOCFGDIR:-}" "${ZOO_CONF_DIR:-}" /etc/zookeeper/conf /etc/zookeeper /data/conf /conf /opt/bitnami/zookeeper/conf \
     /opt/*zookeeper*/conf /opt/zookeeper/*/conf /usr/local/*zookeeper*/conf /usr/lib/zookeeper/conf /home/*/*zookeeper*/conf
   printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
@@ -206,7 +212,7 @@ else
 fi
 section mounts; sed "s/^\([^ ]* \)\{3\}\([^ ]*\) \([^ ]* r.\).* \(r.\)[^ ]*\$/\3 \4 \2/" "${process:-/proc/self}/mountinfo"
 section accounts
-[ -z "$units" ] || for user in $(unit_text | sed -n "s/^User=//p"); do printf "%s %s %s\n" "$user" "$(id -u "$user")" "$(id -G "$user")"; done
+[ -z "$units" ] || for user in $(unit_text | sed -n "s/^[[:space:]]*User *=//p"); do printf "%s %s\n" "$user" "$(id "$user")"; done
 
 conf=${config%/*}
 case $data in /* | "") ;; *) cwd=${cwd:-$(base_of "$config" "$data")} ;; esac
@@ -241,7 +247,7 @@ describe() {
   if [ -d "$versioned" ]; then readlink -f "$1"; else versioned=$1; fi
   readlink -f "$versioned"
   opens "$versioned"
-  section disk "$(stat -f -c "%c %d" "$versioned")"; df -Pk "$versioned" | tail -n 1
+  section disk "$(stat -f -c "%c %d 0x%t %S %b %f %a" "$versioned")"; df -Pk "$versioned" | tail -n 1
 }
 newest() { (cd "$1" && IFS=$newline && set -f && set -- $(ls -1t | head -n 20000) && { [ $# = 0 ] || stat -L -c "%s %Y %u:%g:%a:%U:%n" -- "$@" 2>&1 || printf "0 0 ::::%s\n" "$@"; }); }
 data=$(absolute "$data" "$cwd")
@@ -271,20 +277,30 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
 done
 case "|$seen|" in *"|$conf|"*) ;; *) describe "$conf" ;; esac
 
+section configs
+[ -n "$process" ] || [ -z "$units" ] || candidates | while IFS= read -r file; do
+  [ -r "$file" ] || continue
+  read_identity "$file"
+  if same "$directory" "$data"; then printf "own %s\n" "$file"; else printf "other %s\n" "$file"; fi
+done
+
 opens "$config" "$dynamic" "${data:+$data/myid}"
 opens_lines "$launchers$newline$(sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*ssl.[A-Za-z.]*.location[=:[:space:]]*//p" <"$config")"
 IFS=$newline; set -f
 section absent
 for entry in $absent; do
   absence "$entry"
-  if [ $status = missing ] && [ ! -e "$process/root$entry" ]; then printf "%s\n" "$entry"; fi
+  if [ $status = missing ] && [ ! -e "${process:+$process/root}$entry" ]; then printf "%s\n" "$entry"; fi
 done
 set -- $opened
 [ $# != 0 ] || exit 0
-section owners; stat -L -c "%u %g %a %Z %U:%n" "$@"
+section owners; stat -L -c "%u %g %a %Z %d,%i %U:%n" "$@"
 section acls; ls -ldL "$@" | grep "^.\{10\}+"
-section grants "$(id -u)"
+section grants "$(id)"
 for entry do
-  if [ -r "$process/root$entry" ]; then printf "r %s\n" "$entry"; fi
-  if [ -w "$process/root$entry" ]; then printf "w %s\n" "$entry"; fi
+  file=${process:+$process/root}$entry status=0
+  [ ! -r "$file" ] || status=4
+  [ ! -w "$file" ] || status=$((status + 2))
+  [ ! -x "$file" ] || status=$((status + 1))
+  [ ! -e "$file" ] || printf "%s %s\n" $status "$entry"
 done

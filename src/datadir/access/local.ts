@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path'
 import { nearestExisting } from '../../config/files/devices.ts'
 import type { Release } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
-import { isReadOnly, mountOf } from '../../io/mounts.ts'
+import { isReadOnly, isReadOnlyView, mountOf } from '../../io/mounts.ts'
 import { isKind, systemErrorCode } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
 import { rootOf } from '../log-files.ts'
@@ -23,6 +23,8 @@ import {
 } from './obstacles.ts'
 import { type FileSystemView, type Inode, type Permission, permissionOf, READ, SEARCH, WRITE } from './permissions.ts'
 import { type ServerUser, serverUserOf } from './server-user.ts'
+import { reservedBytesFor } from './space.ts'
+import { toolOutput } from './tool-output.ts'
 
 export interface LocalOptions {
   /** The two version-2 directories, which need not exist. */
@@ -51,15 +53,23 @@ const IMAGES: ReadonlySet<number> = new Set([0x73717368, 0x9660, 0xe0f5e1e2])
 /** Throws `usage` for an unknown user. */
 export function localAccess({ snapshots, logs, user: given, isInPlace, assumeWritable }: LocalOptions): LocalAccess {
   const directories = [...new Set([snapshots, logs].map(rootOf))]
-  const user = serverUserOf({ ...localUserEvidence(directories[0]!, given), directories, inodeOf })
+  const { pid, ...evidence } = localUserEvidence(directories[0]!, given)
+  const user = serverUserOf({ ...evidence, directories, inodeOf })
+  // A sidecar has its own read-only mounts of the server's volumes.
+  const isCallersMount = (path: string): boolean =>
+    isReadOnlyView(path) && (pid === undefined || !mountOf(path, pid)?.options.startsWith('ro'))
+  const views = [snapshots, logs].map(nearestExisting).filter((path) => isReadOnly(path) && isCallersMount(path))
+  const isReadOnlyForServer = (path: string): boolean => isReadOnly(path) && !(views.length > 0 && isCallersMount(path))
   const isAbove = (path: string): boolean =>
     directories.some((root) => resolve(root).startsWith(`${resolve(path)}/`)) &&
     !directories.some((root) => resolve(root) === resolve(path))
   const view: FileSystemView = {
     inodeOf: (path) => (!isInPlace && isAbove(path) ? OPEN_DIRECTORY : inodeOf(path)),
     readOnlyMountOf: (path) =>
-      isInPlace && !assumeWritable && isReadOnly(path) ? (mountOf(path)?.point ?? path) : undefined,
-    isGranted: (path, rights) => (user?.uid === process.getuid?.() ? isGranted(path, rights) : undefined),
+      isInPlace && !assumeWritable && isReadOnlyForServer(path) ? (mountOf(path)?.point ?? path) : undefined,
+    hasAcl,
+    caller: process.getuid && { uid: process.getuid(), groups: process.getgroups!() },
+    isGranted,
   }
   const permission = (path: string, rights: number): Permission => permissionOf(user, view, path, rights, inodeOf(path))
   const describe = (path: string): DataDirectory => {
@@ -72,6 +82,7 @@ export function localAccess({ snapshots, logs, user: given, isInPlace, assumeWri
       store: isMissing ? { path, isMissing, writable } : { path, writable, listable: permission(path, READ) },
       dataFiles: names?.map((name) => dataFile(path, name, permission)),
       disk: diskOf(existing, user),
+      isReadOnlyView: views.includes(existing),
     }
   }
   const forSnapshots = describe(snapshots)
@@ -118,13 +129,16 @@ function dataFile(directory: string, name: string, permission: LocalAccess['perm
   }
 }
 
-/** Node cannot read ACLs. One that lets a user write to a directory shows as write permission for the group. */
 function inodeOf(path: string): Inode | undefined {
   const stat = statOf(path)
-  if (stat === undefined) return undefined
-  const directory = stat.isDirectory() ? stat : statOf(dirname(path))
-  const hasAcl = (directory?.mode ?? 0) & GROUP_WRITE ? undefined : false
-  return { uid: stat.uid, gid: stat.gid, mode: stat.mode & 0o7777, hasAcl }
+  return stat && { uid: stat.uid, gid: stat.gid, mode: stat.mode & 0o7777, hasAcl: undefined }
+}
+
+/** Node cannot read ACLs, and not every ls marks them. One that lets a user write shows as write permission for the group. */
+function hasAcl(path: string): boolean | undefined {
+  const stat = statOf(path)
+  const directory = stat?.isDirectory() ? stat : statOf(dirname(path))
+  return (directory?.mode ?? 0) & GROUP_WRITE ? undefined : toolOutput('ls', '-ldnL', '--', path)?.startsWith('+', 10)
 }
 
 /** Whether the user who runs zkops has these rights. Undefined if something other than permissions is in the way. */
@@ -139,11 +153,16 @@ export function isGranted(path: string, rights: number): boolean | undefined {
 
 function diskOf(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSpace | undefined {
   try {
-    const { type, blocks, bavail, bfree, bsize, files, ffree } = statfsSync(path)
+    const figures = statfsSync(path)
+    const { type, blocks, bavail, bsize, files, ffree } = figures
     if (blocks === 0 || IMAGES.has(type)) return undefined
-    // Root may use the reserved blocks. A file system that allocates inodes on demand reports a total of 0.
-    const freeBytes = (user?.uid === 0 ? bfree : bavail) * bsize
-    return { device: statOf(path)?.dev, freeBytes, freeInodes: files > 0 ? ffree : undefined }
+    return {
+      device: statOf(path)?.dev,
+      freeBytes: bavail * bsize,
+      reservedBytes: reservedBytesFor(user?.uid, figures),
+      // A file system that allocates inodes on demand reports a total of 0.
+      freeInodes: files > 0 ? ffree : undefined,
+    }
   } catch (error) {
     if (systemErrorCode(error) === undefined) throw error
     return undefined

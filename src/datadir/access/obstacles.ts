@@ -15,8 +15,10 @@ import type { Denial, Permission } from './permissions.ts'
 export interface DiskSpace {
   /** Equal for the directories of one file system, if known. */
   readonly device?: number | undefined
-  /** The space that the server's user may use. */
+  /** The space that every user may use. */
   readonly freeBytes: number
+  /** The further space that the server may use because it runs as root. */
+  readonly reservedBytes?: number | undefined
   /** Undefined if the file system has no limit. */
   readonly freeInodes: number | undefined
 }
@@ -42,6 +44,8 @@ export interface DataDirectory {
   /** The files in version-2, or undefined if they cannot be listed. */
   readonly dataFiles: readonly DataFile[] | undefined
   readonly disk: DiskSpace | undefined
+  /** It was judged as writable through a read-only bind mount, which the server is not known to use. */
+  readonly isReadOnlyView?: boolean | undefined
 }
 
 export interface StartEvidence {
@@ -179,11 +183,13 @@ function spaceObstacles(evidence: StartEvidence): readonly Obstacle[] {
     if (disk === undefined) return []
     const hasSnapshot = directory === snapshots && snapshot !== undefined
     const forSnapshot = hasSnapshot ? Math.max(0, snapshot - (rewrittenSnapshot(evidence)?.bytes ?? 0)) : 0
-    const [free, needed] = [disk.freeInodes === 0 ? 0 : disk.freeBytes, forSnapshot + LOG_BYTES]
-    if (free >= Math.max(needed, FULL_DISK_BYTES)) return []
+    const free = disk.freeInodes === 0 ? 0 : disk.freeBytes + (disk.reservedBytes ?? 0)
+    const needed = forSnapshot + LOG_BYTES
+    if (free >= needed && disk.freeBytes >= FULL_DISK_BYTES) return []
     const lacksEpochSpace = directory === snapshots && role === 'quorum' && free < BLOCK_BYTES
     const shortage = free < forSnapshot ? snapshotEffect(role) : free < needed ? 'fails' : 'risk'
-    const amount = disk.freeInodes === 0 ? 'no free inodes' : `${free} bytes free`
+    const amount =
+      disk.freeInodes === 0 ? 'no free inodes' : `${free} bytes free${disk.reservedBytes ? ' for root' : ''}`
     const what = forSnapshot > 0 ? `a snapshot of about ${snapshot} bytes` : 'new files'
     const problem =
       shortage === 'risk'

@@ -1,17 +1,22 @@
-/* Whether a server's user may read or write a path, judged by numeric owners, modes and mounts. Pure. */
+/* Whether a server's user may read or write a path, judged by the kernel or else by numeric owners, modes and mounts. Pure. */
 
 export const [READ, WRITE, SEARCH] = [0o4, 0o2, 0o1]
 
-/** The attributes of a process that determine its access to files. */
-export interface Credentials {
+export interface Account {
   readonly uid: number
+  readonly groups: readonly number[]
+}
+
+/** The attributes of a process that determine its access to files. */
+export interface Credentials extends Account {
   /** Displayed in place of the uid, if that is not known. */
   readonly name?: string | undefined
-  readonly groups: readonly number[]
   /** False if the user may be in further groups. */
   readonly hasAllGroups: boolean
   /** The permission bits that capabilities grant on every file. */
   readonly overrides: number
+  /** Why the server may run as another user. No access is certain then. */
+  readonly doubt?: string | undefined
 }
 
 export interface Inode {
@@ -22,6 +27,8 @@ export interface Inode {
   readonly user?: string | undefined
   /** Undefined if the file may have an ACL that cannot be seen. */
   readonly hasAcl: boolean | undefined
+  /** Equal for all paths of one file, if known. */
+  readonly fileId?: string | undefined
 }
 
 /** The file or directory whose owner and mode deny `rights`. */
@@ -47,7 +54,10 @@ export interface FileSystemView {
   inodeOf(path: string): Inode | undefined
   /** The mount point, if the server has the path on a read-only mount. */
   readOnlyMountOf(path: string): string | undefined
-  /** The kernel's answer, which is only available to a caller with the server's uid. */
+  /** Looks for an ACL that the inode does not show. It is called only before a denial, because it is slow. */
+  hasAcl?(path: string): boolean | undefined
+  /** The user for whom `isGranted` gives the kernel's answer. */
+  readonly caller?: Account | undefined
   isGranted(path: string, rights: number): boolean | undefined
 }
 
@@ -62,19 +72,40 @@ export function permissionOf(
   if (user === undefined) return UNKNOWN
   const mount = rights & WRITE ? view.readOnlyMountOf(path) : undefined
   if (mount !== undefined) return { answer: 'no', why: `${mount} is mounted read-only for the server` }
+  const allowed = user.doubt === undefined ? ALLOWED : UNKNOWN
+  const isGranted = kernelAnswer(user, view, path, rights)
+  if (isGranted) return allowed
   const ancestors = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index))
   const steps = [
-    ...ancestors.map((ancestor) => permits(user, ancestor, ancestor, view.inodeOf(ancestor), SEARCH)),
-    permits(user, 'it', path, inode, rights),
+    ...ancestors.map((ancestor) => permits(user, view, ancestor, ancestor, view.inodeOf(ancestor), SEARCH)),
+    permits(user, view, 'it', path, inode, rights),
   ]
   const denial = steps.find(({ answer }) => answer === 'no')
   if (denial !== undefined) return denial
-  const isGranted = view.isGranted(path, rights)
-  if (isGranted === false && inode !== undefined) return denialOf(user, 'it', path, inode, rights)
-  return isGranted || steps.every((step) => step === ALLOWED) ? ALLOWED : UNKNOWN
+  if (isGranted === undefined || inode === undefined) return steps.every((step) => step === ALLOWED) ? allowed : UNKNOWN
+  const why = `the kernel denies uid ${user.uid} access; check its groups, getfacl and lsattr`
+  return { ...denialOf(user, 'it', path, inode, rights), why }
 }
 
-function permits(user: Credentials, name: string, path: string, inode: Inode | undefined, rights: number): Permission {
+/** The caller's answer holds for a server with the same uid, unless their capabilities or groups explain it. */
+function kernelAnswer(user: Credentials, view: FileSystemView, path: string, rights: number): boolean | undefined {
+  const { caller } = view
+  if (caller?.uid !== user.uid) return undefined
+  const answer = view.isGranted(path, rights)
+  const isPrivileged = (user.overrides & rights) === rights
+  if (user.uid === 0) return isPrivileged ? answer : undefined
+  const hasMoreGroups = user.hasAllGroups && user.groups.some((gid) => !caller.groups.includes(gid))
+  return answer === false && (isPrivileged || hasMoreGroups) ? undefined : answer
+}
+
+function permits(
+  user: Credentials,
+  view: FileSystemView,
+  name: string,
+  path: string,
+  inode: Inode | undefined,
+  rights: number,
+): Permission {
   if (inode === undefined) return UNKNOWN
   const { uid, gid, mode, hasAcl } = inode
   const [owner, group, others] = [6, 3, 0].map((shift) => ((mode >> shift) & rights) === rights)
@@ -88,7 +119,8 @@ function permits(user: Credentials, name: string, path: string, inode: Inode | u
   if (user.groups.includes(gid)) return decided(group)
   if (others) return ALLOWED
   // A user whose own files do not have the group root is not in that group.
-  return hasAcl === undefined || (!user.hasAllGroups && gid !== 0) ? UNKNOWN : decided(false)
+  if (!user.hasAllGroups && gid !== 0) return UNKNOWN
+  return (hasAcl ?? view.hasAcl?.(path)) === false ? decided(false) : UNKNOWN
 }
 
 function denialOf(user: Credentials, name: string, path: string, inode: Inode, rights: number): Denial {

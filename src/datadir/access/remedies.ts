@@ -3,8 +3,10 @@ import { posix } from 'node:path'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { quoted } from '../../support/shell-words.ts'
+import type { Unknown } from '../resolve/fact.ts'
+import { RESOLVER_FINDINGS, unknownFinding } from '../resolve/findings.ts'
 import { dataFinding } from '../startup/findings.ts'
-import type { Obstacle } from './obstacles.ts'
+import type { DataDirectory, Obstacle } from './obstacles.ts'
 import { type Blocker, type Credentials, SEARCH } from './permissions.ts'
 
 /** Returns the commands for root, in order. `roots` are dataDir and dataLogDir. They change no file's content. */
@@ -31,6 +33,23 @@ function ownerFixes({ path, mode, rights }: Blocker, owner: string | undefined):
     ...(owner === undefined ? [] : [[`chown${flag} ${owner}`, target] as const]),
     ...(((mode >> 6) & rights) === rights ? [] : [[`chmod${flag} u+rwX`, target] as const]),
   ]
+}
+
+export function unknownUser(user: Credentials | undefined): readonly Unknown[] {
+  const hint = RESOLVER_FINDINGS['data.user-unknown'].remedy
+  return user?.doubt === undefined ? [] : [{ fact: 'user', why: user.doubt, flag: '--user', hint }]
+}
+
+export function readOnlyFinding(file: string, severity: Finding['severity']): Finding {
+  const message = 'the mount is read-only, so a server cannot start on it; the data was checked as if it were writable'
+  return { code: 'data.read-only', severity, message, file, remedy: RESOLVER_FINDINGS['data.read-only'].remedy }
+}
+
+/** Reports what a verdict has assumed about the server's user and mounts. */
+export function assumptionFindings(user: Credentials | undefined, directories: readonly DataDirectory[]): Finding[] {
+  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
+  const mounts = view === undefined ? [] : [readOnlyFinding(view.store.path, 'warning')]
+  return [...unknownUser(user).map((one) => unknownFinding(one)), ...mounts]
 }
 
 /** One finding for each kind of obstacle. `subject` names the server. */

@@ -1,22 +1,24 @@
 /* Determines the user under which a server starts. The user who runs zkops is no evidence. Pure. */
 import { posix } from 'node:path'
-import { type Credentials, type Inode, READ, SEARCH, WRITE } from './permissions.ts'
+import type { ServiceUnit } from '../../config/launcher/service-unit.ts'
+import { type Account, type Credentials, type Inode, READ, SEARCH, WRITE } from './permissions.ts'
 
 export interface ServerUser extends Credentials {
   /** The evidence for the uid, such as "the owner of /data". */
   readonly source: string
 }
 
-export interface Account {
-  readonly uid: number
-  readonly groups: readonly number[]
+export interface UnitEvidence extends ServiceUnit {
+  /** Undefined if the unit's user is unknown, or has no account. */
+  readonly account: Account | undefined
+  /** Whether the unit starts this server. Undefined if its configuration is unknown or cannot be read. */
+  readonly isOwn: boolean | undefined
 }
 
 export interface UserEvidence {
   readonly given?: Account | undefined
   readonly process?: Credentials | undefined
-  /** The account that a systemd unit names for this server, and the unit's file. */
-  readonly unit?: (Account & { readonly file: string }) | undefined
+  readonly units?: readonly UnitEvidence[]
   /** dataDir and dataLogDir. */
   readonly directories: readonly string[]
   inodeOf(path: string): Inode | undefined
@@ -29,7 +31,7 @@ const [CAP_DAC_OVERRIDE, CAP_DAC_READ_SEARCH] = [2, 4]
 
 /** Undefined if there is no evidence, not even a directory. */
 export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
-  const { given, process, unit, directories, inodeOf, groupsOf } = evidence
+  const { given, process, units = [], directories, inodeOf, groupsOf } = evidence
   const pairs = directories.map((root) => [root, posix.join(root, 'version-2')] as const)
   const withGroups = ({ uid, groups }: Account, source: string): ServerUser => {
     const own = pairs.flat().flatMap((path) => inodeOf(path) ?? [])
@@ -37,10 +39,15 @@ export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
     return { uid, groups: [...groups, ...gids], hasAllGroups: false, overrides: uid === 0 ? ALL_RIGHTS : 0, source }
   }
   if (given !== undefined) return withGroups(given, '--user')
+  const unit = units.find(({ isOwn, account }) => isOwn && account !== undefined)
   // A server that was started manually as root is started by its unit the next time.
-  if (process !== undefined && (process.uid !== 0 || unit === undefined))
+  if (process !== undefined && (process.uid !== 0 || !unit?.account?.uid))
     return { ...process, source: 'the running server' }
-  if (unit !== undefined) return withGroups(unit, `User= in ${unit.file}`)
+  if (unit !== undefined) {
+    const source = unit.user === '0' ? `the user of ${unit.file}` : `User= in ${unit.file}`
+    const rivals = units.filter(({ isOwn, user }) => isOwn && user !== undefined)
+    return withDoubt(withGroups(unit.account!, source), rivals)
+  }
   const owners = pairs.flatMap(([root, store]) => {
     const [outer, inner] = [inodeOf(root), inodeOf(store)]
     // A server creates version-2. If its owner could not have done so, it is a copy from elsewhere.
@@ -50,7 +57,21 @@ export function serverUserOf(evidence: UserEvidence): ServerUser | undefined {
   })
   // What root owns among the directories of another user is the result of a start or a copy as root.
   const owner = owners.find(({ uid }) => uid !== 0) ?? owners[0]
-  return owner && withGroups({ uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }, `the owner of ${owner.path}`)
+  if (owner === undefined) return undefined
+  const account = { uid: owner.uid, groups: groupsOf?.(owner.uid) ?? [] }
+  return withDoubt(withGroups(account, `the owner of ${owner.path}`), units)
+}
+
+/** Marks a user as a mere assumption if a unit may start the server as another, who may have less access. */
+function withDoubt(assumed: ServerUser, units: readonly UnitEvidence[]): ServerUser {
+  const rival = units.find(({ isOwn, user, account }) => {
+    if (isOwn === false || account?.uid === assumed.uid || account?.uid === 0) return false
+    return user !== undefined || assumed.uid === 0
+  })
+  if (rival === undefined) return assumed
+  const { file, user, account } = rival
+  const who = user === undefined ? 'another user' : account === undefined ? `${user}, whose uid is unknown` : user
+  return { ...assumed, doubt: `${file} may start the server as ${who}` }
 }
 
 /** Parses /proc/PID/status. */
@@ -66,32 +87,8 @@ export function credentialsOf(status: string): Credentials | undefined {
   return { uid, groups: [gid, ...numbers('Groups')], hasAllGroups: true, overrides }
 }
 
-/** A systemd unit that starts a server under a named user. */
-export interface ServiceUnit {
-  readonly file: string
-  readonly user: string
-  readonly config: string
-}
-
-/** The ways in which a unit selects zoo.cfg, in order of precedence, each with the rest of the path. */
-const CONFIG_PATTERNS: readonly (readonly [RegExp, string])[] = [
-  [/^ExecStart=.* (\/\S+\.(?:cfg|properties))(?:\s|$)/m, ''],
-  [/^Environment=.*ZOOCFGDIR="?(\/[^\s"]+)/m, '/zoo.cfg'],
-  [/^EnvironmentFile=-?(\/\S+)\/environment$/m, '/zoo.cfg'],
-  [/^ExecStart=[^/]*(\/\S*)\/bin\/zkServer/m, '/conf/zoo.cfg'],
-]
-
-/** `files` are unit files, those that take precedence first, and their drop-ins. */
-export function serviceUnitsOf(files: readonly { readonly path: string; readonly content: string }[]): ServiceUnit[] {
-  const units = files.filter(({ path }) => path.endsWith('.service'))
-  return units.flatMap(({ path: file, content }) => {
-    const name = posix.basename(file)
-    if (units.find(({ path }) => posix.basename(path) === name)!.path !== file) return []
-    const dropIns = files.filter(({ path }) => path.includes(`/${name}.d/`)).map((one) => one.content)
-    // The last assignment counts.
-    const text = [content, ...dropIns].join('\n').split('\n').reverse().join('\n')
-    const user = /^User=\s*(\S*)/m.exec(text)?.[1]
-    const [config] = CONFIG_PATTERNS.flatMap(([pattern, rest]) => pattern.exec(text)?.[1]?.concat(rest) ?? [])
-    return user && config ? [{ file, user, config: posix.normalize(config) }] : []
-  })
+/** Parses the output of id. */
+export function accountFromId(output: string): Account | undefined {
+  const [uid, ...groups] = output.replaceAll(/\(.*?\)| context=.*/g, '').match(/(?<=[=,])\d+/g) ?? []
+  return uid === undefined ? undefined : { uid: Number(uid), groups: groups.map(Number) }
 }

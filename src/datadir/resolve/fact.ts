@@ -9,7 +9,7 @@ export interface Fact<T> {
 
 /** An unknown fact on which a result depends. */
 export interface Unknown {
-  readonly fact: 'dataDir' | 'dataLogDir' | 'release' | 'role'
+  readonly fact: 'dataDir' | 'dataLogDir' | 'release' | 'role' | 'user'
   readonly why: string
   /** The flag that specifies the fact. */
   readonly flag: string

@@ -39,6 +39,13 @@ export const RESOLVER_FINDINGS = {
     remedy: 'Pass --role standalone or --role quorum, or the zoo.cfg with --config.',
     source: 'ZooKeeperServer.loadData, QuorumPeer.loadDataBase',
   },
+  'data.user-unknown': {
+    summary: "The server's user is unknown, so its access to the files is not verified.",
+    cause: 'A systemd unit may start the server as a user who does not own its data.',
+    evidence: 'A ZooKeeper unit whose user or configuration cannot be determined, or two units that disagree.',
+    remedy: "Run zkops data doctor on the server's host, and pass the server's user with --user.",
+    source: 'FileTxnSnapLog constructor',
+  },
   'data.read-only': {
     summary: 'The data is on a read-only mount.',
     cause: 'The volume was mounted read-only for inspection, or the kernel remounted it after disk errors.',
@@ -61,6 +68,7 @@ const CODES: Readonly<Record<Unknown['fact'], string>> = {
   dataLogDir: 'data.log-dir-unknown',
   release: 'data.release-unknown',
   role: 'data.role-unknown',
+  user: 'data.user-unknown',
 }
 
 export function unknownFinding({ fact, why, flag, hint }: Unknown, severity: Severity = 'warning'): Finding {

@@ -2,12 +2,13 @@
  * The directories in a survey. Each is a series of sections:
  *
  *   directory present|missing|denied PATH    its real path follows, and that of version-2 if that exists
- *   disk INODES FREE                         a line of df -Pk follows
+ *   disk INODES FREE STATFS...               a line of df -Pk follows
  *   id                                       the content of myid follows
  *   files                                    "SIZE MODIFIED UID:GID:MODE:USER:NAME" for each file of version-2
  */
 import type { DataFile } from '../../datadir/access/obstacles.ts'
 import { READ, SEARCH, UNKNOWN, WRITE } from '../../datadir/access/permissions.ts'
+import { reservedBytesFor } from '../../datadir/access/space.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { Directory, DiskUsage } from './model.ts'
 import { inodeOf, type Permissions } from './permissions.ts'
@@ -22,6 +23,7 @@ export function directoriesOf(sections: readonly Section[], permissions: Permiss
     const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
     const versioned = `${path}/version-2`
     const dataFiles = dataFilesOf(part('files'), versioned, permissions)
+    const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
     const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
     return {
       path,
@@ -37,22 +39,26 @@ export function directoriesOf(sections: readonly Section[], permissions: Permiss
               writable: permissions.check(versioned, WRITE | SEARCH, { realPath: realStore }),
               listable: permissions.check(versioned, READ),
             },
-      disk: diskOf(part('disk')),
-      mountRoot: realPath && permissions.mountOf(realStore ?? realPath)?.root,
+      disk: diskOf(part('disk'), permissions.user?.uid),
+      mountRoot: mount?.root,
+      isReadOnlyView: mount?.isView,
       myid: myid === undefined ? undefined : Number(myid),
       dataFiles,
     }
   })
 }
 
-function diskOf(section: Section | undefined): DiskUsage | undefined {
+function diskOf(section: Section | undefined, uid: number | undefined): DiskUsage | undefined {
   const [, total, used, free] = /.*\s(\d{1,13})\s+(\d{1,13})\s+(\d{1,13})\s+\d+%\s/.exec(section?.body ?? '') ?? []
   if (section === undefined || !(Number(total) > 0)) return undefined
-  const [inodes = 0, freeInodes] = section.detail.split(' ').map(Number)
+  const [inodes = 0, freeInodes, type = 0, bsize = 0, blocks = 0, bfree = 0, bavail = 0] = section.detail
+    .split(' ')
+    .map(Number)
   return {
     totalBytes: 1024 * Number(total),
     usedBytes: 1024 * Number(used),
     freeBytes: 1024 * Number(free),
+    reservedBytes: reservedBytesFor(uid, { type, bsize, blocks, bfree, bavail }),
     freeInodes: inodes > 0 ? freeInodes : undefined,
   }
 }

@@ -4,7 +4,7 @@ import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import type { CommandValues, Executor } from '../../net/remote/command.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Survey } from './model.ts'
+import type { Directory, Survey } from './model.ts'
 import { surveyHost, withoutVersion } from './survey.ts'
 
 /** Absolute paths on the member's host. Null if unknown. */
@@ -52,7 +52,7 @@ export async function configPathOf(server: InventoryServer, signal: AbortSignal)
   return (await locateMember(server, { signal }).catch(() => signal.throwIfAborted()))?.config ?? null
 }
 
-/** Like `locateMember`, but throws `usage` if the dataDir is unknown, and `refused.executor` if it is another member's. */
+/** Like `locateMember`, but throws `usage` if the directories are unknown, and `refused.executor` if they are another member's. */
 export async function locateDirectories(
   server: InventoryServer,
   signal: AbortSignal,
@@ -65,10 +65,28 @@ export async function locateDirectories(
       hint: 'Set dataDir or config for the server in zkops.yaml, and check that the user of exec can read them.',
     })
   }
-  const myid = survey.directories.find(({ path }) => path === withoutVersion(dataDir))?.myid ?? id
+  const conflict = directoryConflict(server, survey)
+  if (conflict !== undefined) {
+    throw new ZkopsError('usage', `the data directories of server ${id} are unknown: ${conflict}`, {
+      hint: 'Correct the wrong path, or set both dataDir and dataLogDir for the server in zkops.yaml.',
+    })
+  }
+  const myid = directoryAt(survey, dataDir)?.myid ?? id
   if (myid === id) return { ...located, dataDir }
   const message = `the exec command of server ${id} reaches server ${myid}, according to ${dataDir}/myid`
   throw new ZkopsError('refused.executor', message, { hint: 'Correct exec or dataDir in zkops.yaml.' })
+}
+
+const directoryAt = ({ directories }: Survey, wanted: string | null): Directory | undefined =>
+  directories.find(({ path }) => path === withoutVersion(wanted))
+
+/** A configuration that names another dataDir than the inventory may also name the logs of another installation. */
+export function directoryConflict(given: MemberPaths, survey: Survey): string | undefined {
+  const { dataDir, dataLogDir, files } = survey
+  if (given.dataLogDir !== null || dataDir === undefined || dataLogDir?.path === dataDir.path) return undefined
+  const fileId = directoryAt(survey, given.dataDir)?.owner?.fileId
+  if (fileId === undefined || fileId === dataDir.owner?.fileId) return undefined
+  return `its dataDir is ${given.dataDir} in the inventory, but ${dataDir.path} in ${files.config?.path}`
 }
 
 /** Why the configuration does not supply a path. */

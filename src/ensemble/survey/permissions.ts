@@ -3,13 +3,15 @@
  * These sections describe the server's user, and each path with its ancestors:
  *
  *   status        /proc/PID/status, if the server is running
- *   accounts      "NAME UID GID..." for the users that the units name
+ *   accounts      "NAME ID" for the users that the units name, with the output of id
+ *   configs       "own PATH" or "other PATH" for the configurations on the host, if the server is not running
  *   mounts        "POINT OPTION SUPERBLOCK-OPTION ROOT" for each mount, in mount order
- *   owners        "UID GID MODE CHANGED USER:PATH"
+ *   owners        "UID GID MODE CHANGED DEVICE,INODE USER:PATH"
  *   acls          the lines of ls -l for the paths that have an ACL
- *   grants UID    "r PATH" and "w PATH" for the exec user's access in the server's namespace
+ *   grants ID     "RIGHTS PATH" for the exec user's access in the server's namespace, as an octal digit
  */
 import { posix } from 'node:path'
+import { serviceUnitsOf } from '../../config/launcher/service-unit.ts'
 import {
   type FileSystemView,
   type Inode,
@@ -17,13 +19,21 @@ import {
   permissionOf,
   WRITE,
 } from '../../datadir/access/permissions.ts'
-import { credentialsOf, type ServerUser, serverUserOf, serviceUnitsOf } from '../../datadir/access/server-user.ts'
+import {
+  accountFromId,
+  credentialsOf,
+  type ServerUser,
+  serverUserOf,
+  type UnitEvidence,
+} from '../../datadir/access/server-user.ts'
 import { type Section, utf8 } from '../../net/remote/frame.ts'
 import type { Survey } from './model.ts'
 
 interface Mount {
   readonly point: string
   readonly readOnly: boolean
+  /** A read-only bind mount of exec, such as a sidecar's. The server's own mounts are not seen. */
+  readonly isView: boolean
   /** The source directory within the mounted file system. */
   readonly root: string | undefined
 }
@@ -39,33 +49,39 @@ export interface Permissions {
 /** `roots` are dataDir and dataLogDir. */
 export function permissionsOf(
   sections: readonly Section[],
-  { launchers, files }: Pick<Survey, 'launchers' | 'files'>,
+  surveyed: Pick<Survey, 'launchers' | 'files'>,
   roots: readonly string[],
   assumesUser: boolean,
 ): Permissions {
   const section = (kind: string): Section | undefined => sections.find((one) => one.kind === kind)
   const text = (kind: string): string => utf8(section(kind)?.body ?? '')
-  const [acls, mounts] = [text('acls'), text('mounts').split('\n').filter(Boolean).map(parseMount)]
+  const [acls, process] = [text('acls'), credentialsOf(text('status'))]
+  const mounts = text('mounts')
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => parseMount(line, process !== undefined))
   const inodes = new Map<string, Inode & { changedMs: number }>()
-  for (const [, uid, gid, mode, changed, name, path] of text('owners').matchAll(
-    /^(\d+) (\d+) ([0-7]+) (\d+) ([^:\n]*):(.*)/gm,
+  for (const [, uid, gid, mode, changed, fileId, name, path] of text('owners').matchAll(
+    /^(\d+) (\d+) ([0-7]+) (\d+) (\S+) ([^:\n]*):(.*)/gm,
   )) {
     const inode = inodeOf([uid!, gid!, mode!, name!], acls.includes(` ${path}\n`))
-    inodes.set(path!, { ...inode, changedMs: 1000 * Number(changed) })
+    inodes.set(path!, { ...inode, fileId, changedMs: 1000 * Number(changed) })
   }
-  const config = posix.normalize(files.config?.path ?? '')
-  const unit = serviceUnitsOf(launchers).find((one) => one.config === config)
-  const accounts = text('accounts').split('\n')
-  const [uid, ...groups] = accounts.find((line) => line.startsWith(`${unit?.user} `))?.match(/(?<= )\d+/g) ?? []
   const evidence = {
-    process: credentialsOf(text('status')),
-    unit: unit && uid !== undefined ? { uid: Number(uid), groups: groups.map(Number), file: unit.file } : undefined,
+    process,
+    // The units cannot outrank a process of an ordinary user.
+    units: process?.uid ? [] : unitsOf(surveyed, text),
     directories: roots,
     inodeOf: (path: string) => inodes.get(path),
   }
   // A server whose process is not seen may have other mounts than exec, or a launcher that changes the owners.
   const user = evidence.process !== undefined || assumesUser ? serverUserOf(evidence) : undefined
-  const granted = new Set(section('grants')?.detail === String(user?.uid) ? text('grants').split('\n') : [])
+  const caller = accountFromId(section('grants')?.detail ?? '')
+  const grants = new Map(
+    text('grants')
+      .split('\n')
+      .map((line) => [line.slice(2), Number(line[0])]),
+  )
   const mountOf = (realPath: string): Mount | undefined =>
     mounts
       .filter(({ point }) => `${realPath}/`.startsWith(`${point}/`))
@@ -77,14 +93,38 @@ export function permissionsOf(
     mountOf,
     check(path, rights, { inode, realPath } = {}) {
       const mount = realPath === undefined ? undefined : mountOf(realPath)
+      const granted = mount?.isView && rights & WRITE ? undefined : grants.get(path)
       const view: FileSystemView = {
         inodeOf: evidence.inodeOf,
-        readOnlyMountOf: () => (mount?.readOnly ? mount.point || '/' : undefined),
-        isGranted: () => granted.has(`${rights & WRITE ? 'w' : 'r'} ${path}`) || undefined,
+        readOnlyMountOf: () => (mount?.readOnly && !mount.isView ? mount.point || '/' : undefined),
+        caller,
+        isGranted: () => (granted === undefined ? undefined : (granted & rights) === rights),
       }
       return permissionOf(user, view, path, rights, inode)
     },
   }
+}
+
+function unitsOf(
+  { launchers, files }: Pick<Survey, 'launchers' | 'files'>,
+  text: (kind: string) => string,
+): readonly UnitEvidence[] {
+  const texts = new Map(
+    launchers.map(({ path, status, content }) => [path, status === 'read' ? utf8(content) : undefined]),
+  )
+  const configs = new Map<string | undefined, boolean>()
+  for (const [, kind, path] of text('configs').matchAll(/^(\w+) (.*)/gm))
+    configs.set(posix.normalize(path!), kind === 'own')
+  if (files.config !== undefined && !configs.has(files.config.path))
+    configs.set(posix.normalize(files.config.path), true)
+  return serviceUnitsOf([...texts.keys()], (path) => (texts.has(path) ? texts.get(path) : '')).map((unit) => {
+    const { user = '', config } = unit
+    const line = text('accounts')
+      .split('\n')
+      .find((one) => one.startsWith(`${user} uid=`))
+    const nameless = /^\d+$/.test(user) ? { uid: Number(user), groups: [] } : undefined
+    return { ...unit, account: accountFromId(line ?? '') ?? nameless, isOwn: configs.get(config) }
+  })
 }
 
 /** Converts the fields of stat, which prints UNKNOWN as the name of a uid without one. */
@@ -93,8 +133,9 @@ export function inodeOf([uid, gid, mode, name]: readonly [string, string, string
   return { uid: Number(uid), gid: Number(gid), mode: Number.parseInt(mode, 8), user, hasAcl }
 }
 
-function parseMount(line: string): Mount {
+function parseMount(line: string, isServers: boolean): Mount {
   const [point = '', ...options] = line.split(' ')
   const decoded = point.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)))
-  return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro'), root: options[2] }
+  const isView = !isServers && options[0] === 'ro' && options[1] === 'rw'
+  return { point: decoded.replace(/\/$/, ''), readOnly: options.includes('ro'), isView, root: options[2] }
 }

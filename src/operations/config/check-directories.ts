@@ -4,7 +4,7 @@ import type { Member, Setting } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import { judgeLocalStart } from '../../datadir/access/local.ts'
-import { accessCommands } from '../../datadir/access/remedies.ts'
+import { accessCommands, assumptionFindings } from '../../datadir/access/remedies.ts'
 import { statOf } from '../../datadir/resolve/stores.ts'
 import type { Finding } from '../../support/finding.ts'
 import { accessFor } from './server-view.ts'
@@ -49,8 +49,11 @@ export async function checkDirectories(
       const remedy = commands === '' ? 'Run zkops data doctor for the remedies.' : `Run as root: ${commands}`
       return { ...finding(settingOf(path), effect === 'risk' ? 'warning' : 'error', `the server ${problem}`), remedy }
     }),
+    ...assumptionFindings(user, [access.logs, access.snapshots]).map(({ message }) =>
+      note('config.not-checked', `access to dataDir not checked: ${message}`),
+    ),
     ...unknowns
-      .filter(({ fact }) => fact !== 'space')
+      .filter(({ fact }) => fact !== 'space' && user.doubt === undefined)
       .slice(0, 1)
       .map(({ path }) => note('config.not-checked', `dataDir not checked: the server's access to ${path} is unknown`)),
     note('config.server-user', `permissions were checked for uid ${user.uid} (${user.source})`),

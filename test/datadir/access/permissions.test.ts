@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { permissionOf, READ } from '../../../src/datadir/access/permissions.ts'
-import { credentialsOf, serverUserOf, serviceUnitsOf } from '../../../src/datadir/access/server-user.ts'
+import { accountFromId, credentialsOf, serverUserOf } from '../../../src/datadir/access/server-user.ts'
 
 /** Converts "UID GID MODE". */
 function inode(text, hasAcl = false) {
@@ -11,14 +11,21 @@ function inode(text, hasAcl = false) {
 /** The server has uid 5 and the groups 6 and 7. */
 function readable(
   file,
-  { above = '0 0 755', acl = 'none', kernel = undefined, capabilities = '0', hasAllGroups = true } = {},
+  {
+    above = '0 0 755',
+    acl = 'none',
+    kernel = undefined,
+    capabilities = '0',
+    hasAllGroups = true,
+    caller = { uid: 5, groups: [6, 7] },
+  } = {},
 ) {
   const status = `Uid:\t5\t5\t5\t5\nGid:\t6\t6\t6\t6\nGroups:\t7\nCapEff:\t000${capabilities}\n`
   const inodes = {
     '/a': above === 'unseen' ? undefined : inode(above),
     '/a/f': { ...inode(file), hasAcl: { none: false, present: true }[acl] },
   }
-  const view = { inodeOf: (path) => inodes[path], readOnlyMountOf: () => undefined, isGranted: () => kernel }
+  const view = { inodeOf: (path) => inodes[path], readOnlyMountOf: () => undefined, isGranted: () => kernel, caller }
   return permissionOf({ ...credentialsOf(status), hasAllGroups }, view, '/a/f', READ).answer
 }
 
@@ -38,6 +45,10 @@ test.each([
   ['0 0 600', { acl: 'unseen' }, 'no'],
   ['0 0 640', { acl: 'present', kernel: true }, 'yes'],
   ['5 0 600', { kernel: false }, 'no'],
+  ['5 0 600', { above: '0 0 750', kernel: true }, 'yes'],
+  ['0 0 600', { kernel: true, caller: { uid: 0, groups: [0] } }, 'no'],
+  ['0 7 640', { kernel: false, caller: { uid: 5, groups: [6] } }, 'yes'],
+  ['0 0 600', { kernel: false, capabilities: '2' }, 'yes'],
   ['0 8 640', {}, 'no'],
   ['0 8 640', { hasAllGroups: false }, 'unknown'],
   ['0 0 640', { hasAllGroups: false }, 'no'],
@@ -47,7 +58,8 @@ test.each([
 
 describe("the server's user", () => {
   const process = (uid) => ({ uid, groups: [], hasAllGroups: true, overrides: 0 })
-  const unit = { uid: 7, groups: [], file: 'zk.service' }
+  const unit = (uid, isOwn) => ({ file: 'zk.service', user: String(uid), account: { uid, groups: [] }, isOwn })
+  const units = [unit(7, true)]
   const OWNED = { '/d': '5 5 755', '/d/version-2': '5 5 755' }
 
   test.each([
@@ -60,26 +72,35 @@ describe("the server's user", () => {
     ['root if root owns everything', { '/d': '0 0 755', '/l': '0 0 755' }, {}, 0],
     ['unknown without directories', {}, {}, undefined],
     ['that of its process', OWNED, { process: process(0) }, 0],
-    ['that of its process rather than its unit', OWNED, { process: process(6), unit }, 6],
-    ['that of its unit during a manual start as root', OWNED, { process: process(0), unit }, 7],
-    ['the specified one', OWNED, { process: process(6), unit, given: { uid: 8, groups: [] } }, 8],
+    ['that of its process rather than its unit', OWNED, { process: process(6), units }, 6],
+    ['that of its unit during a manual start as root', OWNED, { process: process(0), units }, 7],
+    ['the specified one', OWNED, { process: process(6), units, given: { uid: 8, groups: [] } }, 8],
   ])('is %s', (_, owners, more, uid) => {
     const inodeOf = (path) => owners[path] && inode(owners[path])
     expect(serverUserOf({ directories: ['/d', '/l'], inodeOf, ...more })?.uid).toBe(uid)
   })
 
+  const opaque = { file: 'zk.service' }
   test.each([
-    ['ExecStart=/opt/kafka/bin/zookeeper-server-start.sh /opt/kafka/zk.properties', '/opt/kafka/zk.properties'],
-    ['Environment="ZOOCFGDIR=/etc/zk/"\nExecStart=/opt/zk/bin/zkServer.sh start', '/etc/zk/zoo.cfg'],
-    ['EnvironmentFile=/etc/zookeeper/conf/environment\nExecStart=/usr/bin/java $ZOOCFG', '/etc/zookeeper/conf/zoo.cfg'],
-    ['ExecStart=/opt/zk/bin/zkServer.sh start', '/opt/zk/conf/zoo.cfg'],
-  ])('is named by a unit with %j', (lines, config) => {
-    const files = [
-      { path: '/etc/systemd/system/zk.service', content: `User=first\n${lines}\n` },
-      { path: '/etc/systemd/system/zk.service.d/user.conf', content: '#User=comment\nUser=last\n' },
-      { path: '/lib/systemd/system/zk.service', content: `User=packaged\n${lines}\n` },
-      { path: '/lib/systemd/system/without-user.service', content: lines },
-    ]
-    expect(serviceUnitsOf(files)).toEqual([{ file: files[0].path, user: 'last', config }])
+    ['an unmatched unit of another user', 0, [unit(7)], 'unknown'],
+    ['an unmatched unit of another user', 5, [unit(7)], 'unknown'],
+    ['an unmatched unit of the owner', 5, [unit(5)], 'yes'],
+    ['an unmatched unit of root', 5, [unit(0)], 'yes'],
+    ['the unit of another server', 0, [unit(7, false)], 'yes'],
+    ['a user without an account', 5, [{ ...opaque, user: 'gone', isOwn: true }], 'unknown'],
+    ['an init script', 0, [opaque], 'unknown'],
+    ['an init script', 5, [opaque], 'yes'],
+    ['two units that disagree', 5, [unit(5, true), unit(7, true)], 'unknown'],
+  ])('with %s and files of uid %i', (_, owner, units, expected) => {
+    const view = { inodeOf: () => inode(`${owner} 0 700`) }
+    const user = serverUserOf({ directories: ['/d'], units, ...view })
+    expect(permissionOf(user, view, '/d', READ).answer).toBe(expected)
+  })
+
+  test.each([
+    ['uid=5(zk1) gid=6(domain users) groups=6(a,1),7 context=u:r:t:s0', { uid: 5, groups: [6, 6, 7] }],
+    ['', undefined],
+  ])('is read from the id output %j', (output, account) => {
+    expect(accountFromId(output)).toEqual(account)
   })
 })

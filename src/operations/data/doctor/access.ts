@@ -1,13 +1,13 @@
 /* Applies the verdict on the server's user and disks (datadir/access/) to a simulated start. */
 import { basename, dirname } from 'node:path'
 import { isGranted, localAccess } from '../../../datadir/access/local.ts'
-import { type AccessVerdict, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
+import { type AccessVerdict, type DataDirectory, judgeStart, type Obstacle } from '../../../datadir/access/obstacles.ts'
 import { type Permission, READ } from '../../../datadir/access/permissions.ts'
-import { accessCommands, obstacleFindings } from '../../../datadir/access/remedies.ts'
+import { accessCommands, obstacleFindings, readOnlyFinding, unknownUser } from '../../../datadir/access/remedies.ts'
 import type { ServerUser } from '../../../datadir/access/server-user.ts'
 import { isInstalledConfig, myidFile } from '../../../datadir/resolve/configs.ts'
-import { type Fact, given, inferred, unknown } from '../../../datadir/resolve/fact.ts'
-import { RESOLVER_FINDINGS } from '../../../datadir/resolve/findings.ts'
+import { type Fact, given, inferred, type Unknown, unknown } from '../../../datadir/resolve/fact.ts'
+import { unknownFinding } from '../../../datadir/resolve/findings.ts'
 import { statOf } from '../../../datadir/resolve/stores.ts'
 import { unwritableRefusal } from '../../../datadir/startup/directory-checks.ts'
 import { treeSizeOf } from '../../../datadir/startup/heap.ts'
@@ -15,7 +15,7 @@ import { deniedRefusal, type Refusal, SHORT_LOGS } from '../../../datadir/startu
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { directoriesByUse } from '../../../datadir/startup/settings.ts'
 import type { Survey } from '../../../ensemble/survey/model.ts'
-import { isReadOnly, isReadOnlyView } from '../../../io/mounts.ts'
+import { isReadOnly } from '../../../io/mounts.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { extractedArchiveOf } from '../../../support/extracted-archives.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -34,6 +34,7 @@ export interface AccessOptions {
 
 export interface Access {
   readonly user: Fact<number | null>
+  readonly unknowns: readonly Unknown[]
   readonly obstacles: readonly Obstacle[]
   /** The commands for root that remove the obstacles of ownership. */
   readonly commands: readonly string[]
@@ -48,16 +49,18 @@ export interface Access {
 
 interface Judged extends AccessVerdict {
   readonly user: ServerUser | undefined
-  readonly roots: readonly string[]
+  readonly directories: readonly DataDirectory[]
 }
 
-const NOT_JUDGED: Judged = { user: undefined, roots: [], obstacles: [], unknowns: [] }
+const NOT_JUDGED: Judged = { user: undefined, directories: [], obstacles: [], unknowns: [] }
 
 /** Throws `input.unreadable` if the start needs a file that the server may read, but the user of zkops may not. */
 export function examineAccess(trial: Trial, options: AccessOptions & DoctorArguments): Access {
   const { serverPaths, settings } = trial
   const judged = judge(trial, options)
-  const { user, obstacles, roots } = judged
+  const { user, obstacles } = judged
+  const roots = judged.directories.map(({ path }) => path)
+  const unknowns = unknownUser(user)
   const unread = obstacles.filter(({ code }) => code === 'data.unreadable' || code === 'data.unlistable')
   const root = options.remote?.root ?? ''
   const denied = new Set(unread.map(({ path }) => root + path))
@@ -75,6 +78,7 @@ export function examineAccess(trial: Trial, options: AccessOptions & DoctorArgum
   const remedy = commands.length === 0 ? undefined : `Run as root: ${commands.join(' && ')}`
   return {
     user: userFact(user),
+    unknowns,
     obstacles,
     commands,
     refusals: { before: early ? refusalOf(early) : null, after: late ? refusalOf(late) : null },
@@ -83,7 +87,8 @@ export function examineAccess(trial: Trial, options: AccessOptions & DoctorArgum
     findings: [
       ...obstacleFindings(obstacles, 'the server', ([first]) => (first!.denial?.blocker ? remedy : undefined)),
       ...mismatchFindings(judged, commands, root),
-      ...mountFindings(serverPaths, options.assumeWritable ?? false),
+      ...unknowns.map((one) => unknownFinding(one)),
+      ...mountFindings(judged, serverPaths, options.assumeWritable ?? false),
     ],
   }
 }
@@ -110,13 +115,13 @@ function judge({ serverPaths, settings, start }: Trial, { user, assumeWritable, 
     const { dataDir, dataLogDir } = remote.survey
     if (dataDir === undefined || dataLogDir === undefined) return NOT_JUDGED
     const verdict = judgeStart({ ...facts, ...directoriesByUse(release, role, dataDir, dataLogDir) })
-    return { ...verdict, user: remote.survey.user, roots: [dataDir.path, dataLogDir.path] }
+    return { ...verdict, user: remote.survey.user, directories: [dataLogDir, dataDir] }
   }
   const local = localAccess({ ...serverPaths, user, isInPlace: isConfiguredHere(serverPaths), assumeWritable })
   const { snapshots, logs } = local
   const { obstacles, unknowns } = judgeStart({ ...facts, snapshots, logs })
   const unreadable = startFiles(serverPaths).flatMap((path) => unreadableFile(path, local.permission(path, READ)))
-  return { user: local.user, roots: [snapshots.path, logs.path], obstacles: [...unreadable, ...obstacles], unknowns }
+  return { user: local.user, directories: [logs, snapshots], obstacles: [...unreadable, ...obstacles], unknowns }
 }
 
 /** The files other than data that a start reads. */
@@ -154,6 +159,7 @@ function requireCallerAccess(
 
 function userFact(user: ServerUser | undefined): Fact<number | null> {
   if (user === undefined) return unknown(null, 'the owners of the files are not known')
+  if (user.doubt !== undefined) return unknown(user.uid, user.doubt)
   if (user.source === '--user') return given(user.uid, user.source)
   // Root passes every check, so this assumption is the one that can hide a fault.
   const isGuess = user.uid === 0 && user.source.startsWith('the owner')
@@ -166,7 +172,7 @@ function mismatchFindings(
   commands: readonly string[],
   root: string,
 ): readonly Finding[] {
-  if (user === undefined) return []
+  if (user === undefined || user.doubt !== undefined) return []
   const { uid, source } = user
   const foreign = obstacles.flatMap(({ denial }) => (denial?.blocker?.uid === uid ? [] : (denial?.blocker?.path ?? [])))
   const undecided = unknowns.flatMap(({ path, fact }) => (fact === 'permission' && statOf(root + path) ? [path] : []))
@@ -185,14 +191,13 @@ function mismatchFindings(
 }
 
 /** A read-only mount is an error unless there is evidence that the server uses another mount. */
-function mountFindings(serverPaths: ServerPaths, assumeWritable: boolean): readonly Finding[] {
-  const file = readOnlyDirectory(serverPaths)
+function mountFindings({ directories }: Judged, serverPaths: ServerPaths, assumeWritable: boolean): readonly Finding[] {
+  const view = directories.find(({ isReadOnlyView }) => isReadOnlyView)
+  const file = readOnlyDirectory(serverPaths) ?? view?.store.path
   if (file === undefined) return []
-  const isForInspection =
-    !isConfiguredHere(serverPaths) && (serverPaths.layout.relocatedFrom !== undefined || isReadOnlyView(file))
-  const severity = assumeWritable ? 'info' : isForInspection ? 'warning' : 'error'
-  const message = 'the mount is read-only, so a server cannot start on it; the data was checked as if it were writable'
-  return [{ code: 'data.read-only', severity, message, file, remedy: RESOLVER_FINDINGS['data.read-only'].remedy }]
+  const isServers = directories.some(({ store, isReadOnlyView }) => !isReadOnlyView && isReadOnly(store.path))
+  const isForInspection = serverPaths.layout.relocatedFrom !== undefined || (view !== undefined && !isServers)
+  return [readOnlyFinding(file, assumeWritable ? 'info' : isForInspection ? 'warning' : 'error')]
 }
 
 export function readOnlyDirectory({ logs, snapshots, dataDir, layout }: ServerPaths): string | undefined {
