@@ -30,8 +30,11 @@ export interface Loss {
   /** The znode paths in the lost transactions, up to 1000. */
   readonly znodes: readonly string[]
   readonly bytes: Count
+  /** @description What else may be lost, but could not be determined. */
+  readonly uncounted?: string
 }
 
+/** Use this only if a check or the construction of the change rules out a loss. Otherwise set `uncounted`. */
 export const LOSES_NOTHING: Loss = { txns: 0, firstZxid: null, lastZxid: null, znodes: [], bytes: 0 }
 
 export type PlanBase = Readonly<Record<string, unknown>>

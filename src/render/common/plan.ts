@@ -53,7 +53,7 @@ export function planText({ plan, refused, findings }: PlanResult, style: Style):
 /** Returns an empty string if the plan has no steps. */
 function stepsText(plan: PlanResult['plan'], counted: readonly Finding[], style: Style): string {
   if (plan.steps.length === 0) return ''
-  const loss = plan.kind.startsWith('znode ') ? lostZnodesText(plan.loses) : lossText(plan.loses)
+  const loss = planLossText(plan)
   const showsLoss = style.verbose || loss !== 'nothing' || !LOSSLESS_KIND.test(plan.kind)
   const showsUndo = style.verbose || !plan.undo.startsWith('nothing to undo')
   return [
@@ -126,6 +126,12 @@ export function changeText({ stepsDone, verified, undo, stopped }: ChangeResult,
   const position = stopped.step === undefined ? `after ${steps}` : `in step ${stopped.step}`
   const reason = `${style.color.red('stopped')} ${position}: ${printable(withoutLabels(stopped.why, style))} (${stopped.code})\n`
   return `${reason}${style.color.dim('→')} ${printable(stopped.hint)}\n${checks}${undoText}`
+}
+
+function planLossText({ kind, loses }: PlanResult['plan']): string {
+  const counted = kind.startsWith('znode ') ? lostZnodesText(loses) : lossText(loses)
+  if (loses.uncounted === undefined) return counted
+  return `${counted.startsWith('nothing') ? '' : `${counted}\n         and `}possibly ${printable(loses.uncounted)}`
 }
 
 function lossText({ txns, firstZxid, lastZxid, znodes, bytes }: Loss): string {

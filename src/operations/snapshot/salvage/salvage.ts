@@ -175,5 +175,6 @@ function lossOf({ survey }: Intact, { filled, proof }: Choice) {
   const { lost, lostParents, hasRoot } = survey
   const damagedPaths = lost.flatMap(({ claimedPath }) => claimedPath ?? [])
   const znodes = [...new Set([...(hasRoot ? [] : ['/']), ...lostParents, ...damagedPaths])].slice(0, MAX_ZNODES)
-  return { ...LOSES_NOTHING, znodes, bytes: lost.reduce((sum, { from, to }) => sum + to - from, 0) }
+  const bytes = lost.reduce((sum, { from, to }) => sum + to - from, 0)
+  return { ...LOSES_NOTHING, znodes, bytes, uncounted: 'znodes of which the damaged file has no trace' }
 }

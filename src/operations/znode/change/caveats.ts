@@ -3,7 +3,7 @@
 import { znodeFinding } from '../../../change/znodes/findings.ts'
 import { type Conflict, type Tally, tallyText } from '../../../change/znodes/model.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
-import { type Refusal, refusal } from '../../../support/change.ts'
+import { LOSES_NOTHING, type Loss, type Refusal, refusal } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hostPort } from '../../../support/host-port.ts'
 import { quoted } from '../../../support/shell-words.ts'
@@ -52,6 +52,15 @@ export function observedRefusal({
     return refusal('znode-type', why)
   }
   return undefined
+}
+
+/** What an undo cannot bring back. It has every overwritten value, because unreadable znodes are refused. */
+export function observedLoss({ planner: { observed } }: PlanContext): Loss {
+  const { ephemerals, masked } = observed
+  const loss = { ...LOSES_NOTHING, znodes: ephemerals.first }
+  return masked.count === 0
+    ? loss
+    : { ...loss, uncounted: `the masked digest entries in the ACL of ${tallyText(masked)}` }
 }
 
 export function observedFindings({ planner: { observed } }: PlanContext): Finding[] {

@@ -6,7 +6,6 @@ import type { Conflict } from '../../../change/znodes/model.ts'
 import { targetName } from '../../../ensemble/observe-target.ts'
 import {
   type Change,
-  LOSES_NOTHING,
   makePlan,
   type PlanBase,
   type PlanStep,
@@ -19,7 +18,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { plural } from '../../../support/plural.ts'
 import { rateLimiter } from '../../../support/rate-limit.ts'
-import { conflictText, observedFindings, observedNotes, observedRefusal } from './caveats.ts'
+import { conflictText, observedFindings, observedLoss, observedNotes, observedRefusal } from './caveats.ts'
 import {
   advanceStep,
   type CounterDetails,
@@ -96,7 +95,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
   const { connection, edits, planner, data, kind, progress } = planning
   await planner.finish()
   progress.finish()
-  const { conflicts, ephemerals } = planner.observed
+  const { conflicts } = planner.observed
   const { target } = connection
   const steps = planSteps(planning, extras.detail)
   const base = { ensemble: targetName(target), path: data.path, chroot: data.chroot, versions: edits.fingerprint() }
@@ -105,7 +104,7 @@ export async function prepare(planning: PlanContext, extras: Extras = {}): Promi
       kind,
       base: { ...base, ...extras.base },
       steps,
-      loses: { ...LOSES_NOTHING, znodes: ephemerals.first },
+      loses: observedLoss(planning),
       undo:
         kind === 'znode undo'
           ? 'The command that reverts this undo is printed afterwards.'
