@@ -1,4 +1,6 @@
 /* Findings about a selected restore point or range. */
+
+import { reachesPoint } from '../datadir/read/reaches-point.ts'
 import type { Finding } from '../support/finding.ts'
 import { hex64 } from '../support/hex.ts'
 import { isoTime } from '../support/time.ts'
@@ -64,7 +66,7 @@ export async function endFindings(
   }
   const status = (await readStatuses(catalog.repository)).find((one) => one.timeline === timeline)
   const currentMs = Math.max(status?.confirmedMs ?? 0, endMs)
-  if (timeMs <= currentMs) return []
+  if (reachesPoint({ timeMs }, { zxid: history.headZxid!, timeMs: currentMs }).answer === 'yes') return []
   const current = `current as of ${isoTime(currentMs)}, before ${isoTime(timeMs)}`
   if (next === undefined)
     return [backupFinding('backup.behind', 'warning', `the backups are ${current}: the result is the latest backup`)]

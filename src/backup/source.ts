@@ -76,7 +76,12 @@ export function fetchTree(
     return {
       ...files,
       refusal,
-      point: { text: fetchedPoint.text, loses: lossAfter(fetchedPoint.history, fetchedPoint.zxid) },
+      point: {
+        text: fetchedPoint.text,
+        timeMs: at.timeMs,
+        behind: fetchedPoint.findings.find(({ code }) => code === 'backup.behind')?.message,
+        loses: lossAfter(fetchedPoint.history, fetchedPoint.zxid),
+      },
     }
   })
 }

@@ -24,7 +24,7 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
   static override summary = 'Undelete or restore a subtree from snapshots and logs.'
   static override description = [
     'Put a subtree back into the running ensemble as it was at a point in time. Deleted znodes are created, and changed values and ACLs are set back. Znodes created since are kept unless you pass --prune. Outside the subtree, only missing ancestors are created.',
-    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository instead. Ephemeral znodes are not recreated. Missing logs and digest mismatches are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
+    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository instead. Ephemeral znodes are not recreated. Missing or outdated logs and digest mismatches are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [

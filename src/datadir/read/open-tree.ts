@@ -24,8 +24,8 @@ import { loadFile } from './load-file.ts'
 import { restoreVerified } from './proved-restore.ts'
 import type { Rejected, Restored } from './restore.ts'
 import type { RestorePoint } from './restore-point.ts'
-import { TREE_FINDINGS } from './tree-findings.ts'
 import { loadFocus, type TreeFocus } from './tree-focus.ts'
+import { REACHED, type TreeReach, treeReach, treeTimeMs } from './tree-reach.ts'
 
 export interface OpenTreeOptions extends DataInput {
   /** The only part of the tree that the caller reads. The rest may be missing. */
@@ -48,6 +48,7 @@ export interface OpenTree {
   /** Whether the files have digests with which to verify the tree. */
   readonly digests: boolean
   readonly findings: readonly Finding[]
+  readonly reach: TreeReach
   /** Why a restore must not use this point in time. */
   readonly refusal?: Refusal | undefined
 }
@@ -70,24 +71,26 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
   const restored = await restoreVerified({ ...options, snapshots: [inputPath], until })
   const { tree, snapshot, proof, sources } = restored
   const used = restored.used.map(({ file }) => file)
+  const reach = treeReach(restored, until, proof.toZxid, options)
   return {
     tree,
     snapshot,
     logs: used,
     sources,
     zxid: proof.toZxid,
-    timeMs: timeOf(proof.lastTimeMs ?? snapshot?.highestTimeMs ?? 0n),
+    timeMs: treeTimeMs(restored),
+    reach,
     replay: proof,
     refusal: options.refusal ?? refusal,
     digests: (snapshot?.digest ?? null) !== null || proof.checked > 0,
     findings: [
       ...(options.findings ?? []),
       ...findings,
-      ...(logs.length === 0 && kind !== 'repository' ? [noLogs(inputPath, logDir, proof.toZxid)] : []),
+      ...reach.findings,
       ...skippedSnapshots(restored),
       ...gapAfterSnapshot(snapshot?.zxid ?? null, proof, used[0]),
       ...restored.findings,
-      ...(restored.stopped ? gapAtPoint(until, restored) : beyondEndFindings(until, proof.toZxid)),
+      ...(restored.stopped ? gapAtPoint(until, restored) : []),
       ...digestMismatchFindings(proof, sources),
     ],
   }
@@ -110,15 +113,12 @@ async function openFile(inputPath: string, options: OpenTreeOptions): Promise<Op
     logs: [],
     sources: [inputPath],
     zxid: nameZxid ?? loaded.lastZxid,
-    timeMs: timeOf(loaded.highestTimeMs),
+    timeMs: loaded.highestTimeMs > 0n ? Number(loaded.highestTimeMs) : null,
+    reach: REACHED,
     replay,
     digests: loaded.digest !== null,
     findings: digestMismatchFindings(replay, [inputPath]),
   }
-}
-
-function timeOf(timeMs: bigint): number | null {
-  return timeMs > 0n ? Number(timeMs) : null
 }
 
 /** Reports each damaged snapshot separately, and all snapshots that are too new in a single finding. */
@@ -134,7 +134,7 @@ export function skippedSnapshots({ rejected }: { readonly rejected: readonly Rej
   return [...rejected.filter(({ damaged }) => damaged).map(skippedSnapshotFinding), summary]
 }
 
-export function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Finding {
+function skippedSnapshotFinding({ file, reason, offset, damaged }: Rejected): Finding {
   return {
     code: 'snapshot.passed-over',
     severity: damaged ? 'warning' : 'info',
@@ -171,32 +171,6 @@ function gapAtPoint({ zxid }: RestorePoint, { proof: { toZxid }, nextZxid, logs 
       file: logs[0]!.file,
       zxid: toZxid,
       remedy: 'Use the files of a member that has these transactions, or pass its log directory with --log-dir.',
-    },
-  ]
-}
-
-/** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
-export function noLogs(inputPath: string, configured: string | undefined, reached: bigint): Finding {
-  return {
-    code: 'tree.no-logs',
-    severity: configured === undefined ? 'info' : 'warning',
-    message: `no logs found ${configured === undefined ? 'next to the snapshots' : 'in the configured directory'}: this is the tree at ${hex64(reached)}, without any later transactions`,
-    file: configured ?? inputPath,
-    zxid: reached,
-    remedy: TREE_FINDINGS['tree.no-logs'].remedy,
-  }
-}
-
-/** Reports a point in time after the end of the files. */
-function beyondEndFindings({ zxid }: RestorePoint, reached: bigint): Finding[] {
-  if (zxid === undefined || reached >= zxid) return []
-  return [
-    {
-      code: 'tree.short',
-      severity: 'warning',
-      message: `the files end at ${hex64(reached)}, before ${hex64(zxid)}: this is the tree at ${hex64(reached)}`,
-      zxid: reached,
-      remedy: 'Pass the directory of later logs with --log-dir, or choose a point in time that the files cover.',
     },
   ]
 }

@@ -29,9 +29,9 @@ export const TREE_FINDINGS = {
   },
   'tree.short': {
     summary: 'The files end before the requested point in time.',
-    cause: 'The later logs are in another directory, or the servers never reached that point.',
-    evidence: 'The last zxid in the files.',
-    remedy: 'Pass the log directory with --log-dir.',
+    cause: 'The member stopped or was copied earlier, its later logs are elsewhere, or nothing was written since.',
+    evidence: 'The last zxid in the files, and its time.',
+    remedy: "Check --at and its time zone, pass later logs with --log-dir, or use another member's files.",
     source: 'zkops',
   },
   'tree.maybe-uncommitted': {

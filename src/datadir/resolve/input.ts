@@ -22,10 +22,19 @@ export interface DataInput extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly layout?: Layout | undefined
   /** Gaps and damage in a repository. */
   readonly findings?: readonly Finding[]
-  /** For a repository: a description of the requested point, and the later transactions, which were not fetched. */
-  readonly point?: { readonly text: string; readonly loses: Partial<Loss> } | undefined
+  readonly point?: FetchedPoint | undefined
   /** Why a restore must not use this point in time. */
   readonly refusal?: Refusal | undefined
+}
+
+/** The point that was requested from a repository. */
+interface FetchedPoint {
+  readonly text: string
+  readonly timeMs: number | undefined
+  /** The later transactions, which were not fetched. */
+  readonly loses: Partial<Loss>
+  /** Why the backups may not reach the point. */
+  readonly behind: string | undefined
 }
 
 /** The directories of one server. */

@@ -25,6 +25,7 @@ import { looksLikeExport } from '../../znodes/stream/export-read.ts'
 import { walkSubtree } from '../../znodes/stream/live.ts'
 import { aclAt, offlineRecords } from '../../znodes/stream/offline.ts'
 import { mergeByPath, type ZnodeRecord } from '../../znodes/stream/record.ts'
+import { wasUnchangedAt } from '../../znodes/stream/unchanged.ts'
 import { ownerFindings } from './change/owners.ts'
 import { type ChangeOptions, openPlanContext, systemRefusal } from './change/plan-context.ts'
 import { type PreparedZnodes, prepare } from './change/prepare.ts'
@@ -54,7 +55,7 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
   const { planner, earlier } = planning
   const { observed } = planner
-  const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options)
+  const refused = systemRefusal(connection, path) ?? tree.refusal ?? (await unverifiedRefusal(connection, options))
   if (refused !== undefined) return prepare(planning, { refused, findings: tree.findings })
   const newer = tally<string>()
   const sessions = tally<string>()
@@ -137,10 +138,22 @@ export async function planRestore(connection: Connection, options: RestoreOption
 }
 
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */
-function unverifiedRefusal({ tree, accept }: RestoreOptions): Refusal | undefined {
-  const cause = tree.findings.find(({ severity, code }) => severity === 'error' || code === 'tree.short')
-  if (cause === undefined || accept.includes('not-proved')) return undefined
-  return refusal('not-proved', `${cause.message}. Pass --accept not-proved to restore from this tree anyway`)
+async function unverifiedRefusal(connection: Connection, options: RestoreOptions): Promise<Refusal | undefined> {
+  if (options.accept.includes('not-proved')) return undefined
+  const error = options.tree.findings.find(({ severity }) => severity === 'error')
+  const cause = error?.message ?? (await outdatedReason(connection, options))
+  if (cause === undefined) return undefined
+  return refusal('not-proved', `${cause}. Pass --accept not-proved to restore from this tree anyway`)
+}
+
+/** Files that may end too early are usable if the ensemble shows that the subtree did not change in between. */
+async function outdatedReason(connection: Connection, { tree, path }: RestoreOptions): Promise<string | undefined> {
+  const { reach } = tree
+  if (reach.answer === 'yes') return undefined
+  if (reach.answer === 'no') return reach.why
+  const stored = offlineRecords(tree, connection.real(path), path)
+  const isCurrent = await wasUnchangedAt(reach.timeMs ?? Infinity, stored, walkSubtree(connection, path))
+  return isCurrent ? undefined : `${reach.why}; they may lack changes to ${path}`
 }
 
 function contentOf(tree: OfflineTree, stored: ZnodeRecord): Content {

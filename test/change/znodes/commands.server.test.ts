@@ -1,12 +1,13 @@
 /* The commands that change znodes, on standalone servers. ZooKeeper's Java client writes and reads back. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { base64, digestId, type JavaClient, javaClient, OPEN_ACL } from '../../helpers/clients/java-client.ts'
 import { AS_APP, createSample, createWide, removal, znodeCli } from '../../helpers/commands/znode.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
-import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { isolatedCopy, scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 const codes = ({ findings }: { findings: readonly { code: string }[] }) => findings.map(({ code }) => code)
@@ -39,6 +40,42 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
   })
   const restore = (path: string, at: string, ...more: string[]) =>
     cli.execute('restore', path, '--from', ensemble.status.servers[0]!.config, '--at', at, ...more)
+
+  test('restore uses files that end before the requested time only if the subtree was unchanged until then', async () => {
+    const { dataDir, logDir } = ensemble.status.servers[0]!
+    const changesBefore: Record<string, (path: string) => Promise<unknown>> = {
+      none: async () => {},
+      set: (path) => java.set(`${path}/db`, 'good'),
+      create: (path) => java.create(`${path}/tenant`),
+      delete: (path) => java.delete(`${path}/other`),
+      transient: (path) => java.create(`${path}/gone`).then(() => java.delete(`${path}/gone`)),
+    }
+    for (const [name, change] of Object.entries(changesBefore)) {
+      const path = `${root}-${name}`
+      for (const suffix of ['', '/db', '/other']) await java.create(path + suffix, 'old')
+      const copy = join(directory, name)
+      for (const source of [dataDir, logDir])
+        cpSync(join(source, 'version-2'), join(copy, 'version-2'), { recursive: true })
+      await change(path)
+      const wanted = await java.dump(path)
+      await sleep(5)
+      const time = new Date().toISOString()
+      await sleep(5)
+      await java.set(`${path}/db`, 'bad')
+      await java.create(`${path}/later`)
+      const current = await java.dump(path)
+      const result = await cli.execute('restore', path, '--from', copy, '--at', time, '--prune', '--confirm', path)
+      expect(result, name).toMatchObject(name === 'none' ? DONE : refusedAs('not-proved'))
+      expect(await java.dump(path), name).toEqual(name === 'none' ? wanted : current)
+    }
+  })
+
+  test.runIf(zookeeper === '3.9.7')('restore refuses a dataDir without its logs', async () => {
+    await java.create(root)
+    const copy = isolatedCopy(ensemble.status.servers[0]!.dataDir)
+    const args = ['restore', '/', '--from', copy, '--prune', '--dry-run']
+    expect(await cli.json(args)).toMatchObject(refusedAs('not-proved'))
+  })
 
   test('rm and undo restore values and ACLs, but not ephemerals', async () => {
     await createSample(java, root)

@@ -37,7 +37,7 @@ export async function afterPoint(restored: Restored, zxid: bigint, options: Draf
     known.txns === 0 && restored.findings.some(({ code, severity }) => severity === 'error' && DAMAGED_LOGS.has(code))
   return {
     loses: { ...known, ...(openEnded ? { firstZxid: zxid + 1n } : {}), znodes, bytes },
-    risks: [...beforeFirstTxnRisks(restored, zxid), ...(endedEarly ? [] : unreachedRisks(zxid, known, options))],
+    risks: beforeFirstTxnRisks(restored, zxid),
     findings: maybeUncommitted(zxid, runs, snapshots),
   }
 }
@@ -46,13 +46,6 @@ function beforeFirstTxnRisks({ nextZxid, snapshot }: Restored, zxid: bigint): re
   if (nextZxid === null || counterOf(zxid) > 0n || (snapshot?.highestZxid ?? 0n) > 0n) return []
   const why = `the restore point is before the first transaction (${hex64(nextZxid)}), so the tree would be empty: check --at`
   return [{ code: 'refused.before-first', why, counterexample: { firstZxid: nextZxid }, missing: null }]
-}
-
-/** The logs end before a snapshot that could not be used, so the requested tree may contain more. */
-function unreachedRisks(zxid: bigint, { lastZxid }: Loss, { until }: DraftOptions): readonly RestoreRisk[] {
-  if (lastZxid === null || until.zxid !== undefined) return []
-  const why = `the logs end at ${hex64(zxid)}, but a snapshot that cannot be used shows transactions up to ${hex64(lastZxid)}`
-  return [{ code: 'refused.not-reached', why, counterexample: { lastZxid: zxid }, missing: null }]
 }
 
 /** Warns if the point is among the last records of an epoch that this member left through a snapshot sync. */

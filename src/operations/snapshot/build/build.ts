@@ -13,28 +13,18 @@ import { join } from 'node:path'
 import { editMarker } from '../../../backup/restore-marker.ts'
 import { directoryChange, removalOf } from '../../../datadir/directory-change.ts'
 import { type FoundPointInTime, findPointInTime } from '../../../datadir/read/find-point-in-time.ts'
-import { noLogs } from '../../../datadir/read/open-tree.ts'
+import type { ReachInput } from '../../../datadir/read/tree-reach.ts'
 import type { DataInput } from '../../../datadir/resolve/input.ts'
-import type { Layout } from '../../../datadir/resolve/layout.ts'
-import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { plannedRestore, writeRestored } from '../../../datadir/write/restored.ts'
 import { requirementNotes } from '../../../datadir/write/server-needs.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
-import {
-  type Change,
-  emptyPlan,
-  makePlan,
-  type Refusal,
-  refusedChange,
-  reversibleStep,
-  withNotes,
-} from '../../../support/change.ts'
+import { type Change, emptyPlan, makePlan, refusedChange, reversibleStep, withNotes } from '../../../support/change.ts'
 import { type DraftOptions, draftTree } from './draft.ts'
 import { checkEdits } from './edits.ts'
 import { type EpochChoice, restoredMember } from './restore-epoch.ts'
 import { launcherTexts } from './server-settings.ts'
 
-export interface BuildOptions extends Omit<DraftOptions, 'location' | 'logs' | 'until'>, EpochChoice, TreeLocation {}
+export interface BuildOptions extends Omit<DraftOptions, keyof ReachInput | 'until'>, EpochChoice, TreeLocation {}
 
 const SESSION_NOTES: Readonly<Record<BuildOptions['sessions'], string>> = {
   keep: 'sessions open at that point stay valid with their ephemeral znodes; --sessions drop expires them, so that clients notice the restore',
@@ -46,13 +36,13 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
   checkEdits(baseOptions)
   const input = await openInput({ ...baseOptions, mayLackLogs: true }, 'tree')
   const options = { ...baseOptions, ...input }
-  const { kind, location: inputPath, logs, at = {}, output, sessions } = options
+  const { location: inputPath, logs, at = {}, output, sessions } = options
   const restorePoint = { ...(await findPointInTime(at, { ...options, logPaths: logs })), ...input.point }
   if (restorePoint.until === undefined) return notDeleted(input, restorePoint)
   const built = await draftTree({ ...options, until: restorePoint.until })
-  const { source, proof } = built
+  const { source, proof, reach } = built
   const { zxid } = built.content
-  const loses = { ...built.omitted, ...restorePoint.loses }
+  const loses = { ...built.omitted, ...restorePoint.loses, ...reach.loses }
   const member = await restoredMember(inputPath, zxid, loses.lastZxid ?? zxid, options)
   const files = [...member.texts, ...launcherTexts(built.required)]
   const markers = built.edits.length === 0 ? [] : [editMarker(zxid, built.edits)]
@@ -77,11 +67,8 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
     loses,
     undo: `The input files are not changed; ${removalOf(output)}.`,
   })
-  const noLogsFindings =
-    logs.length === 0 && kind === 'directory' ? [noLogs(inputPath, input.logDir, proof.toZxid)] : []
-  const findings = [...(input.findings ?? []), ...noLogsFindings, ...restorePoint.findings, ...built.findings]
-  const isSettled = options.acceptLoss || restorePoint.until.zxid === zxid
-  const unknown = isSettled ? undefined : unknownLogs(input.layout)
+  const findings = [...(input.findings ?? []), ...reach.findings, ...restorePoint.findings, ...built.findings]
+  const unknown = options.acceptLoss ? undefined : reach.refusal
   const refused = input.refusal ?? restorePoint.refusal ?? built.refused ?? unknown ?? member.refused
   if (refused !== null) return refusedChange(plan, refused, findings)
   const point = `restore point: ${restorePoint.text}; last transaction included: ${source.last}`
@@ -99,12 +86,6 @@ export async function planBuild(baseOptions: BuildOptions): Promise<Change> {
     plannedRestore(built.content, directories, options),
     async () => [built.check, ...(await writeRestored(built, directories, options))],
   )
-}
-
-/** Logs that were not found may contain later transactions. */
-function unknownLogs(layout: Layout | undefined): Refusal | undefined {
-  if (layout === undefined || isFreshRestore(layout)) return undefined
-  return unknownRefusal(layout.unknowns.filter(({ fact }) => fact === 'dataLogDir'))
 }
 
 function notDeleted({ location: inputPath, logs }: DataInput, { text, findings }: FoundPointInTime): Change {

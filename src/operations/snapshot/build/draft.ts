@@ -10,6 +10,7 @@ import { restoreVerified } from '../../../datadir/read/proved-restore.ts'
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import type { Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
+import { type ReachInput, type TreeReach, treeReach, treeTimeMs } from '../../../datadir/read/tree-reach.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { SUFFIX } from '../../../datadir/write/compress.ts'
 import { type Dropped, dropSessions } from '../../../datadir/write/drop-sessions.ts'
@@ -29,7 +30,10 @@ import { afterPoint } from './after-point.ts'
 import { editTree, hasEdits, type TreeEdits } from './edits.ts'
 import { type BuildProof, missingTxns, proofOf, type RestoreRisk, restoreRisks } from './proof.ts'
 
-export interface DraftOptions extends TreeEdits, Omit<ReadLogsOptions, 'logPaths'> {
+export interface DraftOptions
+  extends TreeEdits,
+    Pick<ReachInput, 'kind' | 'logDir' | 'layout' | 'point'>,
+    Omit<ReadLogsOptions, 'logPaths'> {
   /** A data directory, its version-2 or a snapshot. */
   readonly location: string
   /** The log files or directories. */
@@ -72,6 +76,7 @@ export interface TreeDraft {
   readonly edits: readonly string[]
   /** The system properties that servers need for this tree. */
   readonly required: readonly RequiredProperty[]
+  readonly reach: TreeReach
   readonly refused: Refusal | null
   readonly findings: readonly Finding[]
 }
@@ -84,6 +89,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const { tree, snapshot } = restored
   const zxid = treeZxid(restored)
   const proof = proofOf(restored, zxid)
+  const reach = treeReach(restored, until, zxid, options)
   const after = await afterPoint(restored, zxid, options)
   const edited = editTree(tree, zxid, options)
   const lostAcls = undefinedAcls(tree, edited.aclOf)
@@ -113,7 +119,7 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
     source: {
       snapshot: snapshot?.file ?? null,
       logs: restored.logs.map(({ file }) => file),
-      timeMs: timeOf(restored),
+      timeMs: treeTimeMs(restored),
       last: lastTxnText(restored, zxid),
     },
     proof,
@@ -123,29 +129,10 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
     omitted: joinLosses({ ...missing, ...removedTotals }, after.loses),
     edits: edited.notes,
     required: requiredProperties(treeRequirements(tree)),
+    reach,
     refused,
-    findings: [
-      ...skippedSnapshots(restored),
-      ...restored.findings,
-      ...after.findings,
-      ...afterLastTime(restored, until, zxid),
-      ...accepted,
-    ],
+    findings: [...skippedSnapshots(restored), ...restored.findings, ...after.findings, ...accepted],
   }
-}
-
-function afterLastTime(restored: Restored, { timeMs }: RestorePoint, zxid: bigint): readonly Finding[] {
-  const lastMs = timeOf(restored)
-  if (timeMs === undefined || restored.stopped || lastMs === null || timeMs <= lastMs) return []
-  return [
-    {
-      code: 'tree.short',
-      severity: 'warning',
-      message: `the files end at ${new Date(lastMs).toISOString()}, before ${new Date(timeMs).toISOString()}: the result is the latest tree`,
-      zxid,
-      remedy: 'Check the time and its time zone, or pass later logs with --log-dir.',
-    },
-  ]
 }
 
 const VERIFIED_BY_VERDICT = { proved: true, partly: null, unproved: null, differs: false } as const
@@ -157,14 +144,9 @@ function treeZxid({ tree, snapshot, proof, stopped }: Restored): bigint {
   return ahead && digest.value === tree.digest() && snapshot!.highestZxid <= digest.zxid ? digest.zxid : proof.toZxid
 }
 
-function timeOf({ proof, snapshot }: Restored): number | null {
-  const timeMs = proof.lastTimeMs ?? snapshot?.highestTimeMs ?? 0n
-  return timeMs > 0n ? Number(timeMs) : null
-}
-
 /** Without a log, the newest stat time is only a lower bound: sessions, deletions and ACL changes set no timestamp. */
 function lastTxnText(restored: Restored, zxid: bigint): string {
-  const timeMs = timeOf(restored)
+  const timeMs = treeTimeMs(restored)
   if (timeMs === null) return hex64(zxid)
   return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${isoTime(timeMs)}`
 }

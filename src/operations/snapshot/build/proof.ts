@@ -3,6 +3,7 @@
 import type { VerifiedRestore } from '../../../datadir/read/proved-restore.ts'
 import { highestReflectedZxid, type Restored } from '../../../datadir/read/restore.ts'
 import type { RestorePoint } from '../../../datadir/read/restore-point.ts'
+import { treeReach } from '../../../datadir/read/tree-reach.ts'
 import { GAP_CODES } from '../../../datadir/read/zxid-findings.ts'
 import { counterOf, epochOf, follows } from '../../../formats/zxid.ts'
 import type { Loss, Refusal } from '../../../support/change.ts'
@@ -124,8 +125,9 @@ export interface RestoreTarget {
 
 /** Lists the reasons why the tree may differ from the one at the restore point. */
 export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget): readonly RestoreRisk[] {
-  const { snapshot, proof, findings, stopped, nextZxid } = restored
+  const { snapshot, proof, findings, nextZxid } = restored
   const start = snapshot?.zxid ?? null
+  const end = treeReach(restored, until, zxid, {})
   const risks: RestoreRisk[] = []
   const addRisk = (
     code: string,
@@ -154,9 +156,7 @@ export function restoreRisks(restored: Restored, { until, zxid }: RestoreTarget)
   // There must also be no gap between the last replayed transaction and the restore point.
   const last = proof.fromZxid === null ? start : zxid
   if (nextZxid !== null && until.zxid !== zxid && !follows(last, nextZxid)) addGap(last, nextZxid)
-  if (!stopped && until.zxid !== undefined && until.zxid > zxid) {
-    addRisk('refused.not-reached', `the logs end at ${hex64(zxid)}, before ${hex64(until.zxid)}`, { lastZxid: zxid })
-  }
+  if (end.answer === 'no') risks.push({ ...end.refusal!, missing: null })
   const reach = snapshot === null ? 0n : highestReflectedZxid(snapshot)
   if (reach > zxid) {
     const why = `${snapshot!.file} is a fuzzy snapshot that contains changes up to ${hex64(reach)}, but the logs end at ${hex64(zxid)}`

@@ -28,6 +28,7 @@ import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
 import {
   type Change,
+  LOSES_NOTHING,
   makePlan,
   type Refusal,
   refusal,
@@ -63,7 +64,9 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   const minor = zookeeper === undefined ? undefined : minorOf(zookeeper)
   selector(selection)
   await spoolStdin([options.location ?? ''], options.signal)
-  const { snapshot, logs, findings } = await usableSnapshot(await openInput(options, 'tree'))
+  const { snapshot, logs, reach, findings } = await usableSnapshot(
+    await openInput({ ...options, mayLackLogs: true }, 'tree'),
+  )
   const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
   if (!isIntact || original.verdict === 'damaged') throw damaged(original)
   // A replayed tree inherits the compression of its base snapshot.
@@ -86,10 +89,10 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     kind: 'snapshot convert',
     base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
     steps: [reversibleStep('write', join(output, name), detailOf(census, blocks, { given: original, kept, minor }))],
-    loses: { txns: 0, firstZxid: null, lastZxid: null, znodes: census.removedZnodes, bytes: census.removedBytes },
+    loses: { ...LOSES_NOTHING, ...reach.loses, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
-  const refused = await refusalOf(options, census, findings)
+  const refused = (await refusalOf(options, census, findings)) ?? reach.refusal ?? null
   if (refused !== null) return refusedChange(plan, refused, findings)
   const planned = { output, sizes: [census.keptBytes + SESSION_BYTES * kept], isCompressed: compression !== 'none' }
   const note = `${output} is not a data directory: a server loads ${name} only from the version-2 directory in its dataDir`

@@ -18,7 +18,6 @@ import { textOf } from '../../../formats/txnlog/filter.ts'
 import { readAcls, writeAcls } from '../../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
 import { isCode } from '../../../support/errors.ts'
-import { hex64 } from '../../../support/hex.ts'
 import { rowOf } from '../../../tree/tree.ts'
 import { type BuildProof, proofOf, restoreRisks } from '../build/proof.ts'
 import { endOfNode, openRuns } from './content.ts'
@@ -45,9 +44,7 @@ export async function olderTree(zxid: bigint, { from, logs, ...options }: OlderO
     const restored = await restoreVerified({ ...options, snapshots: from, logs, until }, true)
     const { toZxid } = restored.proof
     const risks = restoreRisks(restored, { until, zxid: toZxid })
-    const shortfall =
-      toZxid < until.zxid && logs.length === 0 ? `the older snapshot only reaches ${hex64(toZxid)}` : null
-    return { restored, risk: risks[0]?.why ?? shortfall, proof: proofOf(restored, toZxid) }
+    return { restored, risk: risks[0]?.why ?? null, proof: proofOf(restored, toZxid) }
   } catch (error) {
     if (isCode(error, 'input.no-snapshots')) return error.message
     throw error

@@ -1,0 +1,82 @@
+/* Applies `reachesPoint` to a restored tree, and derives what reading and writing commands report. */
+import { counterOf } from '../../formats/zxid.ts'
+import { type Loss, type Refusal, refusal } from '../../support/change.ts'
+import type { Finding } from '../../support/finding.ts'
+import { hex64 } from '../../support/hex.ts'
+import type { DataInput } from '../resolve/input.ts'
+import { isFreshRestore, unknownRefusal } from '../resolve/layout-findings.ts'
+import { snapshotFile } from '../snapshot-files.ts'
+import { type PointReach, reachesPoint } from './reaches-point.ts'
+import type { Restored } from './restore.ts'
+import type { RestorePoint } from './restore-point.ts'
+import { TREE_FINDINGS } from './tree-findings.ts'
+
+export type TreeReach = PointReach & {
+  readonly findings: readonly Finding[]
+  /** The requested time, as it was understood. */
+  readonly timeMs?: number | undefined
+  /** Why no snapshot may be written from the tree. */
+  readonly refusal?: Refusal | undefined
+  readonly loses?: Pick<Loss, 'uncounted'>
+}
+
+export type ReachInput = Partial<Pick<DataInput, 'kind' | 'location' | 'logs' | 'logDir' | 'layout' | 'point'>>
+
+/** The reach of a snapshot file that was named by itself. */
+export const REACHED: TreeReach = { answer: 'yes', findings: [] }
+
+/** The time of the last transaction or, if none was replayed, the latest time of any znode. */
+export function treeTimeMs({ proof, snapshot }: Restored): number | null {
+  const timeMs = proof.lastTimeMs ?? snapshot?.highestTimeMs ?? 0n
+  return timeMs > 0n ? Number(timeMs) : null
+}
+
+/** `zxid` is the last transaction in the tree. */
+export function treeReach(restored: Restored, until: RestorePoint, zxid: bigint, input: ReachInput): TreeReach {
+  const { kind, logs, logDir, layout, point } = input
+  const loses = { uncounted: `transactions after ${hex64(zxid)} that are not in these files` }
+  // A repository was judged when its files were fetched.
+  if (point?.behind !== undefined)
+    return { answer: 'unknown', why: point.behind, timeMs: point.timeMs, findings: [], loses }
+  const hasNoLogs = logs?.length === 0 && (kind === 'directory' || logDir !== undefined)
+  const isRestored = layout !== undefined && logDir === undefined && isFreshRestore(layout)
+  const unknownLogs = isRestored
+    ? undefined
+    : unknownRefusal(layout?.unknowns.filter(({ fact }) => fact === 'dataLogDir'))
+  const reach = reachesPoint(until, {
+    zxid,
+    timeMs: treeTimeMs(restored),
+    continues: restored.stopped,
+    laterZxid: restored.rejected
+      .map(({ file }) => snapshotFile(file).nameZxid ?? 0n)
+      .find((named) => named > zxid && counterOf(named) > 0n),
+    lacksLogs: (hasNoLogs && !isRestored) || unknownLogs !== undefined,
+  })
+  const findings = hasNoLogs ? [noLogs(input, zxid)] : []
+  if (reach.answer === 'yes') return { ...reach, findings }
+  const { timeMs } = until
+  if (!hasNoLogs || (until.zxid ?? timeMs) !== undefined) {
+    const message = `${reach.why}: this is the tree at ${hex64(zxid)}`
+    findings.push({
+      code: 'tree.short',
+      severity: 'warning',
+      message,
+      zxid,
+      remedy: TREE_FINDINGS['tree.short'].remedy,
+    })
+  }
+  const refused = reach.answer === 'no' ? refusal('not-reached', reach.why, { lastZxid: zxid }) : unknownLogs
+  return { ...reach, timeMs, findings, refusal: refused, loses }
+}
+
+/** Missing logs are normal for an archived or built snapshot. With a separate log directory, the tree is outdated. */
+function noLogs({ location, logDir }: ReachInput, reached: bigint): Finding {
+  return {
+    code: 'tree.no-logs',
+    severity: logDir === undefined ? 'info' : 'warning',
+    message: `no logs found ${logDir === undefined ? 'next to the snapshots' : 'in the configured directory'}: this is the tree at ${hex64(reached)}, without any later transactions`,
+    file: logDir ?? location!,
+    zxid: reached,
+    remedy: TREE_FINDINGS['tree.no-logs'].remedy,
+  }
+}
