@@ -2,6 +2,7 @@ import { checkCaller } from '../../change/files/caller-access.ts'
 import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
+import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { planEpochRepair } from '../../operations/data/epoch/repair.ts'
@@ -10,7 +11,7 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class EpochRepair extends ChangeCommand {
   static override summary = "Repair currentEpoch and acceptedEpoch from a member's data."
   static override description =
-    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches."
+    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches. Data of an epoch above acceptedEpoch or above all other members may be foreign, and needs --accept-loss."
   static override examples = [
     example('Preview the repair.', 'members/1 --dry-run'),
     example(
@@ -22,7 +23,12 @@ export default class EpochRepair extends ChangeCommand {
   static override completion = { places: 'directory' } as const
   static override strict = false
   static override args = { places: DATA_DIRECTORIES }
-  static override flags = { ...MULTI_DATA_DIR_FLAGS, 'jute-maxbuffer': juteMaxbuffer }
+  static override flags = {
+    ...MULTI_DATA_DIR_FLAGS,
+    'jute-maxbuffer': juteMaxbuffer,
+    ...ACCEPT_LOSS,
+    confirm: { ...ACCEPT_LOSS.confirm, summary: 'Confirmation for --accept-loss --execute: the first directory.' },
+  }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags } = await this.parse(EpochRepair)
@@ -31,10 +37,12 @@ export default class EpochRepair extends ChangeCommand {
       config: flags.config,
       logDirs: flags['log-dir'],
       juteMaxbuffer: flags['jute-maxbuffer'],
+      acceptLoss: flags['accept-loss'],
       ...this.context,
     })
+    if (change.typed !== undefined) checkConfirmed(flags, change.typed)
     const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? (argv as string[])[0]))
-    const result = await this.change(guarded, flags)
+    const result = await this.change(guarded, flags, change.typed ?? null)
     this.setExitCodeFromChecks(result)
     return result
   }

@@ -62,6 +62,8 @@ const CASES: readonly (readonly [name: string, files: Files, verdict: Verdict, r
   ['E12 accepted ahead', { acceptedEpoch: '99' }, 'consistent', null],
 ]
 
+const isUnaccepted = (files: Files): boolean => files.acceptedEpoch === '1'
+
 function stage(release: string, name: string, files: Files): readonly [string, string] {
   const place = join(mkdtempSync(join(folder, 'case-')), name)
   cpSync(join(FIXTURES, recorded(release), 'ensemble/server.2'), place, { recursive: true })
@@ -76,8 +78,13 @@ function stage(release: string, name: string, files: Files): readonly [string, s
 const show = (places: readonly (readonly [string, string])[]) =>
   showEpochs({ ...options, directories: places.map(([data]) => data), logDirs: places.map(([, logs]) => logs) })
 
-const planFor = (places: readonly (readonly [string, string])[]) =>
-  planEpochRepair({ ...options, directories: places.map(([data]) => data), logDirs: places.map(([, logs]) => logs) })
+const planFor = (places: readonly (readonly [string, string])[], acceptLoss = false) =>
+  planEpochRepair({
+    ...options,
+    acceptLoss,
+    directories: places.map(([data]) => data),
+    logDirs: places.map(([, logs]) => logs),
+  })
 
 const epochsOf = ([data]: readonly [string, string]) =>
   ['currentEpoch', 'acceptedEpoch'].map((name) => readFileSync(join(data, 'version-2', name), 'utf8')).join(' ')
@@ -111,8 +118,8 @@ describe.each(ORACLE_RELEASES)('members of %s', (release) => {
     )
     const places = broken.map(([name, files]) => stage(release, name, files))
     for (const [i, place] of places.entries()) {
-      const [name, , , repaired] = broken[i]!
-      const change = await planFor([place])
+      const [name, files, , repaired] = broken[i]!
+      const change = await planFor([place], isUnaccepted(files))
       expect(change.refused, name).toBe(null)
       if (repaired === null) expect(change.plan.steps, name).toEqual([])
       else {
@@ -140,7 +147,8 @@ test.each(CASES)('%s: verdict', async (name, files, verdict) => {
       .filter((file) => /tmp|updating/.test(file))
       .sort(),
   )
-  if (verdict !== 'consistent') expect(findings.filter(({ severity }) => severity !== 'info')).toHaveLength(1)
+  if (verdict !== 'consistent')
+    expect(findings.filter(({ severity }) => severity !== 'info')).toHaveLength(isUnaccepted(files) ? 2 : 1)
 })
 
 test('with other members: reports an accepted epoch that no other member has reached', async () => {
@@ -205,7 +213,7 @@ test('refuses to derive an epoch from logs with a gap', async () => {
 
 test('data undo restores the exact bytes', async () => {
   const place = stage('3.8.6', "it's broken", { currentEpoch: '0x2', acceptedEpoch: '1' })
-  const { undo } = await (await planFor([place])).apply()
+  const { undo } = await (await planFor([place], true)).apply()
   expect(epochsOf(place)).toBe('2 2')
   const [, , , id] = undo!.split(' ')
   expect(undo).toBe(`zkops data undo ${id} '${place[0].replace("'", "'\\''")}'`)

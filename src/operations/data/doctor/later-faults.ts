@@ -5,8 +5,9 @@ import { predictStart } from '../../../datadir/startup/predict.ts'
 import { type Finding, hasError } from '../../../support/finding.ts'
 import { findingsOf } from './judge-findings.ts'
 import type { RemedyContext } from './proposals.ts'
+import { removesNoData } from './quarantine-loss.ts'
 import { proposalsFor } from './remedies.ts'
-import { NOTHING, type Proposal } from './remedy.ts'
+import type { Proposal } from './remedy.ts'
 
 export interface LaterFaults {
   readonly findings: readonly Finding[]
@@ -44,7 +45,7 @@ export async function laterFaults(
 
 /** Undefined if the result of the remedy cannot be simulated without writing files. */
 function optionsAfter(proposal: Proposal | undefined, options: JudgeOptions): JudgeOptions | undefined {
-  const operation = proposal?.loses === NOTHING ? proposal.operation : null
+  const operation = proposal !== undefined && removesNoData(proposal) ? proposal.operation : null
   if (operation?.kind === 'fix-bytes') return { ...options, fixes: operation.fixes }
   if (operation?.kind !== 'quarantine') return undefined
   return { ...options, absent: new Set([...(options.absent ?? []), ...operation.files]) }

@@ -2,13 +2,11 @@
 
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { rootOf } from '../../../datadir/log-files.ts'
 import { heapFlag, treeSizeOf } from '../../../datadir/startup/heap.ts'
 import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { overflowFlag } from '../../../datadir/startup/length-limit.ts'
 import type { NamedLog } from '../../../datadir/startup/listing.ts'
 import type { Loss } from '../../../datadir/startup/loss.ts'
-import { untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { hex64 } from '../../../support/hex.ts'
@@ -22,7 +20,6 @@ import {
   type RepairOperation,
   repairCommand,
 } from './remedy.ts'
-import { membersAt } from './suspicious-epochs.ts'
 
 /** A predicted start, with the arguments that identified the directory. */
 export interface RemedyContext {
@@ -121,25 +118,6 @@ export function raiseHeapProposal({ given, start }: RemedyContext): Proposal {
   return shellProposal(doctorCommand(given, flag), NOTHING, `no file is changed: start the server with ${flag} or more`)
 }
 
-export async function epochProposals({
-  start,
-  serverPaths,
-  members,
-  given,
-  options,
-}: RemedyContext): Promise<readonly Proposal[]> {
-  // An earlier remedy quarantines a damaged snapshot.
-  if (![undefined, 'data.snapshot-failed'].includes(untrustedEpochReason(start)?.code)) return []
-  const { snapshots, logs } = serverPaths
-  const others = (await membersAt(members, options)).map(({ location }) => location)
-  const directories = [rootOf(snapshots), ...others.map(({ directory }) => directory)]
-  const all = [{ snapshots, logs }, ...others]
-  const logDirs = all.some((one) => one.snapshots !== one.logs) ? all.map((one) => one.logs) : undefined
-  const command = repairCommand(given, 'epoch.repair', members)
-  const why = 'writes the epoch derived from the data and keeps the old file'
-  return [{ code: 'epoch.repair', command, loses: NOTHING, why, operation: { kind: 'epochs', directories, logDirs } }]
-}
-
 export function resyncProposals(one: Pick<RemedyContext, 'serverPaths' | 'given'>): readonly Proposal[] {
   if (one.serverPaths.role !== 'quorum' || one.serverPaths.config?.member.ensemble.servers.size === 1) return []
   const loses =
@@ -162,13 +140,16 @@ export function truncateProposals(one: RemedyContext): readonly Proposal[] {
 export function rebuildProposals(one: RemedyContext): readonly Proposal[] {
   // A replay does not reach the records after damage in a log, so an earlier state without gaps is better.
   if (one.start.picked?.snapshot == null || damagedLogs(one.start).length > 0) return []
-  const spans = one.losses.map(({ firstZxid, lastZxid }) =>
-    firstZxid === null ? 'unknown' : `${hex64(firstZxid)}..${hex64(lastZxid!)}`,
-  )
-  const loses =
-    spans.length === 0 ? 'the missing transactions' : `${spans.slice(0, 3).join(', ')}${spans.length > 3 ? ', …' : ''}`
+  const loses = one.losses.length === 0 ? 'the missing transactions' : lossRanges(one.losses)
   const why = 'replaces the broken chain with one snapshot of the remaining data, and reports the loss'
   return [repairProposal(one, 'snapshot.rebuild', { kind: 'rebuild' }, loses, why)]
+}
+
+export function lossRanges(losses: readonly Loss[]): string {
+  const spans = losses.map(({ firstZxid, lastZxid }) =>
+    firstZxid === null ? 'unknown' : `${hex64(firstZxid)}..${hex64(lastZxid!)}`,
+  )
+  return `${spans.slice(0, 3).join(', ')}${spans.length > 3 ? ', …' : ''}`
 }
 
 export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Proposal {
@@ -178,3 +159,5 @@ export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Propo
   const command = `tar -cf ${quoted(file)} ${sources.map(quoted).join(' ')}`
   return shellProposal(command, NOTHING, 'a backup, not a repair: the next start overwrites the evidence')
 }
+
+export { epochProposals } from './epoch-remedies.ts'

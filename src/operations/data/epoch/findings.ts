@@ -68,8 +68,16 @@ export const EPOCH_FINDINGS = {
     cause: 'Failed elections, or the other members were wiped or restored.',
     evidence: 'The acceptedEpoch of all specified members.',
     remedy:
-      'Check whether the other members lost data. If not, restart the leader while this member is running. Never lower acceptedEpoch.',
+      'Run zkops epoch check on all members. Restart the leader only if it advises that: this member must not win the election. Never lower acceptedEpoch.',
     source: 'Learner.registerWithLeader, "Leaders epoch, … is less than accepted epoch, …"',
+  },
+  'epoch.foreign-data': {
+    summary: 'The data is from an epoch that this member or its ensemble never accepted.',
+    cause: 'Files of another ensemble were copied in, old epoch files were restored, or the other members lost data.',
+    evidence: 'The epoch of the last zxid, acceptedEpoch, and the epochs of the other specified members.',
+    remedy:
+      'Run zkops data doctor, which proposes a quarantine or a resync. Only for a deliberate restore, run zkops epoch repair with --accept-loss.',
+    source: 'Learner.registerWithLeader stores acceptedEpoch before any data arrives',
   },
   'epoch.leftover': {
     summary: 'A temporary epoch file was left over.',

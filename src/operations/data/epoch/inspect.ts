@@ -13,12 +13,13 @@ import { signedEpochOf, simulateEpochCheck } from '../../../datadir/startup/epoc
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
 import { resolveAllServerDirectories, type ServersOptions } from '../../../input/directories.ts'
 import { maxOf } from '../../../support/bigint.ts'
-import type { Finding } from '../../../support/finding.ts'
+import { type Finding, hasError } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { Int } from '../../../support/json-types.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { epochAccessFindings } from '../access-check.ts'
 import type { EPOCH_FINDINGS } from './findings.ts'
+import { foreignDataFindings } from './foreign-data.ts'
 
 export interface EpochOptions extends ServersOptions {
   readonly directories: readonly string[]
@@ -84,7 +85,7 @@ export function rowOf(
   const blocked = files.leftovers.length === 0 ? [] : epochAccessFindings(location, reach.lastZxid)
   const findings = [
     ...reach.findings.filter(({ severity }) => severity === 'error'),
-    ...(start.outcome === 'refuses' ? [refusal(member, start.why, start.message)] : suspiciousEpochs(member, others)),
+    ...(start.outcome === 'refuses' ? refusalFindings(member, others, start) : suspiciousEpochs(member, others)),
     ...(blocked.length === 0 ? leftovers(member) : blocked),
     ...layoutFindings(location.layout),
   ]
@@ -111,15 +112,23 @@ const SUMMARIES = {
   'accepted-behind': 'acceptedEpoch is lower than currentEpoch',
 } as const
 
-function refusal({ location, reach }: MemberEpochs, why: keyof typeof SUMMARIES, message: string): Finding {
-  return {
+function refusalFindings(
+  member: MemberEpochs,
+  others: readonly MemberEpochs[],
+  { why, message }: { readonly why: keyof typeof SUMMARIES; readonly message: string },
+): Finding[] {
+  const { location, reach } = member
+  const foreign = foreignDataFindings(member, others)
+  const remedy = `Write the value derived from the data: zkops epoch repair ${quoted(location.directory)}`
+  const refusal: Finding = {
     code: `epoch.${why}` satisfies keyof typeof EPOCH_FINDINGS,
     severity: 'error',
     message: `${SUMMARIES[why]}: the member refuses to start ("${message}")`,
     file: location.directory,
     zxid: reach.lastZxid,
-    remedy: `Write the value derived from the data: zkops epoch repair ${quoted(location.directory)}`,
+    ...(hasError(foreign) ? {} : { remedy }),
   }
+  return [refusal, ...foreign]
 }
 
 /** The parts of a member that the epoch checks need. */
@@ -130,11 +139,12 @@ export interface JudgedEpochs {
 }
 
 /** Reports values that a server accepts silently, and their consequences. */
-export function suspiciousEpochs({ location, files, reach }: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
+export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEpochs[]): Finding[] {
+  const { location, files, reach } = member
   const file = location.directory
   const own = signedEpochOf(reach.lastZxid)
   const [current, accepted, tmp] = [files.current, files.accepted, files.currentTmp].map(numberIn)
-  const findings: Finding[] = []
+  const findings = foreignDataFindings(member, others)
   if (current != null && current < own && tmp != null) {
     // The member starts despite the low currentEpoch, so it uses currentEpoch.tmp.
     const old = {
@@ -187,11 +197,18 @@ export function suspiciousEpochs({ location, files, reach }: JudgedEpochs, other
       severity: 'warning',
       message: `acceptedEpoch ${accepted} is higher than that of all other members (${highest}): this member cannot join a leader elected without it ("Leaders epoch, … is less than accepted epoch, ${accepted}")`,
       file,
-      remedy:
-        "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader while this member is running, so that the next epoch is higher.",
+      remedy: others.every((other) => outranks(member, other))
+        ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
+        : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader while this member is running, so that the next epoch is higher.",
     })
   }
   return findings
+}
+
+/** An election compares currentEpoch, and then the last zxid. */
+function outranks(member: JudgedEpochs, other: JudgedEpochs): boolean {
+  const lead = highestKnownEpoch(member) - highestKnownEpoch(other)
+  return lead === 0n ? member.reach.lastZxid > other.reach.lastZxid : lead > 0n
 }
 
 function leftovers({ location, files, reach }: MemberEpochs): Finding[] {
@@ -203,6 +220,6 @@ function leftovers({ location, files, reach }: MemberEpochs): Finding[] {
 }
 
 /** The highest epoch that a member is known to have been in. */
-export function highestKnownEpoch({ files, reach }: MemberEpochs): bigint {
+export function highestKnownEpoch({ files, reach }: JudgedEpochs): bigint {
   return maxOf(numberIn(files.current) ?? 0n, signedEpochOf(reach.lastZxid))
 }

@@ -3,7 +3,7 @@
  *
  * 1. The values are derived from the data and the other members (values.ts). If none differs, nothing is done.
  * 2. Before currentEpoch is set to the epoch of the data, the predicted start must reach the last zxid without damage,
- *    gaps or digest mismatches.
+ *    gaps or digest mismatches. Data of an epoch that was never accepted needs consent.
  * 3. The old files are saved in an undo bundle, each new one is written atomically, and the server's rules are checked
  *    again.
  */
@@ -17,21 +17,28 @@ import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
+import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
+import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import {
   type Check,
   LOSES_NOTHING,
   makePlan,
   type Refusal,
+  refusal,
   refusedChange,
+  refusedPreview,
   reversibleStep,
+  withNotes,
 } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
+import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
+import { ENSEMBLE_DATA, peerEpochs } from './foreign-data.ts'
 import { type EpochOptions, type MemberEpochs, readMembers } from './inspect.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
 
@@ -43,10 +50,26 @@ interface Target extends EpochWrite {
 export interface EpochRepairOptions extends EpochOptions {
   /** Repair only the first directory. The others only show which epochs the members have reached. */
   readonly firstOnly?: boolean
+  readonly acceptLoss?: boolean
+  /** The command that a refusal prints, if it is not `epoch repair`. */
+  readonly command?: string
+  readonly running?: RunningMembers | undefined
+}
+
+export interface RunningMembers {
+  /** The epoch of each member that serves. */
+  readonly epochs: readonly bigint[]
+  /** Whether a quorum has all writes of the repaired member. */
+  haveWrites(lastZxid: bigint): Promise<boolean>
+}
+
+export interface EpochChange extends OfflineChange {
+  /** The text that the user must type to accept the loss. */
+  readonly typed?: string
 }
 
 /** Throws `input.*` when a directory or a log cannot be opened. */
-export async function planEpochRepair(options: EpochRepairOptions): Promise<OfflineChange> {
+export async function planEpochRepair(options: EpochRepairOptions): Promise<EpochChange> {
   const locks: RunLocked[] = []
   for (const { snapshots, logs } of await resolveAllServerDirectories(options.directories, options)) {
     locks.push(await changeLockFor(rootOf(snapshots), [snapshots, logs]))
@@ -59,16 +82,17 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
       return { ...write, member, file: join(member.location.snapshots, write.name) }
     })
   })
+  const touched = members.filter((member) => targets.some((target) => target.member === member))
+  const { objections, notes } = await judgeOrigins(touched, members, options.running)
   const plan = makePlan({
     kind: 'epoch repair',
     base: {
       directories: members.map(({ location, reach }) => ({ directory: location.directory, lastZxid: reach.lastZxid })),
     },
     steps: targets.map(({ file, value, why }) => reversibleStep('write', file, `${value}: ${why}`)),
-    loses: LOSES_NOTHING,
+    loses: objections.length === 0 ? LOSES_NOTHING : { ...LOSES_NOTHING, uncounted: ENSEMBLE_DATA },
     undo: 'The original files are kept in zkops-undo in the data directory; zkops data undo restores them.',
   })
-  const touched = members.filter((member) => targets.some((target) => target.member === member))
   for (const member of selected) {
     const { layout } = member.location
     if (layout === undefined || (isFreshRestore(layout) && !touched.includes(member))) continue
@@ -84,7 +108,48 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Offl
     if (refused !== undefined) return refusedChange(plan, refused)
   }
   const directories = touched.flatMap(({ location }) => [location.snapshots, location.logs])
-  return { plan, refused: null, findings: [], directories, apply: () => apply(targets, lockedMembers, options.signal) }
+  const change = {
+    plan: withNotes(plan, notes),
+    refused: null,
+    findings: [],
+    directories,
+    apply: () => apply(targets, lockedMembers, options.signal),
+  }
+  if (objections.length === 0) return change
+  const typed = options.directories[0] ?? options.config!
+  if (options.acceptLoss) return { ...change, plan: withNotes(change.plan, objections), typed }
+  const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(typed)}`
+  const why = `${objections.join('; ')}. The data may be from another ensemble: zkops data doctor proposes a quarantine or a resync. If this is a deliberate restore, to accept the loss, run: ${command}`
+  return refusedPreview(plan, refusal('loss', why))
+}
+
+/** Checks that the data of each repaired member is from its own ensemble. */
+async function judgeOrigins(
+  repaired: readonly MemberEpochs[],
+  members: readonly MemberEpochs[],
+  running: RunningMembers | undefined,
+): Promise<Record<'objections' | 'notes', readonly string[]>> {
+  const objections: string[] = []
+  const notes = running?.epochs.length === 0 ? ['no other member serves, so their epochs were not checked'] : []
+  for (const member of repaired) {
+    const { files, reach, location } = member
+    const epochs = [...peerEpochs(members.filter((other) => other !== member)), ...(running?.epochs ?? [])]
+    const acceptance = epochAcceptance(files, reach.lastZxid, epochs)
+    if (acceptance.answer === 'yes' || (await running?.haveWrites(reach.lastZxid))) continue
+    if (acceptance.answer === 'no') objections.push(`${location.directory}: ${acceptance.why}`)
+    else notes.push(`${location.directory} has no valid epoch file, so its data is assumed to be from this ensemble`)
+  }
+  return { objections, notes }
+}
+
+function commandOf({ directories, config, logDirs = [], juteMaxbuffer }: EpochOptions): string {
+  const words = [
+    ...directories,
+    ...(config === undefined ? [] : ['--config', config]),
+    ...logDirs.flatMap((directory) => ['--log-dir', directory]),
+    ...(juteMaxbuffer === DEFAULT_JUTE_MAXBUFFER ? [] : ['--jute-maxbuffer', String(juteMaxbuffer)]),
+  ]
+  return `zkops epoch repair ${words.map(quoted).join(' ')}`
 }
 
 function guard({ location }: MemberEpochs): Promise<Refusal | undefined> {

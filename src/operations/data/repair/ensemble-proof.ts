@@ -9,12 +9,14 @@ import { readMemberFiles } from '../../../datadir/member-files.ts'
 import { snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { type LiveOptions, observeTarget } from '../../../ensemble/observe-target.ts'
 import { memberName } from '../../../ensemble/overview.ts'
+import { epochOf } from '../../../formats/zxid.ts'
 import { idOf, type ObservedMember, stateOf } from '../../../net/observe/model.ts'
 import { ascending } from '../../../support/bigint.ts'
 import { isKind } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { configIn } from '../config-znode.ts'
 import type { Examination } from '../doctor/doctor.ts'
+import type { RunningMembers } from '../epoch/repair.ts'
 import { readMemberTree } from '../member-tree.ts'
 import { type Objection, objectionsTo } from './live-history.ts'
 import type { RepairContext } from './plan.ts'
@@ -57,7 +59,7 @@ export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleP
         idOf(member) !== myid &&
         isInEnsemble(member, known) === true &&
         (member.answer?.id ?? idOf(member)) === idOf(member) &&
-        ['leading', 'following'].includes(stateOf(member)) &&
+        isInQuorum(member) &&
         (member.answer?.zxid ?? -1n) >= lastZxid,
     )
     if (!isQuorum(voters, new Set(idsOf(current)))) {
@@ -85,6 +87,22 @@ export function ensembleProof(live: LiveOptions, work: RepairContext): EnsembleP
     }
   }
 }
+
+/** The evidence of the running members for an epoch repair. */
+export async function runningMembers(
+  live: LiveOptions,
+  examination: Examination,
+  work: RepairContext,
+): Promise<RunningMembers> {
+  const { members } = (await observeTarget(live, work.signal)).overview
+  const zxids = members.filter(isInQuorum).flatMap(({ answer }) => answer?.zxid ?? [])
+  return {
+    epochs: zxids.map(epochOf),
+    haveWrites: async (lastZxid) => (await ensembleProof(live, work)({ lastZxid, examination })).safe,
+  }
+}
+
+const isInQuorum = (member: ObservedMember): boolean => ['leading', 'following'].includes(stateOf(member))
 
 const idsOf = (members: readonly ObservedMember[]): bigint[] =>
   members.map((member) => BigInt(idOf(member) ?? -1)).sort(ascending)

@@ -46,7 +46,11 @@ export async function planMoves(
     return { ...common, loses: LOSES_NOTHING, refused, reaches: null, mustStartCleanly: false }
   }
   // Another fault prevents the start. It is reported after the repair.
-  if (!after.serves) return { ...common, loses: LOSES_NOTHING, refused: null, reaches: null, mustStartCleanly: false }
+  if (!after.serves) {
+    const uncounted = `transactions that cannot be checked until ${after.reason} is repaired`
+    const loses = areAllEmpty ? LOSES_NOTHING : { ...LOSES_NOTHING, uncounted }
+    return { ...common, loses, refused: null, reaches: null, mustStartCleanly: false }
+  }
   const before = examination.result.loss
   const isNew = (loss: Loss) =>
     !before.some((one) => one.firstZxid === loss.firstZxid && one.lastZxid === loss.lastZxid)
@@ -61,6 +65,7 @@ export async function planMoves(
     loses,
     refused: null,
     reaches: after.lastZxid,
+    leavesGap: after.losses.some(({ firstZxid }) => firstZxid === null || firstZxid <= last),
     mustStartCleanly: lossless && after.losses.length === 0,
   }
 }
@@ -95,7 +100,8 @@ function changesOf(operation: MoveOperation): readonly FileChange[] {
 /** The zxid that a start must reach to lose nothing: the current one, and that of every quarantined snapshot. */
 async function requiredZxid(operation: MoveOperation, examination: Examination): Promise<bigint> {
   const { start } = examination
-  const currentZxid = start.lastZxid !== null && start.lastZxid > 0n ? start.lastZxid : 0n
+  // A member that fails the epoch check has loaded its data by then.
+  const currentZxid = maxOf(0n, start.lastZxid ?? (start.epochs && start.replayed?.lastZxid) ?? 0n)
   if (operation.kind === 'rename')
     return operation.moves.some(({ from }) => from === start.picked?.snapshot?.file) ? 0n : currentZxid
   const moved = snapshotFilesIn(start.listings.snapshots).filter(({ file }) => operation.files.includes(file))

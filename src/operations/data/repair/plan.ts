@@ -26,6 +26,8 @@ export interface RepairPlan {
   readonly mustStartCleanly: boolean
   /** The repair is useful even if other damage still prevents the start. */
   readonly mayLeaveDamage?: boolean
+  /** The loss is not just the end of the history, so a leader would not send it again. */
+  readonly leavesGap?: boolean
   /** Whether `stageChanges` writes files. */
   readonly writes: boolean
   /** Rechecks, just before data is discarded, that the other members have it. Returns the reason if they do not. */

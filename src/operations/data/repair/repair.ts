@@ -82,7 +82,11 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
   if (chosen.operation.kind === 'epochs') {
     const { directories, logDirs } = chosen.operation
-    return { change: await planEpochRepair({ ...work, directories, logDirs, firstOnly: true }), typed: null }
+    const { live, acceptLoss } = options
+    const running = live && (await (await import('./ensemble-proof.ts')).runningMembers(live, examination, work))
+    const consent = { acceptLoss, running, command: commandOf(chosen, options) }
+    const change = await planEpochRepair({ ...work, ...consent, directories, logDirs, firstOnly: true })
+    return { change, typed: change.typed ?? null }
   }
   if (chosen.operation.kind === 'seed') {
     const { zookeeper } = chosen.operation
@@ -92,6 +96,10 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   }
   const repairPlan = await planOperation(chosen.operation, examination, work, options)
   return planWithConsent(chosen, repairPlan, examination, options, { ...work, runLocked })
+}
+
+function commandOf({ command }: Proposal, { live }: RepairOptions): string {
+  return command + (live === undefined ? '' : targetFlags(live))
 }
 
 async function planOperation(
@@ -105,7 +113,7 @@ async function planOperation(
   switch (operation.kind) {
     case 'quarantine':
     case 'rename':
-      return planMoves(operation, examination, work)
+      return applyEnsembleCheck(await planMoves(operation, examination, work), examination, proof)
     case 'fix-framing':
       return planFraming(operation.logs, examination, work)
     case 'trim':
@@ -136,7 +144,7 @@ async function applyEnsembleCheck(
   proof: EnsembleProof | undefined,
 ): Promise<RepairPlan> {
   const { loses, findings } = repairPlan
-  if (proof === undefined || !isLoss(loses) || loses.lastZxid === null) return repairPlan
+  if (proof === undefined || !isLoss(loses) || loses.lastZxid === null || repairPlan.leavesGap) return repairPlan
   const member = { lastZxid: loses.lastZxid, examination }
   const { safe, evidence: message } = await proof(member)
   const { dir: file } = examination.serverPaths
@@ -154,8 +162,12 @@ async function planWithConsent(
   { runLocked, ...work }: RepairContext & { readonly runLocked: RunLocked },
 ): Promise<RepairChange> {
   const { code } = chosen
-  const command = chosen.command + (options.live === undefined ? '' : targetFlags(options.live))
-  const { steps, loses, findings } = repairPlan
+  const command = commandOf(chosen, options)
+  const { steps, loses } = repairPlan
+  const findings = [
+    ...examination.result.findings.filter(({ code }) => code === 'epoch.foreign-data'),
+    ...repairPlan.findings,
+  ]
   const typed = isLoss(loses) ? rangeOf(loses, examination.serverPaths.dir) : null
   const plan = makePlan({
     kind: 'data repair',
@@ -172,7 +184,8 @@ async function planWithConsent(
   if (refused !== null) return { change: refusedChange(plan, refused, findings), typed }
   const provable =
     serverPaths.role === 'quorum' &&
-    ['resync', 'truncate'].includes(chosen.operation?.kind ?? '') &&
+    ['resync', 'truncate', 'quarantine', 'rename'].includes(chosen.operation?.kind ?? '') &&
+    !repairPlan.leavesGap &&
     (options.live ?? options.proof) === undefined
   // A refused plan is still shown, so that the user can consent to it.
   const consentRefusal = typed === null || options.acceptLoss ? null : needsConsent(loses, typed, command, provable)
@@ -234,7 +247,7 @@ async function planFinish(examination: Examination, options: RepairOptions): Pro
     steps: bundle.entries.map(({ target, fresh }) =>
       reversibleStep(fresh === null ? 'move away' : 'write', target, `part of the interrupted ${bundle.kind}`),
     ),
-    loses: LOSES_NOTHING,
+    loses: { ...LOSES_NOTHING, uncounted: `what the plan of the interrupted ${bundle.kind} listed` },
     undo: undoCommand(bundle),
   })
   const finding: Finding = {
