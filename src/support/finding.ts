@@ -33,9 +33,13 @@ export interface Finding {
 /** Ordered from most to least severe. */
 export const SEVERITIES: readonly Severity[] = ['error', 'warning', 'info']
 
-/** Sorts the worst findings first. */
+/** The finding says that a running server must not be stopped. */
+export const forbidsStop = ({ evidence }: Finding): boolean => evidence?.safeToStop === false
+
+/** Sorts the worst findings first. A warning not to stop a server precedes any remedy that could lead to a stop. */
 export function bySeverity(a: Finding, b: Finding): number {
-  return SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)
+  const order = SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)
+  return order || Number(forbidsStop(b)) - Number(forbidsStop(a))
 }
 
 export const hasError = (findings: readonly Finding[]): boolean => findings.some(({ severity }) => severity === 'error')

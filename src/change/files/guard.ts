@@ -1,5 +1,7 @@
+import { localServerOf } from '../../datadir/local-server.ts'
 import { runningServer } from '../../datadir/running-server.ts'
 import type { Change, Refusal } from '../../support/change.ts'
+import { quoted } from '../../support/shell-words.ts'
 
 /** A change that requires a stopped server. */
 export interface OfflineChange extends Change {
@@ -13,10 +15,23 @@ export async function runningServerRefusal(
   directories: readonly string[],
 ): Promise<Refusal | undefined> {
   for (const dir of new Set(directories)) {
-    const server = await runningServer(dir)
+    const [server, warning] = await Promise.all([runningServer(dir), stopWarningFor(dir)])
+    if (warning !== undefined) return { code: 'refused.running-server', why: warning, counterexample: { ...server } }
     if (server === undefined) continue
     const why = `a running server is using ${directory}: ${server.why}`
     return { code: 'refused.running-server', why, counterexample: { ...server } }
   }
   return undefined
+}
+
+/** The usual refusal invites a stop, which would lose a tree that exists only in memory. */
+async function stopWarningFor(directory: string): Promise<string | undefined> {
+  const server = localServerOf(directory)
+  if (server === undefined) return undefined
+  const { observeLocalServer } = await import('../../ensemble/stop/observe.ts')
+  const { judgeStop, stopWarning } = await import('../../ensemble/stop/verdict.ts')
+  const stop = judgeStop(await observeLocalServer(server, new AbortController().signal))
+  if (stop.answer !== 'no') return undefined
+  const { problem, remedy } = stopWarning('the running server', stop, ` ${quoted(directory)}`)
+  return `${problem}. ${remedy}`
 }

@@ -26,6 +26,15 @@ const JAVA_CLIENT = {
 /** The JAAS, client properties and TLS flags, which supply credentials from files. */
 export const CREDENTIAL_FILES = { ...JAVA_CLIENT, ...TLS }
 
+export const LOGIN = {
+  'auth-user': flag(
+    'User to authenticate as. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
+    '<user>',
+  ),
+  'auth-scheme': flag('Authentication scheme for --auth-user (default: digest).', '<scheme>'),
+  'password-file': flag('File whose first line is the password.', '<file>'),
+}
+
 /** Flags shared by all live commands: the target servers and the credentials. */
 export const LIVE = {
   ensemble: flag('Ensemble in zkops.yaml (default: ZKOPS_ENSEMBLE, then the default or only ensemble).', '<name>'),
@@ -35,12 +44,7 @@ export const LIVE = {
     'Inventory file (default: zkops.yaml in the working directory, a parent directory or ~/.config/zkops).',
     '<zkops.yaml>',
   ),
-  'auth-user': flag(
-    'User to authenticate as. The password comes from --password-file, ZKOPS_PASSWORD or a prompt.',
-    '<user>',
-  ),
-  'auth-scheme': flag('Authentication scheme for --auth-user (default: digest).', '<scheme>'),
-  'password-file': flag('File whose first line is the password.', '<file>'),
+  ...LOGIN,
   ...JAVA_CLIENT,
   ...TLS,
   timeout: duration({ summary: 'Timeout per server (default: 5s).', ...CONNECTION }),

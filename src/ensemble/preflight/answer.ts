@@ -3,6 +3,7 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import type { CodeName } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
 import { nameList } from '../network/text.ts'
+import type { UnsafeStop } from '../stop/verdict.ts'
 
 /** The preflight checks, each worded as the statement that holds if the check passes. */
 export const QUESTIONS = {
@@ -43,6 +44,8 @@ interface FaultOutcome {
   readonly remedy: string
   /** The member would still start as a member of an ensemble. */
   readonly starts?: boolean
+  /** The fault is that the running server must not be stopped. The remedy then ends with a command. */
+  readonly stop?: UnsafeStop
   /** This change does not depend on the fault, or repairs it. */
   readonly tolerated?: boolean
 }
@@ -85,14 +88,15 @@ export const no = (fault: Fault, problem: string, remedy: string): FaultOutcome 
 
 const faultsOf = (answers: readonly Answer[]): readonly FailedAnswer[] => answers.filter((one) => one.answer === 'no')
 
-/** The refusal for the first fault that is neither tolerated nor accepted. */
+/** The refusal for the first fault that is neither tolerated nor accepted. A server that must not stop comes first. */
 export function firstRefusal(answers: readonly Answer[], accept: readonly string[]): Refusal | null {
-  const first = faultsOf(answers).find(
+  const open = faultsOf(answers).filter(
     ({ fault, tolerated }) => !tolerated && (fault === 'empty-data' || !accept.includes(fault)),
   )
+  const first = open.find(({ stop }) => stop !== undefined) ?? open[0]
   if (first === undefined) return null
-  const { fault, problem, remedy, server } = first
-  const override = fault === 'empty-data' ? '' : `. To proceed anyway, pass --accept ${fault}`
+  const { fault, problem, remedy, server, stop } = first
+  const override = fault === 'empty-data' || stop ? '' : `. To proceed anyway, pass --accept ${fault}`
   return refusal(REFUSALS[fault], `${problem}. ${remedy}${override}`, server === null ? null : { server })
 }
 

@@ -6,14 +6,14 @@ import { accessCommands } from '../../datadir/access/remedies.ts'
 import { mixedDirectories } from '../../datadir/startup/directory-checks.ts'
 import { type DirectoryListing, logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { directoriesByUse, loaderSettings, needsSnapshot, type Role } from '../../datadir/startup/settings.ts'
-import { counterOf } from '../../formats/zxid.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
+import { pathInUse } from '../stop/directories.ts'
+import type { StopVerdict } from '../stop/verdict.ts'
 import { epochStartOf } from '../survey/epochs.ts'
 import type { Directory, Survey } from '../survey/model.ts'
-import { withoutVersion } from '../survey/survey.ts'
 import { type CheckItem, checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
-import { type NextStart, predatesConfig } from './next-start.ts'
+import { type NextStart, predatesConfig, propertiesOf } from './next-start.ts'
 
 export interface DataEvidence {
   readonly id: number
@@ -25,7 +25,6 @@ export interface DataEvidence {
 }
 
 const KEYS = ['dataDir', 'dataLogDir'] as const
-const FIRST_EPOCH = 1n << 32n
 const NOT_LISTED = 'cannot list the data directory'
 const MOVE_DATA = 'Restore the setting, or move the data while the server is stopped'
 
@@ -49,7 +48,11 @@ function configuredDirectories({ survey, next }: DataEvidence): readonly CheckIt
   })
 }
 
-const roleOf = ({ answer }: DataEvidence): Role => (answer?.state === 'standalone' ? 'standalone' : 'quorum')
+/** A server that does not respond is standalone if its zoo.cfg has no server list. */
+export const roleOf = ({ answer, next }: Pick<DataEvidence, 'answer' | 'next'>): Role =>
+  (answer === null ? typeof next !== 'string' && next.list === null : answer.state === 'standalone')
+    ? 'standalone'
+    : 'quorum'
 
 const nextDirectories = (evidence: DataEvidence): Record<'snapshots' | 'logs', Directory | undefined> =>
   directoriesByUse(evidence.release, roleOf(evidence), evidence.survey.dataDir, evidence.survey.dataLogDir)
@@ -66,21 +69,14 @@ function versionDirectoriesOf(
   return snapshots && logs && { snapshots, logs }
 }
 
-/** A server reports its snapshot directory as dataDir, and its transaction log directory as dataLogDir. */
-function directoryInUse({ answer, survey }: DataEvidence, key: (typeof KEYS)[number]): string | undefined {
-  const reported = withoutVersion(answer?.settings.get(key) ?? null)
-  if (reported.startsWith('/')) return reported
-  return key === 'dataLogDir' ? survey.process?.logDirectory : undefined
-}
-
-/** If a voter restarts without transactions that it acknowledged, a leader that lacks committed ones can be elected. */
-export function judgeDataDirectory(evidence: DataEvidence): Outcome {
+/**
+ * Whether the next start uses the files that the member has written. If a voter restarts without transactions that it
+ * acknowledged, a leader that lacks committed ones can be elected. `stop` says whether those files are complete.
+ */
+export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): Outcome {
   const { id, answer, survey } = evidence
   const compared = KEYS.map((key) => {
-    const [used, next] = [
-      directoryInUse(evidence, key),
-      nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs'],
-    ]
+    const [used, next] = [pathInUse(evidence, key), nextDirectories(evidence)[key === 'dataDir' ? 'snapshots' : 'logs']]
     if (used === undefined || next === undefined) return undefined
     if (posix.resolve(used) === posix.resolve(next.path)) return 'same'
     const [before, after] = [survey.directories.find(({ path }) => path === used), next].map(dataNames)
@@ -93,12 +89,16 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
   const moved = compared.find((one) => typeof one === 'object')
   if (moved !== undefined) return moved
   const versionDirs = versionDirectoriesOf(evidence)
-  if (versionDirs === undefined || survey.dataDir?.myid !== id) return unknown(NOT_LISTED)
-  const checkItems = configuredDirectories(evidence)
-  const zxid = answer?.zxid ?? undefined
-  // A 3.4 server has no files until the first transaction.
-  if (zxid === 0n || zxid === FIRST_EPOCH) return passIfExamined(checkItems)
+  const isStandalone = roleOf(evidence) === 'standalone'
+  if (versionDirs === undefined || (!isStandalone && survey.dataDir?.myid !== id)) return unknown(NOT_LISTED)
+  const checkItems = [
+    ...configuredDirectories(evidence),
+    { subject: 'the files in use', gap: stop.answer === 'yes' ? undefined : stop.why },
+  ]
   if (!hasData(survey.dataDir) && !hasData(survey.dataLogDir)) {
+    // A 3.4 server has no files until the first transaction, and a standalone server that is down has nothing to lose.
+    const isNew = answer !== null && (stop.answer === 'yes' || answer.zxid === 0n)
+    if (isNew || isStandalone) return passIfExamined(checkItems)
     return no(
       'empty-data',
       `the data directory of server ${id} is empty: it has lost the transactions it acknowledged`,
@@ -106,16 +106,13 @@ export function judgeDataDirectory(evidence: DataEvidence): Outcome {
     )
   }
   const hasLogs = logsIn(versionDirs.logs, true).length > 0
-  const snapshotZxid = snapshotsIn(versionDirs.snapshots, true)[0]?.nameZxid ?? 0n
-  // A member that was synced by a snapshot has no log until the next transaction. An epoch change does not count.
-  const isInSnapshot = zxid !== undefined && zxid <= snapshotZxid
-  const lacksLogs = !hasLogs && zxid !== undefined && !isInSnapshot && counterOf(zxid) > 0n
-  // If the process was not found, the files may not belong to the server that reported the zxid.
-  if ((lacksLogs && survey.process !== undefined) || (!hasLogs && logsIn(versionDirs.snapshots, true).length > 0)) {
+  if (!hasLogs && logsIn(versionDirs.snapshots, true).length > 0) {
     const problem = `server ${id} has no transaction log in ${versionDirs.logs.path}, and would lose the transactions it acknowledged`
     return no('moved-data', problem, `Check dataLogDir. ${MOVE_DATA}`)
   }
-  if (lacksLogs) return unknown('no transaction log and no process were found')
+  // A member that was synced by a snapshot has no log until the next transaction.
+  const isInSnapshot =
+    answer?.zxid != null && answer.zxid <= (snapshotsIn(versionDirs.snapshots, true)[0]?.nameZxid ?? 0n)
   // Files in a directory that the server does not use may be an old copy.
   const isUnchanged = survey.process?.startedAtMs !== undefined && !predatesConfig(survey)
   const isStopped = answer === null && survey.state === 'absent'
@@ -133,11 +130,7 @@ export function judgeDataFiles(evidence: DataEvidence): Outcome {
   // The settings decide which directories are used, and whether logs alone are enough.
   if (typeof next === 'string') return unknown(next)
   if (versionDirs === undefined) return unknown(NOT_LISTED)
-  const properties = new Map([
-    ...[...next.config.flags.values()].map(({ key, value }) => [key, value] as const),
-    ...[...next.config.settings.values()].map(({ key, value }) => [`zookeeper.${key}`, value] as const),
-  ])
-  const settings = loaderSettings(release, roleOf(evidence), properties)
+  const settings = loaderSettings(release, roleOf(evidence), propertiesOf(next))
   const doctor = `Run "zkops data doctor --config ${next.config.file} --server ${release.name}" on that host`
   const rejected = (cause: string, remedy = doctor): Outcome =>
     no('data-rejected', `server ${id} would not start with ${release.name}: ${cause}`, remedy)

@@ -3,9 +3,19 @@ import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
+import { seesOwnFiles } from '../stop/directories.ts'
+import { judgeStop, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
 import type { Survey } from '../survey/model.ts'
 import { type Answer, checkItem, no, type Outcome, passIfExamined, type Question, unknown } from './answer.ts'
-import { type DataEvidence, hasData, judgeDataDirectory, judgeDataFiles, judgeDisks, UNKNOWN_USER } from './data.ts'
+import {
+  type DataEvidence,
+  hasData,
+  judgeDataDirectory,
+  judgeDataFiles,
+  judgeDisks,
+  roleOf,
+  UNKNOWN_USER,
+} from './data.ts'
 import { judgeMembership } from './membership.ts'
 import { judgeConfig, type NextStart, nextStartOf } from './next-start.ts'
 import { judgeAccess, judgeLauncher } from './start-files.ts'
@@ -34,24 +44,32 @@ export function nextStartFor({
   id,
   survey,
   newConfig,
-}: Pick<MemberEvidence, 'id' | 'survey' | 'newConfig'>): NextStart | string {
+  answer = null,
+}: Pick<MemberEvidence, 'id' | 'survey' | 'newConfig'> & Partial<Pick<MemberEvidence, 'answer'>>): NextStart | string {
   const ids = myidsOf(survey)
   // The files may be another server's, because this one may run in a container or behind a forwarded port.
-  if (ids.length > 0 && !ids.includes(id)) return `the files that were found belong to server ${ids[0]}`
-  return nextStartOf(id, survey, newConfig)
+  const isForeign = ids.length > 0 && !ids.includes(id) && !seesOwnFiles({ id, answer, survey: survey! })
+  return isForeign ? `the files that were found belong to server ${ids[0]}` : nextStartOf(id, survey, newConfig)
 }
 
-export function judgeMember(evidence: MemberEvidence): readonly Answer[] {
+/** `members` are all that are known, and `flags` select the ensemble in a printed command. */
+export function judgeMember(
+  evidence: MemberEvidence,
+  members: readonly MemberEvidence[] = [],
+  flags: string = '',
+): readonly Answer[] {
   const { id, votes, answer, release, survey, storesMembership } = evidence
   const ids = myidsOf(survey)
   const next = nextStartFor(evidence)
+  const stop = judgeStop(evidence, members, answer?.membership ?? evidence.expected)
   const withConfig = (judge: (next: NextStart) => Outcome): Outcome =>
     typeof next === 'string' ? unknown(next) : judge(next)
-  const isOwn = survey !== undefined && ids.includes(id)
+  const isStoppedStandalone = answer === null && roleOf({ answer, next }) === 'standalone' && hasData(survey?.dataDir)
+  const isOwn = survey !== undefined && (seesOwnFiles({ id, answer, survey }) || isStoppedStandalone)
   const withData = (judge: (evidence: DataEvidence) => Outcome): Outcome =>
     isOwn
       ? judge({ id, answer, release, survey, next })
-      : unknown(typeof next === 'string' ? next : 'no data directory with its myid was found')
+      : unknown(typeof next === 'string' ? next : 'its data directory was not found')
   const outcomes: Partial<Record<Question, Outcome>> = {
     access:
       isOwn && survey.configSource !== 'guessed'
@@ -61,13 +79,31 @@ export function judgeMember(evidence: MemberEvidence): readonly Answer[] {
     membership: withConfig((one) => judgeMembership(evidence, one)),
     launcher: withConfig((one) => judgeLauncher(id, one)),
     disk: withData(judgeDisks),
-    ...(votes && { 'data-directory': withData(judgeDataDirectory) }),
+    ...(votes && { 'data-directory': withData((one) => judgeDataDirectory(one, stop)) }),
     'data-files': withData(judgeDataFiles),
   }
+  if (stop.answer === 'no') Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, flags))
   if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
     outcomes['config-directory'] = withConfig((one) => judgeConfigDirectory(id, one))
   }
   return Object.entries(outcomes).map(([question, one]) => ({ ...one, question: question as Question, server: id }))
+}
+
+/** The loss of the only copy cannot be accepted, and neither can the vote of an empty member. */
+function mustNotStop(
+  { id, survey }: MemberEvidence,
+  stop: UnsafeStop,
+  files: Outcome,
+  flags: string,
+): Partial<Record<Question, Outcome>> {
+  const isFinal = stop.isOnlyCopy || !survey!.directories.some(hasData)
+  const fault = isFinal ? 'empty-data' : files.answer === 'no' ? files.fault : 'moved-data'
+  const { problem, remedy } = stopWarning(`server ${id}`, stop, `${flags} --member ${id}`)
+  return {
+    'data-directory': { ...no(fault, problem, remedy), stop },
+    // The usual remedies for rejected files assume a stopped server.
+    'data-files': files.answer === 'no' ? { ...files, remedy, stop } : files,
+  }
 }
 
 /** myid counts as missing only if the member's data is visible, which shows that exec can see the member's paths. */

@@ -59,6 +59,14 @@ export function nextStartOf(id: number, survey: Survey | undefined, newConfig?: 
   return { survey, config, dynamic, list: lines && membershipOf(lines, 'file') }
 }
 
+/** The system properties of the next start. A server turns the settings of zoo.cfg into properties. */
+export function propertiesOf({ config }: NextStart): ReadonlyMap<string, string> {
+  return new Map([
+    ...[...config.flags.values()].map(({ key, value }) => [key, value] as const),
+    ...[...config.settings.values()].map(({ key, value }) => [`zookeeper.${key}`, value] as const),
+  ])
+}
+
 /** `prefix` is put before each path, to name the host. */
 export function launcherEnv({ launchers }: Survey, config: string, prefix = ''): Member['jvm'] {
   return readLauncherEnv(posix.dirname(config), (file) =>

@@ -36,6 +36,10 @@ export interface ServerProcess {
   readonly javaVersion: string | undefined
   /** The dataLogDir in which the process has a transaction log open. */
   readonly logDirectory: string | undefined
+  /** The transaction logs that it has open for writing. Empty if its descriptors are hidden. */
+  readonly openLogs: readonly { readonly path: string; readonly isDeleted: boolean }[]
+  /** It has the mount namespace of `exec`, so both see the same file at a path. */
+  readonly sharesMounts: boolean
 }
 
 export interface OpenedPath {

@@ -6,6 +6,7 @@
  *   process PID|absent|unknown                   the arguments follow, one on each line
  *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, cgroup, open
  *   logs DIRECTORY                               where the process has a transaction log open
+ *   namespace shared                             the process has the mounts of the script
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
  *   paths                                        the directories of the configuration, the snapshots and the logs
  *   absent                                       the files of a start that certainly do not exist
@@ -128,6 +129,11 @@ function processOf(detail: (kind: string) => string, text: (kind: string) => str
     maxOpenFiles: field('Max open files'),
     cwd: detail('cwd') || undefined,
     logDirectory: detail('logs') || undefined,
+    openLogs: [...text('open').matchAll(/^\d+ (\/.*\/log\.[0-9a-f]+)( \(deleted\))?$/gm)].map(([, path, deleted]) => ({
+      path: path!,
+      isDeleted: deleted !== undefined,
+    })),
+    sharesMounts: detail('namespace') === 'shared',
     javaVersion: /^JAVA_VERSION="(.*)"/m.exec(text('java'))?.[1],
   }
 }

@@ -44,7 +44,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
     checkDataConsistency(request),
   ])
   const tls = judgeQuorumTls(evidence, restarts)
-  const own = members.filter(({ id }) => judged.includes(id)).flatMap(judgeMember)
+  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
   return { ...tls, answers: [...own, ...tls.answers, data] }
 }
 

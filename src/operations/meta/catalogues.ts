@@ -34,6 +34,7 @@ export const CATALOGUES: readonly (readonly [areas: readonly string[], load: () 
   [['data', 'purge', 'compare'], async () => (await import('../data/findings.ts')).PURGE_FINDINGS],
   [['data', 'purge', 'compare'], async () => (await import('../data/findings.ts')).COMPARE_FINDINGS],
   [['data', 'log', 'snapshot', 'epoch'], async () => (await import('../data/repair/findings.ts')).REPAIR_FINDINGS],
+  [['data'], async () => (await import('../data/save-tree/findings.ts')).SAVE_TREE_FINDINGS],
   [['diagnose'], async () => (await import('../diagnose/collect/findings.ts')).COLLECT_FINDINGS],
   [['pipeline'], async () => (await import('../ensemble/pipeline.ts')).PIPELINE_FINDINGS],
   [['canary'], async () => (await import('../health/canary/findings.ts')).CANARY_FINDINGS],

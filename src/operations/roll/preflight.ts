@@ -157,7 +157,9 @@ export async function rollPreflight(
     (question === 'config-directory' && kind.kind === 'reconfig enable') ||
     (question === 'disk' && electing.includes(server!)) ||
     (server === null || question === 'quorum-tls' ? ids.length > 0 : ids.includes(server))
-  return { ...preflightResult, answers: preflightResult.answers.filter(isRelevant) }
+  // In an election, a member may load its files again.
+  const isAtRisk = (one: Answer): boolean => one.answer === 'no' && one.stop?.isOnlyCopy === true
+  return { ...preflightResult, answers: preflightResult.answers.filter((one) => isRelevant(one) || isAtRisk(one)) }
 }
 
 /** Throws `refused.*` if the preflight finds a fault that is not accepted. */

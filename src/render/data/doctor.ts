@@ -1,7 +1,7 @@
 import { basename } from 'node:path'
 import type { DoctorResult } from '../../operations/data/doctor/doctor.ts'
 import type { ChainLink } from '../../operations/data/doctor/prediction.ts'
-import { hasError } from '../../support/finding.ts'
+import { forbidsStop, hasError } from '../../support/finding.ts'
 import { runsOf } from '../../support/group.ts'
 import { hex64 } from '../../support/hex.ts'
 import { countText } from '../common/amounts.ts'
@@ -29,9 +29,11 @@ export function doctorText(result: DoctorResult, style: Style): string {
     remedyText(`After remedy ${choices[0]?.rank ?? steps.length}, in this order`, followUps, style),
   ]
   const title = `ZooKeeper ${prediction.server}, ${prediction.role}`
-  return `${color.bold(title)}\n${parts.join('')}`
+  const warning = findings.some(forbidsStop) ? `${color.red(DO_NOT_STOP)}\n\n` : ''
+  return `${warning}${color.bold(title)}\n${parts.join('')}`
 }
 
+const DO_NOT_STOP = 'Do not stop the server: it has more data in memory than in its files.'
 const LISTED_LOGS = 3
 
 const MARKS = {

@@ -24,7 +24,9 @@ const {
 function answersAfter(...changes) {
   const member = given.surveyedMember()
   for (const change of changes) change(member)
-  return judgeMember(member)
+  const peers = [2, 3].map((id) => given.surveyedMember(id))
+  peers[0].answer.state = 'leading'
+  return judgeMember(member, peers)
 }
 
 /** The faults (`~` if the member still starts), unknowns (`?`) and warnings (`!`) of a member with these changes. */
@@ -53,7 +55,10 @@ const moved =
   (m) =>
     move(m, key, ...files)
 const deny = (path) => (m) => Object.assign(m.survey.paths.get(path), { readable: DENIED })
-const release = (name) => set('release', releaseOf(name))
+const release = (name) => (m) => {
+  m.release = releaseOf(name)
+  m.answer.version = name
+}
 const snapshots = (...all) => set('survey.dataDir.dataFiles', names(...all))
 const logs = (...all) => set('survey.dataLogDir.dataFiles', names(...all))
 const zxid = (value) => set('answer.zxid', value)
@@ -87,12 +92,12 @@ test.each([
   [
     'no myid beside data',
     [set('survey.files.myid.status', 'missing'), set('survey.dataDir.myid', undefined)],
-    'config.rejected disk? data-directory? data-files?',
+    'config.rejected data-directory?',
   ],
   [
     'no myid and no data',
     [set('survey.files.myid.status', 'missing'), set('survey.dataDir.myid', undefined), snapshots()],
-    'config? disk? data-directory? data-files?',
+    'config? data-rejected data-rejected',
   ],
   ['a standalone server without myid', [standalone, config(BASE), set('survey.files.myid.status', 'missing')], ''],
   ['an invalid myid', [set('survey.files.myid.content', 'one')], 'config.rejected'],
@@ -132,7 +137,7 @@ test.each([
     [set('survey.files.myid.status', 'missing'), noMyid, set('survey.dataDir.dataFiles', undefined)],
     'config? disk? data-directory? data-files?',
   ],
-  ['no dataDir', [replace(/data.*\n/g, '')], 'config.rejected disk? data-directory? data-files?'],
+  ['no dataDir', [replace(/data.*\n/g, '')], 'config.rejected data-directory?'],
   [
     'a client address that may be that of its entry',
     [replace('zk1:2888:3888', 'zk1:2888:3888;192.0.2.9:2181'), line('clientPortAddress=zk1')],
@@ -240,12 +245,8 @@ test.each([
     'config.rejected',
   ]),
   ['a JAAS file that was not found', [jaas('/conf/other')], 'access? launcher?'],
-  [
-    'a private zoo.cfg of a server without myid',
-    [noMyid, deny('/conf/zoo.cfg')],
-    'config.rejected disk? data-directory? data-files?',
-  ],
-  ['a zoo.cfg of unknown mode', [set('survey.paths', new Map())], 'access? launcher?'],
+  ['a private zoo.cfg of a server without myid', [noMyid, deny('/conf/zoo.cfg')], 'config.rejected data-directory?'],
+  ['a zoo.cfg of unknown mode', [set('survey.paths', new Map())], 'access? launcher? data-directory?'],
   [
     'a myid of unknown mode',
     [(m) => Object.assign(m.survey.paths.get('/data/myid'), { readable: UNKNOWN_ACCESS })],
@@ -335,7 +336,8 @@ test.each([
     '',
   ],
 
-  ['logs without a snapshot', [snapshots(), release('3.5.10')], 'data-rejected'],
+  ['logs without a snapshot', [snapshots(), release('3.5.10')], 'data-rejected data-rejected'],
+  ['the same before an upgrade from 3.4', [snapshots(), set('answer.version', '3.4.14')], 'data-rejected'],
   ['the same on 3.4', [snapshots(), release('3.4.14')], ''],
   ['the same with snapshot.trust.empty', [snapshots(), line('snapshot.trust.empty=true')], ''],
   ['the same as a flag', [snapshots(), set('survey.launcherFlags', ['-Dzookeeper.snapshot.trust.empty=true'])], ''],
@@ -362,7 +364,7 @@ test.each([
   ['the same on a standalone server', [epoch('accepted', ''), standalone], ''],
   ['an epoch behind the zxid', [epoch('current', '0')], 'data-rejected'],
   ['an epoch behind the snapshot', [epoch('current', '0'), stop], 'launcher? data-rejected'],
-  ['the same during an election', [epoch('current', '0'), zxid(null)], ''],
+  ['the same during an election', [epoch('current', '0'), zxid(null)], 'data-directory?'],
   [
     'the same beside currentEpoch.tmp',
     [epoch('current', '0'), snapshots('snapshot.0', 'currentEpoch.tmp')],

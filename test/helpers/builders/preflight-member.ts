@@ -14,7 +14,8 @@ const STARTED_MS = 100_000
 const LATER_MS = 200_000
 
 export const file = (path, content, status = 'read') => ({ path, content, status, modifiedMs: 0 })
-export const names = (...all) => all.map((name) => ({ name, bytes: 0, readable: ALLOWED, writable: ALLOWED }))
+export const names = (...all) =>
+  all.map((name) => ({ name, bytes: 0, modifiedMs: 0, readable: ALLOWED, writable: ALLOWED }))
 
 function directory(path, dataFiles, myid?) {
   const store = { path: `${path}/version-2`, writable: ALLOWED }
@@ -30,7 +31,17 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
     currentEpoch: file('/data/version-2/currentEpoch', '1'),
     acceptedEpoch: file('/data/version-2/acceptedEpoch', '1'),
   }
-  const paths = ['/conf/zoo.cfg', '/conf/dyn', '/conf/java.env', '/conf/jaas', '/data/myid', '/key.pem', '/trust.pem']
+  const paths = [
+    '/conf/zoo.cfg',
+    '/conf/dyn',
+    '/conf/java.env',
+    '/conf/jaas',
+    '/data/myid',
+    '/key.pem',
+    '/trust.pem',
+    '/logs/version-2',
+    '/data/version-2',
+  ]
   return {
     id,
     votes: true,
@@ -51,7 +62,7 @@ export function surveyedMember(id = 1, config = listing(1, 2, 3)) {
     survey: {
       configSource: 'inventory',
       state: 'running',
-      process: { startedAtMs: STARTED_MS, logDirectory: '/logs' },
+      process: { startedAtMs: STARTED_MS, logDirectory: '/logs', openLogs: [], sharesMounts: true },
       flags: ['-Djava.security.auth.login.config=/conf/jaas'],
       launcherFlags: [],
       files,

@@ -9,6 +9,7 @@
  */
 
 import { assumeRelease } from '../../../config/newer-release.ts'
+import { localServerOf } from '../../../datadir/local-server.ts'
 import type { Fact, Unknown } from '../../../datadir/resolve/fact.ts'
 import type { Layout } from '../../../datadir/resolve/layout.ts'
 import { resolveServer, type ServerFacts } from '../../../datadir/resolve/server.ts'
@@ -19,9 +20,12 @@ import { predictStart, type Start } from '../../../datadir/startup/predict.ts'
 import type { ServerPathOptions, ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import type { LoaderSettings } from '../../../datadir/startup/settings.ts'
 import { serverLayout } from '../../../input/directories.ts'
+import { attemptUnless } from '../../../support/attempt.ts'
+import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { Int } from '../../../support/json-types.ts'
 import type { Progress } from '../../../support/progress.ts'
+import { quoted } from '../../../support/shell-words.ts'
 import { type AccessOptions, examineAccess } from './access.ts'
 import { type Alternative, tryStarts } from './alternatives.ts'
 import { configRefusal } from './config-refusal.ts'
@@ -37,6 +41,7 @@ import { prerequisitesOf, withPrivileges } from './prerequisites.ts'
 import type { RemedyContext } from './proposals.ts'
 import { proposalsFor } from './remedies.ts'
 import type { Proposal, Remedy } from './remedy.ts'
+import type { RunningServer } from './running.ts'
 import { suspiciousEpochFindings } from './suspicious-epochs.ts'
 import { qualify } from './uncertainty.ts'
 import { hasQuarantinedLogs, unfinishedRepairs } from './unfinished.ts'
@@ -47,6 +52,8 @@ export interface DoctorOptions extends ServerPathOptions, AccessOptions {
   /** Also compare the tree with the older snapshots and logs. */
   readonly checkHistory?: boolean | undefined
   readonly peers: readonly string[]
+  /** The server that runs on a member's files. One on this machine is found without it. */
+  readonly running?: RunningServer | undefined
   readonly signal: AbortSignal
   readonly progress: Progress
 }
@@ -116,18 +123,35 @@ export function remainingError({ findings, evidence }: DoctorResult): Finding | 
 }
 
 /** Throws `usage` for an unknown release, `input.missing` for a missing directory or configuration. */
-export async function diagnose(options: DoctorOptions): Promise<DoctorResult> {
-  const assumed = assumeRelease(options.server)
-  const { result, context, proposals } = await examine({ ...options, server: assumed.zookeeper })
+export async function diagnose(given: DoctorOptions): Promise<DoctorResult> {
+  const assumed = assumeRelease(given.server)
+  const layout = attemptUnless(ZkopsError, () => withLogDir(given).layout)
+  const options = { ...given, layout }
+  const running = options.running ?? (await runningLocally(options))
+  const comparison = running && (await import('./running.ts'))
+  const examination = await examine({ ...options, server: assumed.zookeeper }).catch((error) => {
+    throw comparison?.withStopWarning(error, running!) ?? error
+  })
+  const { result, context, proposals } = examination
   const later = result.unknowns.length > 0 ? undefined : await laterFaults(context, proposals, result.prediction.reason)
   const isNew = ({ code, file }: Finding): boolean =>
     !result.findings.some((one) => one.code === code && one.file === file)
   const followUps = (later?.proposals ?? []).map(withPrivileges(context.serverPaths))
-  return {
+  const diagnosis = {
     ...result,
     findings: [...assumed.findings, ...result.findings, ...(later?.findings ?? []).filter(isNew)],
     followUps: followUps.map((proposal, i) => remedyOf(proposal, result.remedies.length + i)),
   }
+  return comparison?.withRunningServer(diagnosis, examination, running!) ?? diagnosis
+}
+
+/** The server is queried before its files are read, so that they must contain the zxid that it reports. */
+async function runningLocally(options: DoctorOptions): Promise<RunningServer | undefined> {
+  const path = options.layout?.dataDir.value ?? options.dir
+  const server = localServerOf(path)
+  if (server === undefined) return undefined
+  const { observeLocalServer } = await import('../../../ensemble/stop/observe.ts')
+  return { evidence: await observeLocalServer(server, options.signal), flags: ` ${quoted(path)}` }
 }
 
 /**

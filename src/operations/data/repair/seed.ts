@@ -63,6 +63,19 @@ export interface SeedChange extends OfflineChange {
 
 /** Throws `input.*` for an unreadable file or directory. */
 export async function planSeed(options: SeedOptions): Promise<SeedChange> {
+  const { directory, snapshots, logs } = options.location
+  const running = await runningServerRefusal(directory, [snapshots, logs])
+  const change = await planOnStopped(options)
+  if (running === undefined) return change
+  // A user must learn that the seed is impossible before stopping the server for it.
+  const { refused } = change
+  const isPermanent =
+    refused !== null && !['refused.loss', 'refused.has-snapshot', 'refused.unfinished'].includes(refused.code)
+  const why = `do not stop the server for a seed, which is impossible: ${refused?.why}; ${running.why}`
+  return refusedChange(change.plan, isPermanent ? { ...refused, why } : running)
+}
+
+async function planOnStopped(options: SeedOptions): Promise<SeedChange> {
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
@@ -73,9 +86,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   const snapshots = snapshotFilesIn(dirPath)
   const none = emptyPlan('data seed', baseOf(location))
   const refuse = (refused: Refusal, findings: readonly Finding[] = []) => refusedChange(none, refused, findings)
-  const blocked =
-    (await runningServerRefusal(location.directory, [location.snapshots, location.logs])) ??
-    (await unfinishedRefusal(root))
+  const blocked = await unfinishedRefusal(root)
   if (blocked !== undefined) return refuse(blocked)
   for (const snapshot of snapshots) {
     const { isIntact } = await examineSnapshot(snapshot, { ...options, digest: false })

@@ -1,0 +1,108 @@
+/*
+ * What it takes to make a running server write a snapshot, and when that is unsafe. Pure.
+ *
+ * A write that fails is logged and counts towards snapCount, but changes no znode. When the count is reached, every
+ * member opens a new log and writes a snapshot (SyncRequestProcessor). A member that cannot do so exits.
+ */
+import { numberOf } from '../../config/member.ts'
+import { counterOf } from '../../formats/zxid.ts'
+import { isInQuorum } from '../../net/observe/model.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import { nextStartOf, predatesConfig } from '../preflight/next-start.ts'
+import type { Directory } from '../survey/model.ts'
+import type { UsedDirectories } from './directories.ts'
+import type { StopEvidence } from './verdict.ts'
+
+export interface SnapshotMember extends StopEvidence {
+  /** Undefined if its directories cannot be seen. */
+  readonly used: UsedDirectories | undefined
+}
+
+const DEFAULT_SNAP_COUNT = 100_000
+/** The first snapshot can begin before the last records of the old log are applied, so a second one may be needed. */
+const SNAPSHOTS = 2
+const FAILED_WRITE_BYTES = 80
+/** The stat, the ACL reference and the length fields, which approximate_data_size leaves out. */
+const ZNODE_BYTES = 80
+const MAX_COUNTER = 0xffff_ffffn
+
+export function snapCountOf({ id, survey, release }: SnapshotMember): number {
+  const next = nextStartOf(id, survey)
+  return Math.max(
+    2,
+    (typeof next === 'string' ? null : numberOf(next.config, 'snapCount', release)) ?? DEFAULT_SNAP_COUNT,
+  )
+}
+
+/** The limit allows for one more snapshot, because a server skips one while another is being written. */
+export const maxFailedWrites = (members: readonly SnapshotMember[]): number =>
+  (SNAPSHOTS + 1) * Math.max(1000, ...members.map(snapCountOf))
+
+export const isServing = (member: Pick<SnapshotMember, 'answer'>): boolean =>
+  member.answer?.state === 'standalone' || isInQuorum(member)
+
+export const missingStores = ({ used }: SnapshotMember): readonly Directory[] =>
+  [...new Set(used && [used.snapshots, used.logs])].filter(({ store }) => store.isMissing)
+
+/** `unsaved` are those of `members` that need the snapshot, and `writes` is the number that may still be sent. */
+export function snapshotRefusal(
+  members: readonly SnapshotMember[],
+  unsaved: readonly SnapshotMember[],
+  writes: number,
+): Refusal | undefined {
+  const hidden = members.find((member) => member.used === undefined && member.answer !== null)
+  if (hidden !== undefined && members.some((member) => missingStores(member).length > 0)) {
+    return refusal(
+      'unknown-fact',
+      `version-2 may be missing on server ${hidden.id} too, which would then exit. Pass --ensemble with an exec for every member, or first create version-2 on every member as the server's user`,
+    )
+  }
+  return [
+    ...unsaved.map((member) => stateRefusal(member, writes)),
+    ...members.filter(isServing).map((member) => diskRefusal(member, writes)),
+  ].find((one) => one !== undefined)
+}
+
+function stateRefusal(member: SnapshotMember, writes: number): Refusal | undefined {
+  const { id, answer, survey, used } = member
+  if (!isServing(member))
+    return refusal(
+      'no-quorum',
+      `server ${id} is not known to serve, so it cannot be made to write a snapshot. Restore the quorum, or access to its client port`,
+    )
+  if (predatesConfig(survey) && !used!.isAssumed && ![survey!.dataDir, survey!.dataLogDir].includes(used!.snapshots))
+    return refusal(
+      'config',
+      `server ${id} writes to ${used!.snapshots.path}, which its zoo.cfg no longer names. Restore the setting`,
+    )
+  if (isInQuorum(member) && counterOf(answer!.zxid ?? 0n) + BigInt(writes) >= MAX_COUNTER)
+    return refusal(
+      'unsafe',
+      'the zxid counter would overflow and cause an election. Save the tree with "zkops znode export"',
+    )
+  return undefined
+}
+
+function diskRefusal({ id, answer, used }: SnapshotMember, writes: number): Refusal | undefined {
+  if (used === undefined) return undefined
+  const metric = (name: string): number => answer?.metrics.get(name) ?? 0
+  const snapshotBytes = metric('approximate_data_size') + ZNODE_BYTES * metric('znode_count')
+  const isShared = used.snapshots.disk?.totalBytes === used.logs.disk?.totalBytes
+  const [forSnapshots, forLogs] = [SNAPSHOTS * snapshotBytes, FAILED_WRITE_BYTES * writes]
+  for (const directory of [used.snapshots, used.logs]) {
+    const { store, disk } = directory
+    if (store.writable.answer === 'no' && !store.isMissing)
+      return refusal(
+        'disk',
+        `server ${id} cannot write to ${store.path}, and would exit: ${store.writable.why}. Make it writable`,
+      )
+    const needed = isShared ? forSnapshots + forLogs : directory === used.logs ? forLogs : forSnapshots
+    // Each round creates a snapshot and a log.
+    const lacksInodes = (disk?.freeInodes ?? Infinity) < 2 * (SNAPSHOTS + 1)
+    if (lacksInodes || (disk?.freeBytes ?? Infinity) < needed) {
+      const shortage = lacksInodes ? 'too few free inodes' : `${disk!.freeBytes} bytes free, but needs up to ${needed}`
+      return refusal('disk', `server ${id} could exit, because ${store.path} has ${shortage}. Free space there`)
+    }
+  }
+  return undefined
+}

@@ -1,0 +1,62 @@
+/* Gathers the evidence for `judgeStop` for commands that work on files. It opens no session. */
+
+import { readMember } from '../../config/files/read-member.ts'
+import { baseOfConfig } from '../../config/inventory/from-config.ts'
+import { memberId } from '../../config/member.ts'
+import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
+import type { LocalServer } from '../../datadir/local-server.ts'
+import { fromFourLetter } from '../../net/observe/from-four-letter.ts'
+import type { MemberAddress, MemberResponse } from '../../net/observe/model.ts'
+import { orUndefined, type SourceContext } from '../../net/observe/source.ts'
+import { attemptUnless } from '../../support/attempt.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { tlsMaterial } from '../access.ts'
+import { findTarget, type LiveOptions } from '../inventory/target.ts'
+import { memberAddressesOf } from '../observe-target.ts'
+import { routesOf } from '../routes.ts'
+import type { Survey } from '../survey/model.ts'
+import { surveyHost } from '../survey/survey.ts'
+import type { StopEvidence } from './verdict.ts'
+
+const QUERY_TIMEOUT_MS = 2000
+const NO_ADDRESS = { id: null, securePort: null, admin: null, role: null }
+const NO_ACCESS = { tls: null, routes: null }
+const SURVEY_TIMEOUT_MS = 10_000
+
+/** The evidence about one server, without regard to the other members. */
+export function evidenceOf(id: number, answer: MemberResponse | null, survey: Survey | undefined): StopEvidence {
+  return { id, answer, survey, votes: true, release: releaseOf(DEFAULT_RELEASE_LINE)! }
+}
+
+export async function observeLocalServer({ config }: LocalServer, signal: AbortSignal): Promise<StopEvidence> {
+  const member = attemptUnless(ZkopsError, () => readMember(config).member)
+  const base = member && attemptUnless(ZkopsError, () => baseOfConfig(member))
+  const myid = member && memberId(member)
+  const own = base?.servers.find(({ id }) => BigInt(id) === myid)
+  // A TLS port needs credentials, and would log a failed handshake.
+  const at = base?.servers.length ? own && { host: own.clientHost, port: own.ports.client } : base?.connect[0]
+  const answer =
+    at?.port == null ? null : await query({ ...NO_ADDRESS, host: at.host, clientPort: at.port }, NO_ACCESS, signal)
+  const id = Number(myid ?? 0)
+  const [dataDir = null, dataLogDir = null] = ['dataDir', 'dataLogDir'].map((key) => answer?.settings.get(key))
+  const executor = { id, host: 'localhost', zone: null, exec: null, config, dataDir, dataLogDir }
+  return evidenceOf(id, answer, (await surveyHost(executor, { signal, timeoutMs: SURVEY_TIMEOUT_MS })).survey)
+}
+
+/** Null if the member does not respond. Throws `usage` and `input.*`. */
+export async function queryMember(live: LiveOptions, id: number, signal: AbortSignal): Promise<MemberResponse | null> {
+  const { target } = await findTarget(live)
+  const address = memberAddressesOf(target).find((one) => one.id === id)
+  return address === undefined
+    ? null
+    : query(address, { tls: await tlsMaterial(target.tls), routes: routesOf(target) }, signal)
+}
+
+async function query(
+  address: MemberAddress,
+  access: Pick<SourceContext, 'tls' | 'routes'>,
+  signal: AbortSignal,
+): Promise<MemberResponse | null> {
+  const deadline = performance.now() + QUERY_TIMEOUT_MS
+  return (await orUndefined(fromFourLetter({ ...access, address, deadline, signal }))) ?? null
+}

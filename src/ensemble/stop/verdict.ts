@@ -1,0 +1,70 @@
+/*
+ * Is it safe to stop this server? The preflight, the health check, the doctor and the repairs all ask `judgeStop`. Pure.
+ *
+ * The answer is no if the server has more in memory than in its files. That also holds if the other members have the
+ * data, because a voter that has forgotten transactions can elect a leader that lacks them.
+ */
+import { type Ensemble, spareVoters } from '../../config/ensemble.ts'
+import { nearestRelease } from '../../config/release.ts'
+import { isInQuorum } from '../../net/observe/model.ts'
+import type { Survey } from '../survey/model.ts'
+import { type FileEvidence, type FilesVerdict, judgeFiles } from './files.ts'
+
+export const SAVE_TREE = 'data.save-tree'
+
+export interface StopEvidence extends Omit<FileEvidence, 'survey'> {
+  readonly survey: Survey | undefined
+  readonly votes: boolean
+}
+
+export interface UnsafeStop extends Extract<FilesVerdict, { answer: 'no' }> {
+  /** No quorum of the other members is known to have the data in its files. */
+  readonly isOnlyCopy: boolean
+}
+
+export type StopVerdict = Exclude<FilesVerdict, { answer: 'no' }> | UnsafeStop
+
+/** `members` may include `member`. Without `membership`, the voters are those among them. */
+export function judgeStop(
+  member: StopEvidence,
+  members: readonly StopEvidence[] = [],
+  membership: Ensemble | null = null,
+): StopVerdict {
+  // An observer gets its data from the leader again, and need not write logs at all.
+  const state = member.answer?.state
+  if (state === 'observing' || (!member.votes && state !== 'standalone')) return { answer: 'yes' }
+  const files = filesVerdict(member)
+  if (files.answer !== 'no') return files
+  const others = members.filter(({ id, votes }) => votes && id !== member.id)
+  const copies = others.filter((other) => isInQuorum(other) && filesVerdict(other).answer === 'yes')
+  const isQuorum =
+    membership === null
+      ? 2 * copies.length > others.length + 1
+      : spareVoters(membership, new Set(copies.map(({ id }) => BigInt(id)))) >= 0
+  // A server that runs standalone or beside another leader has writes of its own.
+  const sharesHistory = isInQuorum(member) && members.filter(({ answer }) => answer?.state === 'leading').length === 1
+  return { ...files, isOnlyCopy: !(isQuorum && sharesHistory) }
+}
+
+function filesVerdict({ survey, ...member }: StopEvidence): FilesVerdict {
+  if (survey === undefined) return { answer: 'unknown', why: 'its host was not examined' }
+  if (survey.failure !== undefined) return { answer: 'unknown', why: survey.failure }
+  if (member.answer === null && survey.state === 'absent') return { answer: 'yes' }
+  return judgeFiles({ ...member, survey, release: nearestRelease(member.answer?.version ?? '') ?? member.release })
+}
+
+/** The wording that all commands share. `flags` select the server for `data repair`, and begin with a space. */
+export function stopWarning(
+  name: string,
+  { why, isOnlyCopy, isAssumed }: UnsafeStop,
+  flags: string,
+): { readonly problem: string; readonly remedy: string; readonly command: string } {
+  const command = `zkops data repair${flags} --remedy ${SAVE_TREE}`
+  const copies = isOnlyCopy ? '' : '; a quorum of the other members has the data'
+  const save = isAssumed ? 'If dataDir or dataLogDir was edited, restore the setting. Otherwise save' : 'Save'
+  return {
+    problem: `do not stop ${name}: its tree exists only in memory, because ${why}${copies}`,
+    remedy: `Do not stop it. ${save} the tree while the server runs: ${command}`,
+    command,
+  }
+}

@@ -1,0 +1,74 @@
+/* Compares the doctor's result with the server that runs on the files. All other remedies assume a stopped server. */
+import { isSamePath } from '../../../datadir/resolve/stores.ts'
+import type { Loaded } from '../../../ensemble/stop/files.ts'
+import { judgeStop, SAVE_TREE, type StopEvidence, stopWarning } from '../../../ensemble/stop/verdict.ts'
+import { ascending } from '../../../support/bigint.ts'
+import { isKind, ZkopsError } from '../../../support/errors.ts'
+import { saveFinding } from '../save-tree/findings.ts'
+import type { DoctorResult, Examination } from './doctor.ts'
+import { NOTHING } from './remedy.ts'
+
+/** A server that was queried before its files were read. */
+export interface RunningServer {
+  readonly evidence: StopEvidence
+  /** The arguments that select it for `data repair`, each after a space. */
+  readonly flags: string
+}
+
+/** The other refusals are cured by a setting, or leave the data intact. */
+const DAMAGE: ReadonlySet<string> = new Set(['data.no-valid-snapshot', 'log.checksum', 'log.gap', 'log.magic'])
+
+/** Undefined if the simulated start does not show what the files contain. */
+export function loadedBy({ context: { start, losses }, serverPaths }: Examination): Loaded | undefined {
+  const { refusal, lastZxid } = start
+  if (serverPaths.layout.unknowns.length > 0) return undefined
+  if (refusal !== null) return DAMAGE.has(refusal.code) ? { damage: refusal.code } : undefined
+  return { lastZxid: lastZxid!, firstLostZxid: losses.flatMap(({ firstZxid }) => firstZxid ?? []).sort(ascending)[0] }
+}
+
+/** A simulation for another release, other limits or other logs says nothing about the running server. */
+function isOwnStart(
+  { settings, serverPaths: { layout }, result }: Examination,
+  { answer, survey }: StopEvidence,
+): boolean {
+  const { release } = settings
+  const isOtherRelease = result.evidence.releases.status === 'given' && !answer?.version?.startsWith(`${release.line}.`)
+  const hasOtherLimit =
+    result.prediction.outcome === 'refuses' && survey?.flags.some((flag) => flag.includes('jute.maxbuffer'))
+  const logs = (layout.root ?? '') + survey?.dataLogDir?.path
+  return !isOtherRelease && !hasOtherLimit && isSamePath(logs, layout.dataLogDir.value)
+}
+
+export function withRunningServer(
+  result: DoctorResult,
+  examination: Examination,
+  running: RunningServer,
+): DoctorResult {
+  const { evidence, flags } = running
+  const stop = judgeStop({ ...evidence, loaded: isOwnStart(examination, evidence) ? loadedBy(examination) : undefined })
+  if (stop.answer === 'yes') return result
+  if (stop.answer === 'unknown') {
+    if (evidence.survey?.process === undefined) return result
+    const message = `not checked whether the running server has more than its files: ${stop.why}`
+    return { ...result, findings: [...result.findings, saveFinding('data.not-compared', 'info', message)] }
+  }
+  const { problem, remedy, command } = stopWarning('the server', stop, flags)
+  const finding = saveFinding(SAVE_TREE, 'error', problem, { remedy, evidence: { safeToStop: false } })
+  const why = 'makes the running server write a snapshot, and verifies it'
+  return {
+    ...result,
+    findings: [finding, ...result.findings.map((one) => (one.remedy ? { ...one, remedy: SAVE_FIRST } : one))],
+    remedies: [{ rank: 1, code: SAVE_TREE, command, loses: NOTHING, why, prerequisite: false }],
+    followUps: [],
+  }
+}
+
+const SAVE_FIRST = 'Save the tree first, and then run the doctor again.'
+
+/** Puts the warning before an error about a directory that was deleted under the server. */
+export function withStopWarning(error: unknown, { evidence, flags }: RunningServer): unknown {
+  const stop = judgeStop(evidence)
+  if (stop.answer !== 'no' || !isKind(error, 'input')) return error
+  const { problem, remedy } = stopWarning('the server', stop, flags)
+  return new ZkopsError(error.code, `${problem}; ${error.message}`, { hint: remedy })
+}

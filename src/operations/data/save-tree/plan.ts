@@ -1,0 +1,158 @@
+/*
+ * data repair --remedy data.save-tree: makes running servers write the data that they have only in memory.
+ *
+ * Every member logs the writes that cause the snapshot, so all are checked and all that need it are saved. The repair
+ * only adds files and plans from the current state, so it needs no journal: after an interruption, it is run again.
+ */
+import { localServerOf } from '../../../datadir/local-server.ts'
+import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
+import { sessionAccess } from '../../../ensemble/session.ts'
+import { isServing, maxFailedWrites, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
+import { judgeStop, SAVE_TREE, type StopVerdict, stopWarning } from '../../../ensemble/stop/verdict.ts'
+import {
+  type Applied,
+  type Change,
+  emptyPlan,
+  idleChange,
+  makePlan,
+  type Plan,
+  type Refusal,
+  refusal,
+  refusedChange,
+  refusedPreview,
+  reversibleStep,
+  withNotes,
+} from '../../../support/change.ts'
+import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
+import type { Finding } from '../../../support/finding.ts'
+import { loadedBy } from '../doctor/running.ts'
+import { forceSnapshots } from './apply.ts'
+import { callerUidOn, createMissing, creationRefusal, missingPaths } from './directories.ts'
+import { saveFinding } from './findings.ts'
+import { observeMembers, type SaveContext, type SaveMember, simulateStart } from './members.ts'
+import { allowsAdminSnapshot, requestSnapshot, WRITES_PER_SECOND } from './trigger.ts'
+
+export interface SaveOptions extends Omit<SaveContext, 'found'> {
+  /** The data directory or zoo.cfg of a server on this machine. */
+  readonly path: string | undefined
+  readonly member: number | undefined
+  readonly live: LiveOptions
+  readonly prompt: SecretPrompt
+}
+
+const NO_STEPS = emptyPlan('data repair', { remedy: SAVE_TREE })
+
+/** Throws `usage` and `input.*`. */
+export async function planSaveTree({ path, member: wanted, live, prompt, ...work }: SaveOptions): Promise<Change> {
+  const local = path === undefined ? undefined : localServerOf(path)
+  if (path !== undefined && local === undefined) {
+    const why = `no running server was found for ${path}. For one in a container or on another host, pass --ensemble and --member instead`
+    return refusedChange(NO_STEPS, refusal('no-help', why))
+  }
+  const isNamed = (live.ensemble ?? live.connect ?? live.inventory) !== undefined
+  const context = { ...work, found: await findTarget({ ...live, config: isNamed ? undefined : local?.config }) }
+  const members = await observeMembers(context)
+  const selected = members.filter(({ id, survey }) =>
+    wanted === undefined ? local === undefined || survey?.process?.pid === local.pid : id === wanted,
+  )
+  if (selected.length === 0) {
+    const name = wanted === undefined ? `the server of ${path}` : `server ${wanted}`
+    throw new ZkopsError('usage', `${name} is not among the members that were queried`)
+  }
+  const verdicts = new Map<SaveMember, StopVerdict>()
+  for (const one of members) verdicts.set(one, await verdictOf(one, members, selected.includes(one), context))
+  const unsaved = members.filter((one) => verdicts.get(one)!.answer === 'no')
+  const doubts = selected.flatMap((one) => doubtAbout(one, verdicts.get(one)!) ?? [])
+  if (doubts.length > 0 && !selected.some((one) => unsaved.includes(one)))
+    return refusedChange(NO_STEPS, refusal('unknown-fact', doubts.join('; ')))
+  if (unsaved.length === 0)
+    return idleChange(withNotes(NO_STEPS, ['checked: the files have all the data that is served']))
+  const findings = [...verdicts].flatMap(([{ id }, stop]): readonly Finding[] => {
+    if (stop.answer !== 'no') return []
+    const details = { member: String(id), evidence: { safeToStop: false }, remedy: 'Apply this plan first.' }
+    return [saveFinding(SAVE_TREE, 'warning', stopWarning(`server ${id}`, stop, '').problem, details)]
+  })
+  const incomplete = members.filter((one) => isServing(one) && missingPaths(one).length > 0)
+  const plan = planOf(members, unsaved, incomplete, context)
+  let refused: Refusal | undefined = snapshotRefusal(members, unsaved, maxFailedWrites(unsaved))
+  for (const one of incomplete) refused ??= creationRefusal(one, await callerUidOn(one, work.signal))
+  if (refused !== undefined) return refusedPreview(plan, refused, findings)
+  const access = await sessionAccess(context.found.target, prompt)
+  const apply = async (): Promise<Applied> => {
+    try {
+      for (const one of incomplete) await createMissing(one, work.signal)
+      for (const one of unsaved) if (allowsAdminSnapshot(one, context)) await requestSnapshot(one, context)
+      const verified = await forceSnapshots(unsaved, access, context)
+      return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
+    } catch (error) {
+      if (!(error instanceof ZkopsError) || work.signal.aborted) throw error
+      const hint = `The tree is not saved yet: do not stop the server. ${error.hint ?? 'Correct the cause.'} Then run the command again.`
+      throw new ZkopsError(isKind(error, 'stopped') ? error.code : 'stopped.change', error.message, {
+        hint,
+        cause: error,
+      })
+    } finally {
+      work.progress.finish()
+    }
+  }
+  return { plan, refused: null, findings, apply }
+}
+
+/** The files of a selected member are read, unless their listing already decides. */
+async function verdictOf(
+  member: SaveMember,
+  members: readonly SaveMember[],
+  isSelected: boolean,
+  context: SaveContext,
+): Promise<StopVerdict> {
+  const listed = judgeStop(member, members)
+  if (listed.answer === 'no' || !isSelected || !isServing(member) || member.used === undefined) return listed
+  try {
+    const examination = await simulateStart(member, context)
+    const loaded = examination && loadedBy(examination)
+    if (loaded !== undefined) return judgeStop({ ...member, loaded }, members)
+    return { answer: 'unknown', why: 'a start fails for another reason, which "zkops data doctor" shows' }
+  } catch (error) {
+    if (isCode(error, 'input.unreadable')) return { answer: 'unknown', why: error.message }
+    throw error
+  }
+}
+
+function doubtAbout(member: SaveMember, verdict: StopVerdict): string | undefined {
+  const silence =
+    member.answer === null ? (member.observed.failures.at(-1)?.message ?? 'it does not respond') : undefined
+  const why = member.failure ?? silence ?? (verdict.answer === 'unknown' ? verdict.why : undefined)
+  return why && `cannot compare server ${member.id} with its files: ${why}`
+}
+
+function planOf(
+  members: readonly SaveMember[],
+  unsaved: readonly SaveMember[],
+  incomplete: readonly SaveMember[],
+  context: SaveContext,
+): Plan {
+  const writes = `up to ${maxFailedWrites(unsaved)} writes that fail and change no znode, at most ${WRITES_PER_SECOND} a second`
+  const method = unsaved.some((one) => allowsAdminSnapshot(one, context))
+    ? `the AdminServer, or else ${writes}`
+    : writes
+  const plan = makePlan({
+    ...NO_STEPS,
+    base: { remedy: SAVE_TREE, servers: unsaved.map(({ id }) => id) },
+    steps: [
+      ...incomplete.flatMap((one) =>
+        missingPaths(one).map(({ path }) => reversibleStep('create', path, `on server ${one.id}`)),
+      ),
+      reversibleStep('snapshot', unsaved.map(({ id }) => `server ${id}`).join(', '), `through ${method}`),
+    ],
+    undo: 'Not needed: no znode changes, and files are only added.',
+  })
+  const hidden = members.filter(({ used, answer }) => used === undefined && answer !== null)
+  const unsized = unsaved.some(({ answer }) => !answer?.metrics.has('approximate_data_size'))
+  return withNotes(plan, [
+    ...hidden.map(({ id }) => `not checked: whether server ${id} can write a snapshot too`),
+    ...(unsized ? ['not checked: the space for the values of the znodes, whose size only mntr reports'] : []),
+    ...(unsaved.some(({ release }) => release.minor < 6)
+      ? ['before 3.6, each failed write adds a line to the server log']
+      : []),
+  ])
+}

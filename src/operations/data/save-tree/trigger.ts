@@ -1,0 +1,64 @@
+/* The two ways to make a running server write a snapshot. */
+import { randomUUID } from 'node:crypto'
+import { accessOf } from '../../../ensemble/access.ts'
+import type { SessionAccess } from '../../../ensemble/session.ts'
+import { overHttpOrHttps } from '../../../net/admin/admin-access.ts'
+import { adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
+import { withSession } from '../../../net/client/session.ts'
+import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
+import { clock } from '../../../support/clock.ts'
+import { isCode, isKind } from '../../../support/errors.ts'
+import { hostPort } from '../../../support/host-port.ts'
+import type { SaveContext, SaveMember } from './members.ts'
+
+export const WRITES_PER_SECOND = 10_000
+/** Stays below a follower's share of the default globalOutstandingLimit, at which other clients are throttled. */
+const WINDOW = 200
+const IMPOSSIBLE_VERSION = -2
+const SNAPSHOT_TIMEOUT_MS = 600_000
+
+/** The command needs a login. It does not roll the log, so it cannot replace a deleted one that is still in use. */
+export function allowsAdminSnapshot({ answer, release, survey }: SaveMember, { found }: SaveContext): boolean {
+  const openLogs = survey?.process?.openLogs ?? []
+  const hasLog = openLogs.length > 0 && openLogs.every(({ isDeleted }) => !isDeleted)
+  return hasLog && release.minor >= 9 && answer?.via === 'admin' && found.target.admin?.auth != null
+}
+
+/** A refusal is no failure, because the failing writes remain. */
+export async function requestSnapshot(
+  { observed }: SaveMember,
+  { found, signal, progress }: SaveContext,
+): Promise<void> {
+  const access = await accessOf(found.target)
+  const deadline = performance.now() + SNAPSHOT_TIMEOUT_MS
+  const options = { auth: access.admin?.auth ?? null, routes: access.routes, deadline, signal }
+  try {
+    await overHttpOrHttps(access, (tls) => adminSnapshot({ ...observed.address.admin!, tls }, () => {}, options))
+  } catch (error) {
+    if (!isKind(error, 'server')) throw error
+    progress.step(error.message)
+  }
+}
+
+/** Deletes a znode that does not exist, `count` times. Throws `server.*`. */
+export async function sendFailingWrites(
+  { observed }: SaveMember,
+  count: number,
+  access: SessionAccess,
+  signal: AbortSignal,
+): Promise<void> {
+  const at = sessionEndpoint(observed, access.tls)
+  if (at === null) throw noClientPort(observed)
+  const connect = hostPort({ host: observed.address.host, port: at.port })
+  const path = `/zkops-save-tree-${randomUUID().slice(0, 8)}/none`
+  await withSession({ ...access, connect, signal }, async (session) => {
+    const fail = (): Promise<void> =>
+      session.delete(path, IMPOSSIBLE_VERSION).catch((error) => {
+        if (!isCode(error, 'server.no-node')) throw error
+      })
+    for (let sent = 0; sent < count; sent += WINDOW) {
+      const writes = Array.from({ length: Math.min(WINDOW, count - sent) }, fail)
+      await Promise.all([...writes, clock.sleep((1000 * WINDOW) / WRITES_PER_SECOND, signal)])
+    }
+  })
+}
