@@ -16,6 +16,7 @@ export const QUESTIONS = {
   disk: 'the data disks are writable and have space',
   'config-directory': 'the server can write a new dynamic file',
   'quorum-tls': 'quorum TLS handshakes succeed',
+  'client-tls': 'the client TLS stores can be opened',
   data: 'the members have the same data',
 } as const
 
@@ -32,6 +33,7 @@ export const REFUSALS = {
   disk: 'disk',
   'config-read-only': 'config-read-only',
   'quorum-tls': 'quorum-tls',
+  'client-port': 'stores',
   'data-differs': 'data-differs',
 } as const satisfies Record<string, CodeName<'refused'>>
 

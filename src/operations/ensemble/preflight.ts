@@ -5,6 +5,7 @@
 
 import type { ServerLine } from '../../config/ensemble.ts'
 import { hostKind } from '../../config/topology.ts'
+import { checkClientStores } from '../../ensemble/network/client-stores.ts'
 import { observeQuorumTls, type TlsMember } from '../../ensemble/network/quorum-tls.ts'
 import { type Answer, checkItem, no, passIfExamined, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/preflight/judge.ts'
@@ -39,13 +40,15 @@ export type Preflight = TlsVerdict
 export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
   const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
-  const [evidence, data] = await Promise.all([
+  const restarted = members.filter(({ id }) => restarts.some((one) => one.id === id))
+  const [evidence, data, stores] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     checkDataConsistency(request),
+    Promise.all(restarted.map((one) => checkClientStores(one, signal))),
   ])
   const tls = judgeQuorumTls(evidence, restarts)
   const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
-  return { ...tls, answers: [...own, ...tls.answers, data] }
+  return { ...tls, answers: [...own, ...stores.flat(), ...tls.answers, data] }
 }
 
 function tlsMember(member: PreflightMember): TlsMember {

@@ -223,7 +223,7 @@ export async function examine(given: DoctorOptions): Promise<Examination> {
     followUps: [],
     chain: chainOf(seen),
     evidence: { ...facts, user: access.user },
-    unknowns: qualified.unknowns,
+    unknowns: [...qualified.unknowns, ...access.unknowns],
     alternatives: trials.alternatives,
   }
   const unblocked = { ...context, start: started, losses }
