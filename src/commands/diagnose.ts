@@ -34,7 +34,7 @@ export default class Diagnose extends ZkopsCommand {
     ),
   ]
   static override related = ['explain', 'data doctor', 'config lint', 'health check']
-  static override completion = { paths: 'file', '--save': 'file' } as const
+  static override completion = { paths: 'file', '--save': 'file', '--state': 'file' } as const
   static override archiveInputs = ['paths']
   static override strict = false
   static override args = {
@@ -61,6 +61,10 @@ export default class Diagnose extends ZkopsCommand {
       helpValue: '<file.tar.gz>',
       dependsOn: ['collect'],
     }),
+    state: Flags.string({
+      summary: 'State file in which health check keeps its results between runs.',
+      helpValue: '<file>',
+    }),
     ...CONNECTION,
     ensemble: RUNNING.ensemble,
     connect: RUNNING.connect,
@@ -70,7 +74,7 @@ export default class Diagnose extends ZkopsCommand {
     const { argv, flags } = await this.parse(Diagnose)
     const zone = flags['time-zone']
     const timeZone = zone === undefined ? undefined : { name: zone, zone: parseTimeZone(zone) }
-    const live = liveOptions({ ...flags, config: undefined })
+    const live = { ...liveOptions({ ...flags, config: undefined }), state: flags.state }
     const isLive = (flags.ensemble ?? flags.connect ?? flags.inventory) !== undefined
     const paths = [...(argv as string[])]
     if (flags.collect) {

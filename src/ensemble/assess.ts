@@ -10,6 +10,7 @@ import { isKeeper } from '../net/observe/keeper.ts'
 import { type Membership, membershipOf } from '../net/observe/membership.ts'
 import {
   addressKey,
+  isInQuorum,
   type ObservedMember,
   type ObserveOptions,
   sessionTimeoutOf,
@@ -31,17 +32,26 @@ export interface AssessOptions extends FoundOptions {
   readonly polling?: boolean
   /** Opens a session to test a SASL login (default: true). */
   readonly testLogin?: boolean
+  /** Reads the membership through `exec` if there is no leader (default: true, unless polling). */
+  readonly readsFiles?: boolean
 }
 
 /** Throws `input.*`, and if a login fails. Members that do not respond are part of the result. */
 export async function assessEnsemble(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
   const { target } = found
-  const { signal, server, polling = false, testLogin = true } = options
+  const { signal, server, polling = false, testLogin = true, readsFiles = !polling } = options
   const started = performance.now()
   const access = { ...(await accessOf(target)), signal }
   const depth = { thorough: true, ownLists: !polling && server === undefined }
   const observed = await observeFound(found, { login: () => storedLogin(target), ...options, access, ...depth })
-  const rules = quorumRules(observed.overview, target)
+  const { membership: reported, members: queried } = observed.overview
+  const hasOnlyInventory = target.source.kind === 'inventory' && reported === null && !queried.some(isInQuorum)
+  const isElecting = queried.some((member) => ['looking', 'read-only'].includes(stateOf(member)) && !isKeeper(member))
+  const stored =
+    hasOnlyInventory && isElecting && readsFiles && server === undefined
+      ? await (await import('./stored-membership.ts')).storedMembership(queried, target, signal)
+      : null
+  const rules = stored ?? quorumRules(observed.overview, target)
   const distinct = polling
     ? observed.overview.members
     : await identifyDuplicates(await dropAliases(observed.overview.members, access), access)
@@ -57,8 +67,9 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
   if (testLogin && (target.sasl ?? target.admin) !== undefined) {
     await (await import('./verify-login.ts')).verifyLogins(members, access)
   }
-  const direct = overviewOf({ ...observed.overview, members, tookMs })
-  const unlisted = rules === null ? Math.max(0, direct.quorum.voters - votingMembers(members, null).length) : 0
+  const direct = overviewOf({ ...observed.overview, membership: reported ?? stored, members, tookMs })
+  const isDiscovered = rules !== null && stored === null
+  const unlisted = isDiscovered ? 0 : Math.max(0, direct.quorum.voters - votingMembers(members, rules).length)
   const votes = votesOf(members, rules, unlisted)
   const rulesKnown = target.source.kind === 'config' || (rules !== null && rules.from !== 'voting-view')
   const overview: Overview = {
@@ -66,6 +77,7 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
     ...votes,
     hasQuorum: checked.confirmed || votes.quorum.serving >= votes.quorum.needed,
     majorityAssumed: direct.isEnsemble && !rulesKnown,
+    votersAssumed: hasOnlyInventory && stored === null,
   }
   return { ...observed, overview, tookMs }
 }

@@ -20,6 +20,8 @@ export interface Overview extends Votes {
   readonly isEnsemble: boolean
   /** Groups and weights are unknown, so `quorum` describes a simple majority. */
   readonly majorityAssumed?: boolean
+  /** No member serves or shows its server list, so `quorum` counts the servers in the inventory. */
+  readonly votersAssumed?: boolean
 }
 
 export function overviewOf({ at, members, membership }: ObservedEnsemble): Overview {

@@ -61,9 +61,8 @@ export function configuredPorts(sources: PortSources): readonly ClientPort[] {
     const binding = listener.host === undefined || listener.host === host ? 'wildcard' : hostKind(listener.host)
     if (isMapped || (binding === 'loopback' && hostKind(host) !== 'loopback' && !isRelayed))
       return at(listener.port, 'none')
-    if (listener.isUncertain) return at(listener.port, 'possible')
     if (isBehindContainer) return at(listener.port, kind === queried ? 'expected' : 'possible')
-    const isBindingKnown = kind === queried || sources.fileSetting !== undefined
+    const isBindingKnown = !listener.isUncertain && (kind === queried || sources.fileSetting !== undefined)
     return at(listener.port, isBindingKnown && binding === 'wildcard' ? 'required' : 'expected')
   })
 }

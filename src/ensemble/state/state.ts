@@ -47,7 +47,7 @@ export interface TrendPoint {
 }
 
 /** A finding about a change between two runs, and the time of the run that found it. */
-export interface StoredEvent extends Omit<Finding, 'evidence'> {
+export interface StoredEvent extends Finding {
   readonly at: string
 }
 

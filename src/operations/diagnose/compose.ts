@@ -37,11 +37,11 @@ export function compose(parts: Parts): readonly DiagnosisFinding[] {
   return orderDiagnosisFindings(fromLogs, others, present)
 }
 
-/** The health check warns about these layouts, but they explain no fault. */
-const LAYOUT_ADVICE: ReadonlySet<string> = new Set(['health.even-voters', 'health.domain-majority'])
+/** The health check warns about these layouts and about its state file, but they explain no fault. */
+const ADVICE: ReadonlySet<string> = new Set(['health.even-voters', 'health.domain-majority', 'health.state-ignored'])
 
 function healthFinding(finding: Finding): DiagnosisFinding {
-  return { ...finding, source: 'health', severity: LAYOUT_ADVICE.has(finding.code) ? 'info' : finding.severity }
+  return { ...finding, source: 'health', severity: ADVICE.has(finding.code) ? 'info' : finding.severity }
 }
 
 /** Checks a data finding against the files, which determine which of several possible codes applies. */

@@ -5,7 +5,6 @@
  */
 import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
-import type { LiveOptions } from '../../ensemble/inventory/target.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -13,7 +12,7 @@ import type { Finding } from '../../support/finding.ts'
 import { absences } from './absences.ts'
 import { compose } from './compose.ts'
 import { findInputs, incomplete } from './inputs.ts'
-import { checkLive, collectHint } from './live.ts'
+import { checkLive, collectHint, type LiveTarget } from './live.ts'
 import { logFindings } from './log-findings.ts'
 import { type LogOptions, type ReadLogs, readServerLogs } from './logs.ts'
 import { withUsefulNext } from './next.ts'
@@ -26,7 +25,7 @@ import { describeClient, describeServers } from './servers.ts'
 export interface DiagnoseOptions extends LogOptions {
   readonly paths: readonly string[]
   /** The ensemble to check, if any. */
-  readonly live: LiveOptions | undefined
+  readonly live: LiveTarget | undefined
   readonly withWriteRates: boolean
 }
 

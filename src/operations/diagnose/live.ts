@@ -2,50 +2,55 @@
 
 import { findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { MemberHealth } from '../../ensemble/member-status.ts'
-import { routesOf } from '../../ensemble/routes.ts'
 import { RELAY_FAILURE } from '../../net/transport.ts'
+import type { Finding } from '../../support/finding.ts'
 import type { HealthResult } from '../health/check.ts'
 import { isSymptom } from './order.ts'
 import type { ObservedState } from './present.ts'
+
+export interface LiveTarget extends LiveOptions {
+  /** The state file of the health check, if it is not the default one. */
+  readonly state?: string | undefined
+}
 
 export interface LiveCheck extends HealthResult {
   readonly members: readonly (MemberHealth & ObservedState)[]
 }
 
-const CONNECT_TIMEOUT_MS = 5000
 const UNRESOLVED = /ENOTFOUND|EAI_|lookup of/
 
 /** `usesExec` allows the checks that run a command on the members. */
-export async function checkLive(live: LiveOptions, usesExec: boolean, signal: AbortSignal): Promise<LiveCheck> {
-  const { checkHealth } = await import('../health/check.ts')
-  const rules = { only: [], skip: [], warn: [], critical: [] }
+export async function checkLive(live: LiveTarget, usesExec: boolean, signal: AbortSignal): Promise<LiveCheck> {
+  const [{ checkHealth }, { RULES }] = await Promise.all([
+    import('../health/check.ts'),
+    import('../health/rules/index.ts'),
+  ])
+  // Restarts, elections and stalls since a check of any age are not present faults, and the logs have their times.
+  const skip = RULES.filter(({ event, expectedInMaintenance }) => event && expectedInMaintenance).map(
+    ({ code }) => code,
+  )
+  const rules = { only: [], skip, warn: [], critical: [] }
   const health = await checkHealth({
     ...live,
     ...rules,
-    state: undefined,
-    stateless: true,
+    state: live.state,
+    readOnly: true,
     server: undefined,
     local: usesExec ? undefined : false,
     splayMs: 0,
     signal,
   })
-  const { reach } = await import('../../net/reach.ts')
-  const routes = routesOf((await findTarget(live)).target)
-  const timeoutMs = live.timeoutMs ?? CONNECT_TIMEOUT_MS
-  // The health check does not try the client port of a member whose AdminServer answers.
-  const isClosed = async ({ via, host, clientPort }: MemberHealth): Promise<boolean> => {
-    if (via !== 'admin' || clientPort === null) return false
-    const { outcome, detail } = await reach(host, clientPort, { timeoutMs, routes, signal })
-    // A server at its connection limit resets the connection, so its port is open.
-    if (outcome === 'open' || outcome === 'unresolved' || detail === 'ECONNRESET') return false
-    return (failureOf(detail) ?? 'refused') === 'refused'
-  }
-  const members = health.members.map(async (member) => ({
+  const members = health.members.map((member): LiveCheck['members'][number] => ({
     ...member,
-    isClientPortClosed: await isClosed(member),
+    isClientPortClosed: health.findings.some((finding) => isUnreachablePort(finding, member)),
     failure: member.platform?.state === 'down' ? 'refused' : failureOf(member.reason),
   }))
-  return { ...health, members: await Promise.all(members) }
+  return { ...health, members }
+}
+
+function isUnreachablePort({ code, evidence = {} }: Finding, { host, clientPort }: MemberHealth): boolean {
+  const isOwnPort = evidence.host === host && evidence.port === clientPort
+  return code === 'health.client-port' && evidence.fault === 'unreachable' && isOwnPort
 }
 
 function failureOf(reason: string | null): ObservedState['failure'] {

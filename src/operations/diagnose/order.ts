@@ -17,7 +17,8 @@ const FATAL_LINT: ReadonlySet<string> = new Set([
 /** These codes report that a member is unavailable, but not why. */
 const ABSENCES: ReadonlySet<string> = new Set(['diagnose.not-running', 'diagnose.host-dark', 'diagnose.client-port'])
 /** The health check codes for unavailable members and their effect on the quorum. */
-const OUTAGE = /^(?:health\.(?:member-down|not-serving|no-(?:answer|leader|quorum|spare))|diagnose\.client-port)$/
+const OUTAGE =
+  /^(?:health\.(?:client-port|member-down|not-serving|no-(?:answer|leader|quorum|spare))|diagnose\.client-port)$/
 
 /** The health check codes for a stall, which explains slow and missing responses. */
 const STALL = /^health\.(?:fsync-|jvm-pause)/

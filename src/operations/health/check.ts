@@ -14,12 +14,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
-import { assessEnsemble } from '../../ensemble/assess.ts'
+import { type AssessOptions, assessEnsemble } from '../../ensemble/assess.ts'
+import type { ClientPortKind } from '../../ensemble/client-ports/configured.ts'
 import { type FoundTarget, findTarget, type LiveOptions } from '../../ensemble/inventory/target.ts'
 import { type MemberHealth, memberHealth } from '../../ensemble/member-status.ts'
 import { type FoundOptions, type ObservedTarget, observeFound } from '../../ensemble/observe-target.ts'
 import { isCutOff, isSingleServerUnresponsive } from '../../ensemble/outage.ts'
-import { isStandalone } from '../../ensemble/overview.ts'
+import { isStandalone, memberKey } from '../../ensemble/overview.ts'
 import type { QuorumView } from '../../ensemble/quorum.ts'
 import { withTargetFlags } from '../../ensemble/remedies.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
@@ -32,7 +33,7 @@ import type { Count, IsoTime } from '../../support/json-types.ts'
 import { backupMetrics } from './backup.ts'
 import { checksOf, type RuleCheck } from './checks.ts'
 import { collectDetails } from './details.ts'
-import { eventsOf } from './events.ts'
+import { eventsOf, lastingEvents } from './events.ts'
 import { type HealthStatus, judge, nextState, statusOf } from './judge.ts'
 import { applicableRules } from './keeper.ts'
 import { chosenRules, type LimitFlags, limitsFrom } from './limits.ts'
@@ -40,6 +41,7 @@ import { measureLatency } from './measure.ts'
 import { type HealthMetric, metricsOf } from './metrics.ts'
 import { measureProgress } from './progress.ts'
 import { backupAge } from './rules/backup-age.ts'
+import { clientPort } from './rules/client-port.ts'
 import { execFailed } from './rules/exec-failed.ts'
 import { noSession } from './rules/no-session.ts'
 import { ignoredState, stateFinding, withStateLock, writeState } from './state-file.ts'
@@ -47,8 +49,8 @@ import { expectationsOf, healthView } from './view.ts'
 
 export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly state: string | undefined
-  /** Neither read nor write a state file, even for an ensemble in the inventory. */
-  readonly stateless?: boolean
+  /** Reads the state file without locking or writing it, and repeats the stored events whose effect lasts. */
+  readonly readOnly?: boolean
   readonly only: readonly string[]
   readonly skip: readonly string[]
   /** Check only this member. */
@@ -61,6 +63,23 @@ export interface CheckOptions extends LiveOptions, LimitFlags {
   readonly holdMs?: number
   readonly splayMs: number
   readonly signal: AbortSignal
+}
+
+export interface ClientPortHealth {
+  readonly kind: ClientPortKind
+  readonly port: Count
+  /** @description Whether clients can use the port, as seen from this machine. */
+  readonly usable: 'yes' | 'no' | 'unknown'
+  /** @description Null if the port is usable. */
+  readonly reason: string | null
+}
+
+export interface CheckedMember extends MemberHealth {
+  /**
+   * @description Empty for a member that serves no clients. Absent if the rule client-port is off.
+   * @optional
+   */
+  readonly clientPorts?: readonly ClientPortHealth[] | undefined
 }
 
 export interface HealthResult {
@@ -87,7 +106,7 @@ export interface HealthResult {
   readonly moreVoters: boolean
   /** @description Groups and weights are unknown, so quorum describes a simple majority. */
   readonly majorityAssumed?: boolean
-  readonly members: readonly MemberHealth[]
+  readonly members: readonly CheckedMember[]
   readonly findings: readonly Finding[]
   /** @description Every rule that was selected. Its status is unknown if it lacked data and found no fault. */
   readonly checks: readonly RuleCheck[]
@@ -109,15 +128,18 @@ export async function checkHealth(options: CheckOptions): Promise<HealthResult> 
   if (repository === undefined && options.only.some((name) => name.endsWith('backup-age'))) {
     throw new ZkopsError('usage', 'the rule backup-age requires --repo, or backup.repo in zkops.yaml')
   }
-  const rules = chosenRules(options.only, options.skip).filter(
+  const limits = limitsFrom(target.thresholds, options)
+  const probesPorts = (limits(clientPort).warn ?? limits(clientPort).critical) !== null
+  const skip = probesPorts ? options.skip : [...options.skip, clientPort.code]
+  const rules = chosenRules(options.only, skip).filter(
     (rule) => (rule.perMember || options.server === undefined) && (rule !== backupAge || repository !== undefined),
   )
-  const limits = limitsFrom(target.thresholds, options)
   const ensembleFile = stateFileFor(target, options.state) ?? null
-  const file = options.stateless ? null : (stateFileFor(target, options.state, options.server) ?? null)
+  const file = stateFileFor(target, options.state, options.server) ?? null
   await sleep(Math.random() * options.splayMs, undefined, { signal: options.signal })
-  const run = { found, rules, limits, options: { ...options, backup: repository }, file, ensembleFile }
+  const run = { found, rules, limits, options: { ...options, skip, backup: repository }, file, ensembleFile }
   if (file === null) return check(run, { state: null, problem: null })
+  if (options.readOnly) return check({ ...run, file: null }, await readOwnState(file, target, options.server))
   return withStateLock(file, target, async () => check(run, await readOwnState(file, target, options.server)))
 }
 
@@ -139,9 +161,20 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     overview: initialOverview,
     tookMs,
     name,
-  } = await observeConfirmed(found, { ...options, knownMembers: before?.places, keeper: true })
+  } = await observeConfirmed(found, {
+    ...options,
+    knownMembers: before?.places,
+    keeper: true,
+    readsFiles: options.local !== false,
+  })
   const applied = applicableRules(rules, initialOverview)
-  const { overview, details } = await collectDetails(initialOverview, target, { ...options, rules: applied })
+  const unskipped = chosenRules([], options.skip)
+  const sparesClientPorts = !unskipped.includes(clientPort)
+  const { overview, details } = await collectDetails(initialOverview, target, {
+    ...options,
+    rules: applied,
+    sparesClientPorts,
+  })
   const singleMember = options.server !== undefined
   const sampled = healthView(
     overview,
@@ -159,10 +192,12 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
   const discovered = initialOverview.members.map(({ address }) => address)
   const { silence, problem: silenceProblem } = await findSilence(target, ensembleFile ?? undefined, discovered)
   // A rule that --only selects must not pass in silence because exec failed.
-  const implied = chosenRules([], options.skip).filter((rule) => rule === execFailed && !rules.includes(rule))
+  const implied = unskipped.filter((rule) => rule === execFailed && !rules.includes(rule))
   const judged = withTargetFlags(judge(view, [...rules, ...implied], limits, silence), target, options.state)
   const { held, stored: events } = eventsOf(view, judged, { rules, holdMs: options.holdMs ?? 0, silence })
-  const reported = [...judged, ...held].sort(bySeverity)
+  const reported = [...judged, ...held, ...(options.readOnly ? lastingEvents(view, judged, rules) : [])].sort(
+    bySeverity,
+  )
   const { checks, toCheckMore, isUnanswered } = checksOf(view, rules, limits, reported)
   const notes = [
     ...(problem === null ? [] : [ignoredState(problem, unsupported)]),
@@ -189,7 +224,15 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
     majorityAssumed: !singleMember && overview.majorityAssumed === true,
     hasQuorum: singleMember || isCutOff(overview) || isSingleServerUnresponsive(overview) ? null : overview.hasQuorum,
     standalone: isStandalone(overview),
-    members: overview.members.map((member) => memberHealth(member, overview)),
+    members: overview.members.map((member) => ({
+      ...memberHealth(member, overview),
+      clientPorts: details.clientPorts?.get(memberKey(member))?.map((one) => ({
+        kind: one.kind,
+        port: one.port,
+        usable: one.answer,
+        reason: one.answer === 'yes' ? null : one.why,
+      })),
+    })),
     findings,
     checks,
     toCheckMore,
@@ -205,7 +248,7 @@ async function check(run: Run, { state: before, problem, unsupported = false }: 
 const RACE_MS = 1000
 
 /** A replaced leader may briefly still claim its role, so two leaders count only if a second sample confirms them. */
-async function observeConfirmed(found: FoundTarget, options: FoundOptions): Promise<ObservedTarget> {
+async function observeConfirmed(found: FoundTarget, options: AssessOptions): Promise<ObservedTarget> {
   const { server, signal } = options
   const first = await assessEnsemble(found, options)
   if (server !== undefined) return withRealRole(restrictToServer(first, server), found, { ...options, server })

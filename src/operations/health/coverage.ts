@@ -123,6 +123,12 @@ const NEEDS: Readonly<Record<string, Need>> = {
   ),
   'member-unreachable': voters,
   'tls-mismatch': noNeed,
+  'client-port': memberNeed('port', (member, { clientPorts }) => {
+    const ports = clientPorts?.get(memberKey(member)) ?? []
+    return ports.length === 0
+      ? member.answer?.refusesClients === true
+      : ports.every(({ answer }) => answer !== 'unknown')
+  }),
   'not-serving': memberNeed(whyUnreported, (member) => stateOf(member) !== 'unknown'),
   'no-session': all(
     reports('outstanding_requests'),

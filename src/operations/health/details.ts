@@ -3,6 +3,8 @@
 import type { InventoryBackup } from '../../config/inventory/inventory.ts'
 import type { Member } from '../../config/member.ts'
 import { accessOf } from '../../ensemble/access.ts'
+import { checkClientPorts, type PortAnswer } from '../../ensemble/client-ports/check.ts'
+import { hasAnswered } from '../../ensemble/client-ports/configured.ts'
 import { MAX_LISTED } from '../../ensemble/clients/clients.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
@@ -26,6 +28,8 @@ export interface HealthDetails {
   /** Host checks were switched off, or no selected rule needs them. */
   readonly skipsHosts?: boolean
   readonly certificates: readonly CertificateValidity[]
+  /** Undefined if the client ports were not tried. */
+  readonly clientPorts?: ReadonlyMap<string, readonly PortAnswer[]> | undefined
   /** The client with the most connections, only for members that have enough connections to approach the limit. */
   readonly clients: ReadonlyMap<string, TopClient>
   /** Null unless something suggests that the members' data differs. */
@@ -49,6 +53,8 @@ export interface DetailOptions {
   readonly local: boolean | undefined
   readonly backup?: InventoryBackup | undefined
   readonly rules: readonly Rule[]
+  /** The operator has switched the rule client-port off, so a TLS port that is not queried gets no handshake. */
+  readonly sparesClientPorts?: boolean
   readonly signal: AbortSignal
 }
 
@@ -70,9 +76,13 @@ export async function collectDetails(
     hostDetails === null
       ? initialOverview
       : { ...initialOverview, members: initialOverview.members.map((one) => withHostMetrics(one, hostDetails)) }
-  const [certificates, clients, data, recounted, backup] = await Promise.all([
+  const probing = isSelected('health.client-port')
+    ? clientPortsOf(overview, target, hostDetails, options.signal)
+    : Promise.resolve(undefined)
+  const [clientPorts, certificates, clients, data, recounted, backup] = await Promise.all([
+    probing,
     isSelected('health.certificate-expiry')
-      ? certificatesOf(target, overview, hostDetails?.configs ?? [], options.signal)
+      ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
       : [],
     isSelected('health.client-connections') ? clientsOf(overview, target, options.signal) : NO_DETAILS.clients,
     isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
@@ -88,7 +98,7 @@ export async function collectDetails(
   const nextStarts =
     hostDetails === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys)
   const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
-  return { overview, details: { ...hosts, nextStarts, certificates, clients, data, recounted, backup } }
+  return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
 }
 
 /** The rules that need data from the member's host. */
@@ -98,6 +108,7 @@ const HOST_RULES: readonly Rule['code'][] = [
   'health.reconfig-pending',
   'health.anonymous-volume',
   'health.next-start',
+  'health.client-port',
   'health.exec-failed',
 ]
 
@@ -117,6 +128,21 @@ function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): Obse
   if (answer === null) return member
   const all = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
   return { ...member, answer: { ...answer, metrics: all } }
+}
+
+async function clientPortsOf(
+  { members, membership }: Overview,
+  target: Target,
+  hosts: HostDetails | null,
+  signal: AbortSignal,
+): Promise<HealthDetails['clientPorts']> {
+  const access = await accessOf(target)
+  const checks = members.map(async (member) => {
+    const key = memberKey(member)
+    const survey = hosts?.surveys.get(key)
+    return [key, await checkClientPorts(member, target, { survey, membership, access, signal })] as const
+  })
+  return new Map(await Promise.all(checks))
 }
 
 /** Clients are listed only if the total reaches this share of the limit, since no address can exceed the total. */
@@ -145,22 +171,33 @@ async function certificatesOf(
   target: Target,
   { members }: Overview,
   configs: readonly Member[],
-  signal: AbortSignal,
+  clientPorts: HealthDetails['clientPorts'],
+  { sparesClientPorts, signal }: DetailOptions,
 ): Promise<readonly CertificateValidity[]> {
   // A check of one server ignores the others. A member that did not respond is skipped too, unless the failure was
   // a TLS error, which its certificate may have caused.
   const addresses = members.flatMap(({ address, answer, failures }) =>
     answer === null && !failures.some(({ code }) => code === 'server.tls') ? [] : [address],
   )
+  const isSpared = (id: number): boolean =>
+    sparesClientPorts === true &&
+    (target.tls === null || !members.some((one) => one.address.id === id && hasAnswered(one)))
   const answering: Target = {
     ...target,
-    servers: target.servers.filter(({ id }) => addresses.some((address) => address.id === id)),
+    servers: target.servers
+      .filter(({ id }) => addresses.some((address) => address.id === id))
+      .map((server) => (isSpared(server.id) ? { ...server, ports: { ...server.ports, secure: null } } : server)),
     connect: target.connect.filter(({ host, port }) =>
       addresses.some((address) => address.host === host && (address.clientPort ?? address.securePort) === port),
     ),
   }
-  const secure = target.tls !== null || answering.servers.some(({ ports }) => ports.secure !== null)
-  if (!secure && configs.length === 0) return []
+  const secure = target.tls !== null || configs.length > 0 || target.servers.some(({ ports }) => ports.secure !== null)
+  const probed = members.flatMap((member) =>
+    (clientPorts?.get(memberKey(member)) ?? [])
+      .filter(({ kind }) => kind === 'tls')
+      .map(({ host, port, probe }) => ({ member: member.address.id, host, port, chain: probe.chain ?? [] })),
+  )
+  if (!secure && probed.length === 0) return []
   const { clientCertificates } = await import('./certs/validity.ts')
-  return clientCertificates(answering, configs, signal)
+  return clientCertificates(secure ? answering : { ...answering, servers: [] }, configs, signal, probed)
 }

@@ -34,7 +34,13 @@ export function eventsOf(
   const ruleOf = (code: string): Rule | undefined => rules.find((rule) => rule.code === code)
   const current = findings
     .filter(({ code, severity }) => severity !== 'info' && ruleOf(code)?.event)
-    .map(({ evidence: _evidence, ...finding }): StoredEvent => ({ ...finding, at: at.toISOString() }))
+    .map(
+      ({ evidence, ...finding }): StoredEvent => ({
+        ...finding,
+        ...(ruleOf(finding.code)?.lasts && { evidence }),
+        at: at.toISOString(),
+      }),
+    )
   const isWithin = (event: StoredEvent, ms: number): boolean => at.getTime() - Date.parse(event.at) < ms
   const hasRecurred = ({ code, member, severity }: StoredEvent): boolean =>
     current.some((one) => one.code === code && one.member === member && one.severity === severity)
@@ -46,6 +52,18 @@ export function eventsOf(
     return rule !== undefined && isWithin(event, holdMs) && (silence === null || !rule.expectedInMaintenance)
   })
   return { held: held.map(heldFinding), stored: [...earlier, ...current] }
+}
+
+/** The stored events whose effect has not been undone, unless this run has found them again. */
+export function lastingEvents(
+  view: HealthView,
+  findings: readonly Finding[],
+  rules: readonly Rule[],
+): readonly Finding[] {
+  return (view.before?.events ?? [])
+    .filter(({ code }) => !findings.some((one) => one.code === code && one.severity !== 'info'))
+    .filter(({ code, evidence }) => evidence && rules.find((rule) => rule.code === code)?.lasts?.(evidence, view))
+    .map(heldFinding)
 }
 
 function heldFinding({ at, ...finding }: StoredEvent): Finding {

@@ -37,6 +37,8 @@ export interface Rule {
   readonly perMember: boolean
   /** The rule finds a change since the previous run, which the next run does not find again. */
   readonly event: boolean
+  /** Whether the effect of a stored event is still there. The evidence of such a rule is stored, so it must be JSON. */
+  readonly lasts?: ((evidence: Readonly<Record<string, unknown>>, view: HealthView) => boolean) | undefined
   /** The metrics whose values are stored for comparison in the next run. */
   readonly storedMetrics: readonly string[]
   /** The stored metrics whose growth is tracked over several runs. */
@@ -53,13 +55,14 @@ export function rule(
     expectedInMaintenance = true,
     perMember = false,
     event = false,
+    lasts,
     storedMetrics = [],
     counts = [],
     ...explanation
   }: RuleDefinition,
   check: Rule['check'],
 ): Rule {
-  return { code, explanation, limits, expectedInMaintenance, perMember, event, storedMetrics, counts, check }
+  return { code, explanation, limits, expectedInMaintenance, perMember, event, lasts, storedMetrics, counts, check }
 }
 
 type MemberIssue = Omit<Issue, 'member'>

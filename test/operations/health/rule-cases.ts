@@ -1,3 +1,5 @@
+import type { PortAnswer } from '../../../src/ensemble/client-ports/check.ts'
+import type { PortFault } from '../../../src/ensemble/client-ports/judge.ts'
 import { type Answer, no, unknown } from '../../../src/ensemble/preflight/answer.ts'
 import type { HealthState } from '../../../src/ensemble/state/state.ts'
 import type { MemberAddress, MemberResponse } from '../../../src/net/observe/model.ts'
@@ -37,6 +39,7 @@ export interface RuleCase {
   readonly backup?: HealthDetails['backup']
   readonly measured?: HealthDetails['measured']
   readonly progress?: HealthDetails['progress']
+  readonly clientPorts?: HealthDetails['clientPorts']
   /** The host of server 1 could not be checked. */
   readonly exec?: 'fails' | 'times out'
 }
@@ -86,6 +89,24 @@ const allMetrics = (metrics: Readonly<Record<string, number>>): RuleCase['before
 /** The tree after an election. It had 1000 znodes, of which 100 were ephemeral. */
 const shrunk = (znode_count: number, ephemerals_count: number): RuleCase['members'] =>
   all({ metrics: { znode_count, ephemerals_count }, answer: { zxid: 0x2_0000_0001n } })
+
+/** The state of the TLS port of servers 1, 2 and so on, for a check without a client certificate. */
+function tlsPorts(...states: readonly (PortFault | 'yes' | 'unknown')[]): HealthDetails['clientPorts'] {
+  const answers = states.map((state, i): PortAnswer => {
+    const port = { kind: 'tls', host: `zk${i + 1}`, port: 2281, exposure: 'required' } as const
+    if (state === 'yes') return { ...port, answer: state, probe: { outcome: 'presented' } }
+    const failed = { ...port, why: `TLS client port ${port.host}:2281 fails`, probe: { outcome: 'closed' } } as const
+    return state === 'unknown' ? { ...failed, answer: state } : { ...failed, answer: 'no', fault: state }
+  })
+  return new Map(answers.map((answer, i) => [String(i + 1), [answer]]))
+}
+const handshakes = (failed: number, plaintext: number): Partial<RuleCase> => ({
+  clientPorts: tlsPorts('yes'),
+  ...delta(
+    { auth_failed_count: 0, non_mtls_remote_conn_count: 0 },
+    { auth_failed_count: failed, non_mtls_remote_conn_count: plaintext },
+  ),
+})
 
 const GIB = 2 ** 30
 const heap = (used: number) => with1({ heap_used: used * GIB, heap_max: GIB })
@@ -906,6 +927,27 @@ export const RULE_CASES: readonly RuleCase[] = [
     severity,
     local: { disks: [{ directory: '/datalog', usedPercent: 5, freeBytes: 10, mountRoot }] },
   })),
+  { code: 'health.client-port', severity: null, clientPorts: tlsPorts('yes', 'yes', 'unknown') },
+  { code: 'health.client-port', severity: 'warning', clientPorts: tlsPorts('unreachable', 'yes', 'yes') },
+  { code: 'health.client-port', severity: 'warning', clientPorts: tlsPorts('unreachable', 'unreachable', 'unknown') },
+  { code: 'health.client-port', severity: 'error', clientPorts: tlsPorts('unreachable', 'unreachable', 'unreachable') },
+  {
+    code: 'health.client-port',
+    severity: 'error',
+    clientPorts: tlsPorts('unreachable', 'unreachable'),
+    members: { 3: down },
+  },
+  {
+    code: 'health.client-port',
+    severity: 'warning',
+    clientPorts: tlsPorts('unreachable', 'unreachable'),
+    members: { 3: blocked },
+  },
+  { code: 'health.client-port', severity: 'error', clientPorts: tlsPorts('handshake', 'yes', 'yes') },
+  { code: 'health.client-port', severity: 'warning', clientPorts: tlsPorts('mismatch', 'mismatch', 'mismatch') },
+  { code: 'health.auth-failures', severity: null, ...handshakes(1, 0) },
+  { code: 'health.auth-failures', severity: null, ...handshakes(100, 100) },
+  { code: 'health.auth-failures', severity: 'error', ...handshakes(100, 3) },
   { code: 'health.exec-failed', severity: 'warning', exec: 'fails' },
   { code: 'health.exec-failed', severity: 'info', exec: 'times out' },
   { code: 'health.exec-failed', severity: 'warning', exec: 'times out', expected: { stateless: true } },

@@ -104,6 +104,7 @@ export function findings(one: Partial<RuleCase>) {
     ...looked,
     hostFailures,
     progress: one.progress,
+    clientPorts: one.clientPorts,
   })
   return { view, found: judge(view, RULES, limits, null) }
 }

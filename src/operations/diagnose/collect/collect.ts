@@ -7,7 +7,7 @@
 import { accessSync, constants, lstatSync, readdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { TargetServer } from '../../../config/inventory/target.ts'
-import { findTarget, type LiveOptions, type Target } from '../../../ensemble/inventory/target.ts'
+import { findTarget, type Target } from '../../../ensemble/inventory/target.ts'
 import { SUDO_EXEC } from '../../../ensemble/member-host.ts'
 import { putOwnFile } from '../../../io/replace-file.ts'
 import { temporaryDirectory } from '../../../io/temporary-directory.ts'
@@ -17,7 +17,7 @@ import { registerTemporaryName } from '../../../support/extracted-archives.ts'
 import type { Progress } from '../../../support/progress.ts'
 import { ensureWatchdog } from '../../../support/watchdog.ts'
 import { BUNDLE_MANIFEST } from '../inputs.ts'
-import { checkLive, type LiveCheck } from '../live.ts'
+import { checkLive, type LiveCheck, type LiveTarget } from '../live.ts'
 import type { ObservedState } from '../present.ts'
 import { BUNDLE_VERSION, type Manifest } from './bundle.ts'
 import { clockOffsets } from './clocks.ts'
@@ -25,7 +25,7 @@ import { canCollect, collectMember, type SurveyedMember, secretsOf, surveyMember
 import { bundleWriter } from './writer.ts'
 
 export interface CollectOptions {
-  readonly live: LiveOptions
+  readonly live: LiveTarget
   /** Defaults to the last 24 hours. */
   readonly sinceMs: number | undefined
   /** The archive to write. */

@@ -9,7 +9,7 @@ import type { Target } from '../../../ensemble/inventory/target.ts'
 import { routesOf } from '../../../ensemble/routes.ts'
 import { servedChain } from '../../../net/served-chain.ts'
 import { groupBy } from '../../../support/group.ts'
-import { tlsPorts } from './sources.ts'
+import { type TlsPort, tlsPorts } from './sources.ts'
 
 export interface CertificateValidity {
   readonly member: number | null
@@ -19,13 +19,21 @@ export interface CertificateValidity {
   readonly toMs: number
 }
 
+/** A client port whose handshake the caller has already made and judged. */
+interface ProbedPort extends Pick<TlsPort, 'member' | 'host' | 'port'> {
+  readonly chain: readonly X509Certificate[]
+}
+
 export async function clientCertificates(
   target: Target,
   configs: readonly Member[],
   signal: AbortSignal,
+  probed: readonly ProbedPort[] = [],
 ): Promise<readonly CertificateValidity[]> {
-  const material = await tlsMaterial(target.tls)
-  const ports = tlsPorts(target, configs, false).filter(({ kind }) => kind === 'client' || kind === 'admin')
+  const ports = tlsPorts(target, configs, false)
+    .filter(({ kind }) => kind === 'client' || kind === 'admin')
+    .filter(({ host, port }) => !probed.some((one) => one.host === host && one.port === port))
+  const material = ports.length === 0 ? null : await tlsMaterial(target.tls)
   const options = { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }
   const served = await Promise.all(
     ports.map(async ({ member, kind, host, port }) => {
@@ -36,7 +44,10 @@ export async function clientCertificates(
       return chain.map((one) => validityOf(member, `${kind} port ${host}:${port}`, one))
     }),
   )
-  return mergeDuplicates([...served.flat(), ...configs.flatMap(storeValidities)])
+  const known = probed.flatMap(({ member, host, port, chain }) =>
+    chain.map((one) => validityOf(member, `client port ${host}:${port}`, one)),
+  )
+  return mergeDuplicates([...known, ...served.flat(), ...configs.flatMap(storeValidities)])
 }
 
 /** Merges the occurrences of each certificate of a member into one entry. */

@@ -1,7 +1,11 @@
-import { memberRule, rounded } from '../rule.ts'
+import { memberKey } from '../../../ensemble/overview.ts'
+import type { ObservedMember } from '../../../net/observe/model.ts'
+import { memberRule, metric, rounded } from '../rule.ts'
+import type { HealthView } from '../view.ts'
 
 const BY_HANDSHAKE = ['auth_failed_count', 'unsuccessful_handshake']
 const COUNTERS = [...BY_HANDSHAKE, 'ensemble_auth_fail', 'tls_handshake_exceeded']
+const PLAINTEXT_CONNECTIONS = ['non_mtls_local_conn_count', 'non_mtls_remote_conn_count']
 const FREQUENT_PER_MINUTE = 10
 
 export const authFailures = memberRule(
@@ -13,13 +17,11 @@ export const authFailures = memberRule(
       'The counters that increased since the previous run. Up to ten failed handshakes a minute count as probes.',
     remedy: 'Find the client address in the server log, and check for expired certificates.',
     source: 'auth_failed_count, ensemble_auth_fail, unsuccessful_handshake, tls_handshake_exceeded (3.6 and later)',
-    storedMetrics: COUNTERS,
+    storedMetrics: [...COUNTERS, ...PLAINTEXT_CONNECTIONS],
     event: true,
   },
   function* (member, view) {
-    // Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once.
-    const isProbe = (view.within(member, 'unsuccessful_handshake', 60_000) ?? 0) <= FREQUENT_PER_MINUTE
-    const probes = isProbe ? (view.delta(member, 'unsuccessful_handshake') ?? 0) : 0
+    const probes = probeCount(member, view)
     const growth = (name: string) => (view.delta(member, name) ?? 0) - (BY_HANDSHAKE.includes(name) ? probes : 0)
     const increases = COUNTERS.map((name) => [name, growth(name)] as const).filter(([, by]) => by > 0)
     if (increases.length === 0) return
@@ -30,3 +32,16 @@ export const authFailures = memberRule(
     yield { severity: perMinute > FREQUENT_PER_MINUTE ? 'error' : 'warning', message, evidence }
   },
 )
+
+/** Probes and certificate checks leave a few handshakes unfinished, whereas a rejected client retries at once. */
+function probeCount(member: ObservedMember, view: HealthView): number {
+  const lacksCertificate = view.clientPorts?.get(memberKey(member))?.some(({ probe }) => probe.outcome === 'presented')
+  // Release 3.6 counts a failed handshake only as a failed authentication.
+  const isMerged = lacksCertificate && metric(member, 'unsuccessful_handshake') === null
+  const counter = isMerged ? 'auth_failed_count' : 'unsuccessful_handshake'
+  const failed = view.delta(member, counter) ?? 0
+  if ((view.within(member, counter, 60_000) ?? 0) <= FREQUENT_PER_MINUTE) return failed
+  // Other runs of zkops can be frequent too, but each also queries the plaintext port.
+  const plaintext = PLAINTEXT_CONNECTIONS.reduce((sum, name) => sum + (view.delta(member, name) ?? 0), 0)
+  return lacksCertificate && failed <= plaintext ? failed : 0
+}

@@ -10,7 +10,8 @@ export const evenVoters = rule(
     remedy: 'Add or remove a voter, or demote one to an observer.',
     source: 'QuorumMaj',
   },
-  function* ({ isEnsemble, quorum, membership, moreVoters }) {
+  function* ({ isEnsemble, quorum, membership, moreVoters, votersAssumed }) {
+    if (votersAssumed) return
     const { voters } = quorum
     if (!isEnsemble || moreVoters || voters === 0 || voters % 2 !== 0 || (membership?.groups.size ?? 0) > 0) return
     const message = `${voters} voters tolerate ${voters / 2 - 1} failure${voters === 4 ? '' : 's'}, the same as ${voters - 1}`

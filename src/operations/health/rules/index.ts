@@ -8,6 +8,7 @@ import { backupAge } from './backup-age.ts'
 import { blind } from './blind.ts'
 import { certificateExpiry } from './certificate-expiry.ts'
 import { clientConnections } from './client-connections.ts'
+import { clientPort } from './client-port.ts'
 import { clockOffset } from './clock-offset.ts'
 import { configDiffers } from './config-differs.ts'
 import { digestMismatches } from './digest-mismatches.ts'
@@ -81,6 +82,7 @@ export const RULES: readonly Rule[] = [
   memberDown,
   memberUnreachable,
   tlsMismatch,
+  clientPort,
   notServing,
   noSession,
   readOnly,

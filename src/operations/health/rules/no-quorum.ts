@@ -3,6 +3,8 @@ import { neededText } from '../../../ensemble/quorum.ts'
 import { stateOf } from '../../../net/observe/model.ts'
 import { idsOf, namesOf, rule } from '../rule.ts'
 
+const ASSUMED = " (counted from the inventory: the members' own server lists may differ)"
+
 export const noQuorum = rule(
   {
     code: 'health.no-quorum',
@@ -14,9 +16,10 @@ export const noQuorum = rule(
     source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
     expectedInMaintenance: false,
   },
-  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, members, membership }) {
+  function* ({ isEnsemble, hasQuorum, quorum, unseenVoters, moreVoters, votersAssumed, members, membership }) {
     if (!isEnsemble || hasQuorum || !members.some(({ answer }) => answer !== null)) return
     const { serving, voters, needed } = quorum
+    const needs = neededText(quorum) + (votersAssumed ? ASSUMED : '')
     // Voters that cannot be queried may be serving.
     const maxServing = serving + unseenVoters
     const unreached = unreachedVoters({ members, membership })
@@ -28,7 +31,7 @@ export const noQuorum = rule(
         : 'the quorum may be lost'
       return yield {
         severity: 'error',
-        message: `${verdict}: ${serving} of ${voters} voters are seen serving, the state of ${unseenVoters} is unknown, ${neededText(quorum)}`,
+        message: `${verdict}: ${serving} of ${voters} voters are seen serving, the state of ${unseenVoters} is unknown, ${needs}`,
         evidence: { ...quorum, unseenVoters },
         remedy: noQuorumHint({ members, membership }),
         expectedInMaintenance: !isLooking,
@@ -37,7 +40,7 @@ export const noQuorum = rule(
     if (unreached.length > 0) {
       return yield {
         severity: 'error',
-        message: `quorum is lost, unless ${namesOf(unreached)} cannot be reached only from here: ${serving} of ${voters} voters are seen serving, ${neededText(quorum)}`,
+        message: `quorum is lost, unless ${namesOf(unreached)} cannot be reached only from here: ${serving} of ${voters} voters are seen serving, ${needs}`,
         evidence: { ...quorum, unreached: idsOf(unreached) },
         remedy: noQuorumHint({ members, membership }),
       }
@@ -45,7 +48,7 @@ export const noQuorum = rule(
     // Without a leader, no member reports the membership.
     const message = moreVoters
       ? 'the one named server is not serving, and the other members are unknown: they may or may not have a quorum'
-      : `quorum is lost: ${serving} of ${voters} voters are serving, ${neededText(quorum)}`
+      : `quorum is lost: ${serving} of ${voters} voters are serving, ${needs}`
     const hint = noQuorumHint({ members, membership })
     const remedy = moreVoters
       ? `List all members in --connect: a leader with leaderServes=no also responds this way. ${hint}`

@@ -24,6 +24,13 @@ export const treeShrank = rule(
     limits: { warn: 50, critical: 90, unit: '%' },
     expectedInMaintenance: false,
     event: true,
+    // The loss counts as undone once half of the missing znodes are back.
+    lasts: ({ before, now, interrupted }, { members }) =>
+      interrupted === true &&
+      members.some((member) => {
+        const count = userZnodes(metric(member, 'znode_count') ?? Infinity, metric(member, 'ephemerals_count'))
+        return count < (Number(before) + Number(now)) / 2
+      }),
   },
   function* (view, limits) {
     const member = view.leader ?? view.members.find((one) => stateOf(one) === 'standalone')
@@ -43,7 +50,7 @@ export const treeShrank = rule(
       // Clients may drain a queue, but they seldom delete every znode.
       severity: isProven ? reached : isInterrupted || now === 0 ? 'warning' : 'info',
       message: `${before - now} of ${before} znodes disappeared since the previous run${when}${mayBeEphemeral ? '; some may have been ephemeral' : ''}`,
-      evidence: { before, now, percent: rounded(percent) },
+      evidence: { before, now, percent: rounded(percent), interrupted: isInterrupted },
     }
   },
 )

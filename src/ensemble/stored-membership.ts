@@ -1,0 +1,36 @@
+/* Reads the membership from the files of the running members, which do not report it while they have no leader. */
+import { votersOf } from '../config/ensemble.ts'
+import type { Membership } from '../net/observe/membership.ts'
+import { idOf, type ObservedMember } from '../net/observe/model.ts'
+import { nullOnFailure } from '../support/attempt.ts'
+import type { Target } from './inventory/target.ts'
+import { nextStartOf, predatesConfig } from './preflight/next-start.ts'
+import { surveyHost } from './survey/survey.ts'
+
+/** Null if no list can be read through `exec`, or if the lists do not decide. Throws `interrupted`. */
+export async function storedMembership(
+  members: readonly ObservedMember[],
+  { servers, timeoutMs }: Target,
+  signal: AbortSignal,
+): Promise<Membership | null> {
+  const running = servers.filter(
+    ({ id, exec }) => exec !== null && members.some((member) => member.answer !== null && idOf(member) === id),
+  )
+  const lists = running.map(async (server): Promise<readonly Membership[]> => {
+    const result = await surveyHost(server, { timeoutMs, signal, port: server.ports.client }).catch(nullOnFailure)
+    const next = nextStartOf(server.id, result?.survey)
+    if (typeof next === 'string' || next.list == null) return []
+    // A process does not see later edits of a static list, whereas it writes its dynamic files itself.
+    if (next.dynamic === null && predatesConfig(next.survey)) return []
+    const version = /\.dynamic\.([0-9a-f]+)$/.exec(next.config.dynamic?.file ?? '')?.[1]
+    return [{ ...next.list, version: version === undefined ? null : BigInt(`0x${version}`) }]
+  })
+  return newestList((await Promise.all(lists)).flat())
+}
+
+/** Members adopt the highest version in an election. Null if lists of that version have different voters. */
+export function newestList(lists: readonly Membership[]): Membership | null {
+  const newest = lists.filter(({ version }) => lists.every((other) => (other.version ?? 0n) <= (version ?? 0n)))
+  const voters = newest.map((list) => votersOf(list).map(({ id }) => id))
+  return new Set(voters.map((ids) => ids.sort().join())).size === 1 ? newest[0]! : null
+}
