@@ -268,6 +268,8 @@ for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
   case "|$seen|" in *"|$directory|"*) continue ;; esac
   seen="$seen|$directory"
   describe "$directory"
+  # Restored files can have ACLs of their own. A running server has already opened them.
+  [ -n "$process" ] || opens_lines "$(ls -1td "$directory/version-2/"* | head -n 20)"
   section id; head -c 64 "$directory/myid"
   if [ -r "$directory/version-2" ]; then section files; try newest "$directory/version-2"
   elif absence "$directory/version-2"; [ $status = missing ]; then section files; fi

@@ -77,7 +77,11 @@ export function permissionOf(
   if (isGranted) return allowed
   const ancestors = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index))
   const steps = [
-    ...ancestors.map((ancestor) => permits(user, view, ancestor, ancestor, view.inodeOf(ancestor), SEARCH)),
+    ...ancestors.map((ancestor) =>
+      kernelAnswer(user, view, ancestor, SEARCH)
+        ? ALLOWED
+        : permits(user, view, ancestor, ancestor, view.inodeOf(ancestor), SEARCH),
+    ),
     permits(user, view, 'it', path, inode, rights),
   ]
   const denial = steps.find(({ answer }) => answer === 'no')

@@ -22,7 +22,7 @@ export function directoriesOf(sections: readonly Section[], permissions: Permiss
     const [realPath, realStore] = utf8(own[0]!.body).split('\n').filter(Boolean)
     const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
     const versioned = `${path}/version-2`
-    const dataFiles = dataFilesOf(part('files'), versioned, permissions)
+    const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
     const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
     const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
     return {
@@ -67,6 +67,7 @@ function diskOf(section: Section | undefined, uid: number | undefined): DiskUsag
 function dataFilesOf(
   section: Section | undefined,
   directory: string,
+  realPath: string | undefined,
   permissions: Permissions,
 ): DataFile[] | undefined {
   if (section === undefined || section.error !== undefined) return undefined
@@ -77,7 +78,8 @@ function dataFilesOf(
   for (const [, bytes, seconds, uid = '', gid = '', mode = '', user = '', name = ''] of lines) {
     if (files.has(name)) continue
     const inode = inodeOf([uid, gid, mode, user], hasAcl)
-    const may = (rights: number) => (mode ? permissions.check(`${directory}/${name}`, rights, { inode }) : UNKNOWN)
+    const may = (rights: number) =>
+      mode ? permissions.check(`${directory}/${name}`, rights, { inode, realPath }) : UNKNOWN
     const modifiedMs = 1000 * Number(seconds)
     files.set(name, { name, bytes: Number(bytes), modifiedMs, readable: may(READ), writable: may(WRITE) })
   }

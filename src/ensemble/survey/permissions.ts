@@ -93,14 +93,16 @@ export function permissionsOf(
     mountOf,
     check(path, rights, { inode, realPath } = {}) {
       const mount = realPath === undefined ? undefined : mountOf(realPath)
-      const granted = mount?.isView && rights & WRITE ? undefined : grants.get(path)
       const view: FileSystemView = {
         inodeOf: evidence.inodeOf,
         readOnlyMountOf: () => (mount?.readOnly && !mount.isView ? mount.point || '/' : undefined),
         caller,
-        isGranted: () => (granted === undefined ? undefined : (granted & rights) === rights),
+        isGranted(entry, wanted) {
+          const granted = wanted & WRITE && (mount ?? mountOf(entry))?.readOnly ? undefined : grants.get(entry)
+          return granted === undefined ? undefined : (granted & wanted) === wanted
+        },
       }
-      return permissionOf(user, view, path, rights, inode)
+      return permissionOf(user, view, path, rights, inodes.get(path) ?? inode)
     },
   }
 }
