@@ -1,29 +1,56 @@
 import { expect, test } from 'vitest'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { describeOnHosts } from '../helpers/hosts/suite.ts'
-import { type AgreementPlan, agreementPlanOf, runAgreement } from './agreement.ts'
+import { runAgreement } from './agreement.ts'
+import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
+import { PLAIN_LAYOUT } from './layout.ts'
 
-/** Only the first state of seed 1, expired certificates in memory, on three voters. */
-const SAMPLE: AgreementPlan = {
-  ...agreementPlanOf(1),
-  zookeeper: '3.9',
-  reconfig: false,
-  topology: 'three voters',
-  states: ['expired certificates in all members'],
+const PLAIN: AgreementPlan = { ...PLAIN_LAYOUT, seed: 0, damage: [], states: [] }
+
+/** These states need neither TLS nor a timeout. */
+const SAMPLE: Readonly<Record<string, AgreementPlan>> = {
+  'an invalid value': { ...PLAIN, states: ['zoo.cfg with an invalid value'] },
+  'the files of a standalone server': {
+    ...PLAIN,
+    topology: 'standalone',
+    dataLogDir: false,
+    damage: [
+      { name: 'all logs deleted', on: 'all members' },
+      { name: 'an edited dataDir', on: 'all members' },
+    ],
+  },
 }
 
-/** This state needs neither TLS nor a timeout. */
-const CHEAPEST: AgreementPlan = { ...SAMPLE, quorumTls: false, states: ['zoo.cfg with an invalid value'] }
-
-/** The server rejects this file, so its server list is not the reason for the refusal. */
-const UNGROUPED: AgreementPlan = { ...agreementPlanOf(261230005), states: ['zoo.cfg with servers that do not run yet'] }
+const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
+  'expired certificates': { ...PLAIN, quorumTls: true, states: ['expired certificates in all members'] },
+  'certificates, disks and other data': {
+    ...PLAIN,
+    zookeeper: '3.7',
+    reconfig: true,
+    quorumTls: true,
+    states: [
+      'a foreign certificate on disk',
+      'a full data disk',
+      'a read-only data disk',
+      'a renewed certificate on disk',
+      'other data',
+    ],
+  },
+  // The server rejects this file, so its server list is not the reason for the refusal.
+  'servers without a group': {
+    ...PLAIN,
+    zookeeper: '3.7',
+    topology: 'weights',
+    states: ['zoo.cfg with servers that do not run yet'],
+  },
+  ...Object.fromEntries(
+    [2, 9, 15].map((seed) => [`the damage of seed ${seed}`, { ...agreementPlanOf(seed), states: [] }]),
+  ),
+}
 
 describeOnHosts('the agreement test', () => {
-  test.each(FULL ? [SAMPLE, agreementPlanOf(3), UNGROUPED] : [CHEAPEST])(
-    'the commands agree on seed $seed',
-    async (plan) => {
-      const { violations, transcript } = await runAgreement(plan)
-      expect(violations, transcript).toEqual([])
-    },
-  )
+  test.each(Object.entries(FULL ? REGRESSIONS : SAMPLE))('the commands agree on %s', async (_, plan) => {
+    const { violations, transcript } = await runAgreement(plan)
+    expect(violations, transcript).toEqual([])
+  })
 })

@@ -1,5 +1,7 @@
 /* What the reading commands and dry runs say about a state, and the rules by which they must agree. */
 import type { HostEnsemble } from '../helpers/hosts/ensemble.ts'
+import type { Damage } from './damage.ts'
+import { isSingle, type Layout } from './layout.ts'
 import type { Harm, State } from './states.ts'
 
 interface Finding {
@@ -7,6 +9,7 @@ interface Finding {
   readonly severity: string
   readonly message: string
   readonly member?: string
+  readonly remedy?: string
 }
 
 export interface Answer {
@@ -17,37 +20,51 @@ export interface Answer {
   readonly refusal: string | undefined
 }
 
-interface Question {
-  /** The member that is in the state, and another follower. */
-  readonly id: number
-  readonly other: number
-  readonly reconfig: boolean
-  readonly quorumTls: boolean
-  readonly topology: string
-}
+/** The arguments of a command, or false if it does not apply. */
+type Question = readonly [Answer['kind'], string | false]
 
 /** These findings describe the test machine's load, the test's settings or its recent restarts, and not the state. */
 const UNRELATED =
-  /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|two-voters|not-quiet|not-compared/
-const REFUSED = 5
+  /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|clock|swap|lag)|^config\.super-digest|two-voters|one-voter|\.downtime$|not-quiet|not-compared/
+export const REFUSED = 5
+/** Without a state of its own, each check would report the restarts of the test. */
+const HEALTH_CHECK = 'health check --state "$(mktemp -d)/state.json"'
 
-export async function askAll(ensemble: HostEnsemble, question: Question): Promise<readonly Answer[]> {
-  const { id, other, reconfig, quorumTls, topology } = question
-  const commands: readonly (readonly [Answer['kind'], string | false])[] = [
-    // Without a state of its own, each check would report the restarts of the test.
-    ['report', 'health check --state "$(mktemp -d)/state.json"'],
-    ['report', 'health network'],
-    ['report', quorumTls && 'health certs --ensemble prod'],
-    ['report', 'ensemble divergence'],
-    ['restart', `roll restart --servers ${id} --dry-run`],
-    ['restart', `roll config --servers ${id} --set snapCount=90000 --dry-run`],
-    [
-      'membership change',
-      reconfig && topology !== 'weights' && `reconfig remove ${other} --accept two-voters --dry-run`,
-    ],
+function restartsOf(layout: Layout, id: number): readonly Question[] {
+  const flags = `${isSingle(layout) ? '--accept downtime' : `--servers ${id}`} --dry-run`
+  const canEnable = layout.topology === 'standalone' && layout.zookeeper !== '3.4'
+  return [
+    ['restart', `roll restart ${flags}`],
+    ['restart', `roll config --set snapCount=90000 ${flags}`],
+    ['restart', canEnable && 'reconfig enable --auth-user super --password-file super.password --dry-run'],
   ]
+}
+
+/** Server `id` is in the state, and `other` is another follower. */
+export function stateQuestions(layout: Layout, id: number, other: number | undefined): readonly Question[] {
+  const canRemove = layout.reconfig && layout.topology !== 'weights' && other !== undefined
+  return [
+    ['report', HEALTH_CHECK],
+    ['report', !isSingle(layout) && 'health network'],
+    ['report', layout.quorumTls && 'health certs --ensemble prod'],
+    ['report', !isSingle(layout) && 'ensemble divergence'],
+    ...restartsOf(layout, id),
+    ['membership change', canRemove && `reconfig remove ${other} --accept two-voters --dry-run`],
+  ]
+}
+
+export function damageQuestions(layout: Layout, id: number, kind: Damage['kind']): readonly Question[] {
+  return [
+    ['report', HEALTH_CHECK],
+    ['report', 'diagnose --collect --ensemble prod'],
+    ['report', kind === 'deletion' && `data doctor --ensemble prod --member ${id}`],
+    ...(kind === 'firewall' ? [] : restartsOf(layout, id)),
+  ]
+}
+
+export async function askAll(ensemble: HostEnsemble, questions: readonly Question[]): Promise<readonly Answer[]> {
   const answers: Answer[] = []
-  for (const [kind, args] of commands) {
+  for (const [kind, args] of questions) {
     if (args === false) continue
     const { exitCode, stdout, stderr } = await ensemble.zkops(`${args} --json`)
     if (!stdout.startsWith('{')) throw new Error(`zkops ${args} exits with ${exitCode}: ${stderr}`)
@@ -64,7 +81,8 @@ export async function askAll(ensemble: HostEnsemble, question: Question): Promis
   return answers
 }
 
-const warnings = ({ findings }: Answer): readonly Finding[] => findings.filter(({ severity }) => severity !== 'info')
+export const warnings = ({ findings }: Answer): readonly Finding[] =>
+  findings.filter(({ severity }) => severity !== 'info')
 
 /** Whether `health check` admits that it has not checked quorum TLS, which needs a probe. */
 export const admitsUncheckedTls = (findings: readonly Pick<Finding, 'message'>[]): boolean =>
@@ -115,4 +133,4 @@ export function disagreements(answers: readonly Answer[], id: number, truth: Tru
   })
 }
 
-const nameOf = ({ args }: Answer): string => args.split(' ', 2).join(' ')
+export const nameOf = ({ args }: Answer): string => args.split(' ', 2).join(' ')

@@ -30,6 +30,7 @@ export function deploy(options: EnsembleOptions, authority: OpensslCa | undefine
       await host.write(TRUST_STORE, authority.trustStore)
       await storeCertificate(host, authority)
       await host.must(RENEW_LINK)
+      await options.prepare?.(host)
     },
   })
 }

@@ -11,7 +11,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT } from '../helpers/cli/run.ts'
-import { type AgreementPlan, type AgreementResult, agreementPlanOf, runAgreement } from './agreement.ts'
+import { type AgreementResult, runAgreement } from './agreement.ts'
+import { type AgreementPlan, agreementPlanOf } from './agreement-plan.ts'
 import { type Plan, planOf } from './plan.ts'
 import { type Counts, type RunResult, runCampaign } from './run.ts'
 
@@ -78,7 +79,10 @@ async function agreementRun(plan: AgreementPlan): Promise<AgreementResult> {
   const result = await runAgreement(plan, zkops, recorder(`agreement-${plan.seed}`))
   save(`agreement-${plan.seed}`, result)
   const { violations, seconds } = result
-  const verdict = violations.length === 0 ? `${plan.states.length} states` : ['FAILED', ...violations].join('\n    ')
+  const verdict =
+    violations.length === 0
+      ? `${plan.damage.length + plan.states.length} states`
+      : ['FAILED', ...violations].join('\n    ')
   console.log(`seed ${plan.seed}, ${plan.topology} of ${plan.zookeeper}, ${seconds} s: ${verdict}`)
   return result
 }
@@ -117,7 +121,7 @@ function summarize(failed: number, counts: string): void {
 
 if (values.agreement) {
   const results = await runAll(agreementPlanOf, agreementRun)
-  const states = results.flatMap(({ plan }) => plan.states).length
+  const states = results.flatMap(({ plan }) => [...plan.damage, ...plan.states]).length
   summarize(results.filter(({ violations }) => violations.length > 0).length, `${states} states`)
 } else {
   const results = await runAll(selectedPlan, campaignRun)

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { agreementPlanOf } from './agreement.ts'
+import { agreementPlanOf } from './agreement-plan.ts'
+import { DAMAGE } from './damage.ts'
+import { isSingle } from './layout.ts'
 import { planOf } from './plan.ts'
 
 test('the seeds of the gate keep the steps with which they found false claims', () => {
@@ -31,4 +33,20 @@ test('the agreement test expects no intact data from a member that has run stand
     .filter((states) => states.includes('zoo.cfg without servers'))
     .flatMap((states) => states.slice(states.indexOf('zoo.cfg without servers') + 1))
   expect(new Set(successors)).toEqual(new Set(['other data']))
+})
+
+test('the seeds of the agreement test keep the damage with which they found false claims', () => {
+  const names = (seed: number): readonly string[] => agreementPlanOf(seed).damage.map(({ name }) => name)
+  expect(agreementPlanOf(15)).toMatchObject({ topology: 'standalone', clientPorts: 'both', dataLogDir: false })
+  expect(names(15)).toEqual(expect.arrayContaining(['all data files deleted', 'an edited dataDir']))
+  expect(agreementPlanOf(9)).toMatchObject({ topology: 'one voter', zookeeper: '3.9', clientPorts: 'TLS' })
+  expect(names(9)).toContain('a TLS port that drops packets')
+  expect(agreementPlanOf(2)).toMatchObject({ topology: 'three voters', zookeeper: '3.9', clientPorts: 'both' })
+  expect(agreementPlanOf(2).damage).toContainEqual({ name: 'the newest log deleted', on: 'all members' })
+})
+
+test('the agreement test applies all damage to a single server, and to a follower, the leader and all of an ensemble', () => {
+  const plans = Array.from({ length: 500 }, (_, seed) => agreementPlanOf(seed))
+  const steps = plans.flatMap((plan) => plan.damage.map(({ name, on }) => `${name} ${isSingle(plan) || on}`))
+  expect(new Set(steps).size).toBe(4 * Object.keys(DAMAGE).length)
 })

@@ -33,15 +33,16 @@ const CONFIG = '/etc/zookeeper/zoo.cfg'
 const DATA = '/var/lib/zookeeper'
 const MEMBERSHIP = "'^(server[.]|dynamicConfigFile=|standaloneEnabled=)'"
 
-/**
- * Servers rewrite zoo.cfg, so a state is removed by another edit, not from a copy. The edits keep the modification time.
- * Otherwise `health.restart-pending` would report them or not, depending on how long the server has been running.
- */
+/** Keeps the time of zoo.cfg, so that `health.restart-pending` does not depend on how long the server has been running. */
+export async function keepingConfigTime(host: Host, script: string): Promise<void> {
+  await host.must(`set -e; touch -r ${CONFIG} /tmp/modified; ${script}; touch -r /tmp/modified ${CONFIG}`)
+}
+
+/** Servers rewrite zoo.cfg, so a state is removed by another edit, not from a copy. */
 function shell(apply: string, heal: string, where: 'one' | 'all' = 'one'): State['apply'] {
   return async ({ host, all }) => {
     const run = async (script: string): Promise<void> => {
-      for (const one of where === 'all' ? all : [host])
-        await one.must(`set -e; touch -r ${CONFIG} /tmp/modified; ${script}; touch -r /tmp/modified ${CONFIG}`)
+      for (const one of where === 'all' ? all : [host]) await keepingConfigTime(one, script)
     }
     await run(apply)
     return () => run(heal)

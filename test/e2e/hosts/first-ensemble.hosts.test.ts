@@ -1,33 +1,19 @@
 /* From empty hosts to four members and a repair, with the packed tarball and only the commands that zkops or its guides print. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { run } from '../../helpers/cli/run.ts'
+import { expect, test } from 'vitest'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { installSendmail, runCron } from '../../helpers/hosts/cron.ts'
 import type { Host } from '../../helpers/hosts/host.ts'
-import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
+import { startNetwork } from '../../helpers/hosts/network.ts'
 import { installCommands, jobCommand } from '../../helpers/hosts/printed.ts'
 import { installDebianPackage, installZooKeeper, modeOf, serving } from '../../helpers/hosts/server.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { installTarball } from '../../helpers/hosts/tarball.ts'
 import { until } from '../../helpers/hosts/until.ts'
 import { commandsOfGuide, GUIDE_COMMANDS } from '../../helpers/servers/add-member-guide.ts'
 
 const LOG_DIR = '/ssd/zookeeper'
-
-/** Installs the tarball as the README says, and returns the package directory. */
-async function installTarball(): Promise<string> {
-  const prefix = mkdtempSync(join(tmpdir(), 'zkops-tarball-'))
-  onTestFinished(() => rmSync(prefix, { recursive: true }))
-  const script = `npm pack --ignore-scripts --silent --pack-destination "$0" &&
-    npm install -g --ignore-scripts --prefix "$0" --prefer-offline --no-audit "$0"/zkops-*.tgz`
-  const { exitCode, stderr } = await run('sh', ['-c', script, prefix], { cwd: PACKAGE })
-  expect(exitCode, stderr).toBe(0)
-  const directory = join(prefix, 'lib/node_modules/zkops')
-  expect(JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')).bin).toEqual({ zkops: 'bin/run.js' })
-  return directory
-}
 
 const guide = (start: string): string => GUIDE_COMMANDS.find((command) => command.startsWith(start))!
 const FIRST_COMMANDS = commandsOfGuide('first-ensemble')
@@ -44,7 +30,9 @@ describeOnHosts.each(FULL ? [APACHE, DEBIAN] : [APACHE])('a new user of $layout'
   test('generates three members, gets an alert, adds a fourth, reads a log and repairs', {
     timeout: 1_200_000,
   }, async () => {
-    const zkops = await installTarball()
+    using tarball = await installTarball()
+    const zkops = tarball.directory
+    expect(JSON.parse(readFileSync(join(zkops, 'package.json'), 'utf8')).bin).toEqual({ zkops: 'bin/run.js' })
     await using network = await startNetwork()
     const operator = await network.start('operator', { zkops })
     const hosts: Host[] = []

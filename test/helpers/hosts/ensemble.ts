@@ -9,7 +9,7 @@ import { startNetwork } from './network.ts'
 import { installZooKeeper, logOf, modeOf, serving } from './server.ts'
 import { until } from './until.ts'
 
-type Properties = Readonly<Record<string, string | number | boolean>>
+type Properties = Readonly<Record<string, string | number | boolean | undefined>>
 
 export interface EnsembleOptions {
   /** Default: 3. */
@@ -18,7 +18,7 @@ export interface EnsembleOptions {
   readonly zookeeper?: string
   /** Enables reconfig for the superuser, whose login is in the inventory. Without it, the settings are the defaults. */
   readonly reconfig?: boolean
-  /** Additional or overriding zoo.cfg settings, for all members or by id. */
+  /** Additional or overriding zoo.cfg settings, for all members or by id. An undefined one is omitted. */
   readonly properties?: Properties | ((id: number) => Properties)
   /** Additional or overriding fields of the ensemble in zkops.yaml. */
   readonly inventory?: Readonly<Record<string, unknown>>
@@ -149,6 +149,7 @@ function zooCfg(id: number, listed: readonly number[], { reconfig, properties }:
     ...(typeof properties === 'function' ? properties(id) : properties),
   }
   return Object.entries(settings)
+    .filter(([, value]) => value !== undefined)
     .map(([key, value]) => `${key}=${value}\n`)
     .join('')
 }

@@ -55,12 +55,20 @@ async function prepare(version: string): Promise<void> {
   renameSync(`${archive}.${process.pid}`, archive)
 }
 
+/** On a host with this file, the AdminServer reports the mode. */
+export const WITHOUT_PLAIN_PORT = '/run/without-plain-port'
+
 /** Answers each input line with the server's mode. Modes are polled often, and this costs far less than a new command. */
 const PROBE = `trap '' PIPE
 while read -r _; do
   reply=
-  { echo srvr >&3; read -r -t 5 -d '' -u 3 reply; } 3<>/dev/tcp/127.0.0.1/2181
-  if [[ $reply =~ Mode:\\ ([a-z]+) ]]; then echo "\${BASH_REMATCH[1]}"; else echo; fi
+  if [ -e ${WITHOUT_PLAIN_PORT} ]; then
+    port=8080 request='GET /commands/mntr HTTP/1.0\\r\\n\\r\\n' mode='"server_state" : "(leader|follower|observer|standalone)"'
+  else
+    port=2181 request='srvr\\n' mode='Mode: ([a-z]+)'
+  fi
+  { printf "$request" >&3; read -r -t 5 -d '' -u 3 reply; } 3<>/dev/tcp/127.0.0.1/$port
+  if [[ $reply =~ $mode ]]; then echo "\${BASH_REMATCH[1]}"; else echo; fi
 done 2>/dev/null`
 
 const probes = new WeakMap<Host, () => Promise<string | undefined>>()

@@ -3,8 +3,10 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { installRelease } from '../../../src/sandbox/install.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import type { OpensslCa } from '../certificates/quorum-tls.ts'
 import { ROOT } from '../cli/run.ts'
 import { compiled } from '../oracles/zookeeper.ts'
+import { CLIENT_STORES, installClientStores, PLAIN_PORT } from './client-tls.ts'
 import type { Host } from './host.ts'
 import { type Network, RELEASES_DIR } from './network.ts'
 import { until, within } from './until.ts'
@@ -31,32 +33,50 @@ export interface Witness {
   count(): number
   /** Whether a write that is sent after this call is acknowledged in time, through any server or the given one. */
   writes(timeoutMs: number, id?: number): Promise<boolean>
+  /** Whether a new client can connect to this port and write. */
+  canUse(id: number, port: number): Promise<boolean>
+  /** Stops expecting the writes so far, after a test has emptied the servers. */
+  forget(): void
   /** The longest time without an acknowledgement between `since` (as of `Date.now()`) and now. */
   longestPauseMs(since: number): number
   /** Returns the acknowledged writes that a server lacks, and the voters in its /zookeeper/config. It must serve. */
   read(id: number): Promise<{ readonly lost: readonly string[]; readonly voters: readonly number[] }>
 }
 
+interface WitnessOptions {
+  /** Issues the certificate for TLS ports. */
+  readonly authority?: OpensslCa
+  /** The port for writing and reading (default: the plaintext port). */
+  readonly port?: number
+}
+
 const CLIENT = '3.9.7'
 
 /** Starts writing through these servers, and waits for the first acknowledgement. It ends with the network. */
-export async function startWitness(network: Network, ids: readonly number[]): Promise<Witness> {
+export async function startWitness(
+  network: Network,
+  ids: readonly number[],
+  { authority, port = PLAIN_PORT }: WitnessOptions = {},
+): Promise<Witness> {
   const jars = join(await installRelease(CLIENT, { progress: noProgress }), 'lib/*')
   const mounts = {
     '/opt/witness': await compiled('Witness', CLIENT, [jars]),
     '/opt/logging': join(ROOT, 'test/helpers/java'),
   }
   const host = await network.start('witness', { mounts })
+  if (authority !== undefined) await installClientStores(host, authority)
+  const stores = Object.entries(CLIENT_STORES).map(([key, value]) => `-Dzookeeper.${key}=${value}`)
+  const properties = [`-Dwitness.port=${port}`, ...stores].join(' ')
   const commands = new PassThrough()
   const classPath = `/opt/witness:/opt/logging:${RELEASES_DIR}/${CLIENT}/lib/*`
   const flags = '-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5 -XX:-UsePerfData'
-  const client = host.spawn(`exec java ${flags} -cp '${classPath}' Witness 2>&1`, { input: commands })
+  const client = host.spawn(`exec java ${flags} ${properties} -cp '${classPath}' Witness 2>&1`, { input: commands })
   await client.printed(/^ready$/m)
 
   const acknowledged: Write[] = []
   const replies = new Map<string, readonly string[]>()
   const slow: { readonly at: number; readonly ms: number }[] = []
-  let [parsed, requests, bursts] = [0, 0, 0]
+  let [parsed, requests, bursts, forgotten] = [0, 0, 0, 0]
   const update = (): readonly Write[] => {
     const fresh = client.output().slice(parsed)
     const lines = fresh.slice(0, fresh.lastIndexOf('\n') + 1)
@@ -66,7 +86,7 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
         acknowledged.push({ name: name!, sentAt: Number(fields[0]), acknowledgedAt: Number(fields[1]) })
       if (kind === 'slow') slow.push({ at: Number(name), ms: Number(fields[0]) })
       if (kind === 'burst') bursts++
-      if (kind === 'read') replies.set(name!, fields)
+      if (kind === 'read' || kind === 'try') replies.set(name!, fields)
     }
     return acknowledged
   }
@@ -92,13 +112,24 @@ export async function startWitness(network: Network, ids: readonly number[]): Pr
         sentAt > now && (id === undefined || name.startsWith(`zk${id}-`))
       return (await within(timeoutMs, () => update().slice(known).some(counts))) === true
     },
+    async canUse(id, tried) {
+      const request = String(++requests)
+      commands.write(`try zk${id} ${request} ${tried}\n`)
+      const [worked] = await until(`the witness has tried zk${id}:${tried}`, () => update() && replies.get(request))
+      return worked === 'true'
+    },
+    forget() {
+      forgotten = update().length
+    },
     longestPauseMs(since) {
       const times = update().flatMap(({ acknowledgedAt }) => (acknowledgedAt > since ? [acknowledgedAt] : []))
       const points = [since, ...times.sort((a, b) => a - b), Date.now()]
       return points.slice(1).reduce((longest, time, i) => Math.max(longest, time - points[i]!), 0)
     },
     async read(id) {
-      const expected = update().map(({ name }) => name)
+      const expected = update()
+        .slice(forgotten)
+        .map(({ name }) => name)
       const request = String(++requests)
       commands.write(`read zk${id} ${request}\n`)
       const [names, config] = await until(`the witness has read server ${id}`, () => update() && replies.get(request))

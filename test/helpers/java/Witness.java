@@ -17,10 +17,14 @@ import org.apache.zookeeper.client.ZKClientConfig;
  *   idle HOSTS N keeps N sessions open, which move between the servers of that connect string
  *   burst HOST N sends N updates at once, and prints "burst" when all have been answered
  *   read HOST N  prints "read N NAMES CONFIG": the znodes that the server has after a sync, and its membership
+ *   try HOST N PORT  writes once in a new session on that port, and prints "try N true" or "try N false"
+ *
+ * The other commands use the port in the system property witness.port. Port 2281 uses TLS.
  */
 public class Witness {
     static final String ROOT = "/witness";
     static final int PAUSE_MS = 600;
+    static final int SECURE_PORT = 2281;
 
     public static void main(String[] args) throws Exception {
         BufferedReader commands = new BufferedReader(new InputStreamReader(System.in));
@@ -32,21 +36,39 @@ public class Witness {
                 else if (words[0].equals("load")) load(words[1]);
                 else if (words[0].equals("idle")) idle(words[1], Integer.parseInt(words[2]));
                 else if (words[0].equals("burst")) burst(words[1], Integer.parseInt(words[2]));
+                else if (words[0].equals("try")) System.out.println("try " + words[2] + " " + canUse(words[1], Integer.parseInt(words[3])));
                 else read(words[1], words[2]);
             }).start();
         }
     }
 
     static ZooKeeper connect(String host) throws Exception {
+        return connect(host, Integer.getInteger("witness.port"));
+    }
+
+    static ZooKeeper connect(String host, int port) throws Exception {
         CountDownLatch connected = new CountDownLatch(1);
         ZKClientConfig config = new ZKClientConfig();
         config.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
-        ZooKeeper zk = new ZooKeeper(host + ":2181", 10000, event -> {
+        if (port == SECURE_PORT) {
+            config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
+            config.setProperty(ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+        }
+        ZooKeeper zk = new ZooKeeper(host + ":" + port, 10000, event -> {
             if (event.getState() == KeeperState.SyncConnected) connected.countDown();
         }, config);
         if (connected.await(10, TimeUnit.SECONDS)) return zk;
         zk.close();
         throw new KeeperException.ConnectionLossException();
+    }
+
+    static boolean canUse(String host, int port) {
+        try (ZooKeeper zk = connect(host, port)) {
+            zk.create("/try-", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL_SEQUENTIAL);
+            return true;
+        } catch (Exception e) {
+            return false;
+        }
     }
 
     static void write(String host) {

@@ -1,0 +1,36 @@
+/* TLS on the client ports of test hosts. */
+import type { OpensslCa } from '../certificates/quorum-tls.ts'
+import type { Host } from './host.ts'
+
+export const PLAIN_PORT = 2181
+export const SECURE_PORT = 2281
+export const CLIENT_PORTS = { plaintext: [PLAIN_PORT], both: [PLAIN_PORT, SECURE_PORT], TLS: [SECURE_PORT] } as const
+export type ClientPorts = keyof typeof CLIENT_PORTS
+
+const DIRECTORY = '/etc/client-tls'
+const PASSWORD = 'store-password'
+
+/** Servers and Java clients use the same settings. */
+export const CLIENT_STORES = {
+  'ssl.keyStore.location': `${DIRECTORY}/own.p12`,
+  'ssl.keyStore.password': PASSWORD,
+  'ssl.trustStore.location': `${DIRECTORY}/ca.pem`,
+}
+
+/** The `tls` field of an inventory. */
+export const INVENTORY_TLS = { ca: `${DIRECTORY}/ca.pem`, cert: `${DIRECTORY}/own.pem`, key: `${DIRECTORY}/own.pem` }
+
+/** Issues a certificate for a host, and replaces its key store atomically. */
+export async function installClientStores(
+  host: Host,
+  authority: OpensslCa,
+  password: string = PASSWORD,
+): Promise<void> {
+  const env = { CA: authority.trustStore, OWN: authority.issue(host.name, { address: host.address }) }
+  const script = `set -e; mkdir -p ${DIRECTORY}; cd ${DIRECTORY}
+    [ -e ca.pem ] || printf %s "$CA" >ca.pem
+    printf %s "$OWN" >own.pem
+    openssl pkcs12 -export -in own.pem -passout pass:${password} >new.p12
+    mv new.p12 own.p12`
+  await host.must(script, { env })
+}
