@@ -55,10 +55,10 @@ export const ROLL = {
   }),
 }
 
-/** For rolling restarts that replace zoo.cfg. */
+/** For rolling restarts that replace zoo.cfg or the release. */
 export const ROLLBACK = {
   rollback: Flags.boolean({
-    summary: 'Restore the old zoo.cfg of a member that fails to rejoin, and start it (default: true).',
+    summary: 'Restore the old zoo.cfg of a member that fails, or the release of an only server (default: true).',
     allowNo: true,
     ...ROLL_GROUP,
   }),

@@ -1,6 +1,6 @@
 import { example } from '../../cli/example.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
-import { ROLL, rollOptions } from '../../cli/flags/roll.ts'
+import { ROLL, ROLLBACK, rollOptions } from '../../cli/flags/roll.ts'
 import { OnlineChangeCommand } from '../../cli/online-change-command.ts'
 import { prepareRoll } from '../../operations/roll/prepare.ts'
 import { upgradeKind } from '../../operations/roll/upgrade.ts'
@@ -21,6 +21,7 @@ export default class RollUpgrade extends OnlineChangeCommand {
   static override needsServer = true
   static override flags = {
     ...ROLL,
+    ...ROLLBACK,
     to: zookeeperRelease({
       summary: 'Target release, or a release line to accept any of its releases.',
       required: true,

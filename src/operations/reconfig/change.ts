@@ -104,7 +104,10 @@ export async function observeForChange(
 export function changeOf(work: ReconfigWork, refused: Refusal | null, findings: readonly Finding[]): Change {
   const { plan } = work
   if (refused !== null) return refusedChange(plan, refused, findings)
-  return { plan, refused: null, findings, apply: () => applyReconfig(work) }
+  // The id stays that of the saved plan.
+  const uncounted = 'whatever only some members have, because differences in their data are accepted'
+  const loses = work.accept.includes('data-differs') ? { ...plan.loses, uncounted } : plan.loses
+  return { plan: { ...plan, loses }, refused: null, findings, apply: () => applyReconfig(work) }
 }
 
 export interface CheckedPlan {

@@ -4,12 +4,13 @@
  * 0. A roll that began in a maintenance window continues only within one.
  * 1. The ensemble is polled again to find the leader. Members that are not ready go first, and the leader goes last.
  * 2. The gates (gates.ts) must open within a few seconds, or the roll stops. The preflight runs again.
- * 3. The member is restarted and awaited (step.ts). During a step, only that step may cause a change of leader.
+ * 3. The member is restarted and awaited (step.ts), and what worked on it before must work again (baseline.ts). During
+ *    a step, only that step may cause a change of leader.
  * 4. A pause lets clients reconnect before the next restart.
  * 5. In a roll with several phases, each phase is completed on all members before the next begins.
  *
  * No second member is touched while one is down. Anything unexpected stops the roll, and the journal records the
- * completed steps. A member that does not start with a new file is rolled back (failure.ts).
+ * completed steps. A member that fails with a new file is rolled back (failure.ts).
  */
 
 import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
@@ -18,15 +19,16 @@ import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
 import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { maintenanceOf } from '../../ensemble/state/maintenance.ts'
 import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { type Comparisons, compareWith, comparisonChecks, regressionOf, takeBaseline } from './baseline.ts'
 import { checksAfterStop, handleFailure } from './failure.ts'
 import { blockedBy, blockedInOutage, nextToRestart } from './gates.ts'
 import { lockCheck, lockSession } from './lock.ts'
-import { loginBaseline, loginCheck, loginRegression } from './login.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { DOWNTIME } from './rollout.ts'
@@ -80,33 +82,45 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
   const rolled: RolledMember[] = []
   const left = work.steps.flatMap((step, i) => (done.has(i + 1) ? [] : [{ n: i + 1, ...step }]))
   const nothingLeft = left.length === 0
-  const logins = new Map<number, boolean>()
+  const compared = new Map<number, Comparisons | undefined>()
+  // In an accepted outage, a restarted member can be compared only once it serves again.
+  const uncompared = new Map<number, Baseline>()
   let attempt: Attempt | undefined
+
+  const compareServing = async (view: RollView): Promise<void> => {
+    for (const member of view.members.filter(({ id, ready }) => ready && uncompared.has(id))) {
+      const comparisons = await compareWith(uncompared.get(member.id)!, member, view, work)
+      const regression = regressionOf(member, comparisons, work.accept)
+      if (regression !== undefined) throw regression
+      compared.set(member.id, comparisons)
+      uncompared.delete(member.id)
+    }
+  }
 
   // The gate chooses the member, because the leader may have changed since the plan was made.
   const gate = async (): Promise<StepAction> => {
     const due = left.filter(({ phase }) => phase === left[0]!.phase)
     await requireWindowOpen(maintenance, work.found.target)
-    const { member, view, pid } = await waitUntilReachable(work, due)
+    const { member, view, pid, baseline: fresh } = await waitUntilReachable(work, due)
     const plannedStep = due.find(({ id }) => id === member.id)!
     const phase = kind.phases[plannedStep.phase]!
     const trace = await traceOf(member)
-    const login = work.logins?.get(plannedStep.n) ?? (await loginBaseline(member, view, work))
-    attempt = { n: plannedStep.n, member, view, pid, last: left.length === 1 }
+    const baseline = work.baselines?.get(plannedStep.n) ?? fresh
+    attempt = { n: plannedStep.n, member, view, pid, baseline, last: left.length === 1 }
     let step: Step
     return {
       n: plannedStep.n,
       detail: `${phase.verb} ${member.name}`,
-      evidence: { server: member.id, state: member.state, leader: view.leaders[0] ?? null, trace, login },
+      evidence: { server: member.id, state: member.state, leader: view.leaders[0] ?? null, trace, ...baseline },
       async run() {
         step = await restartMember(attempt!, trace, work, journal)
         const restarted = step.view.members.find(({ id }) => id === member.id)!
+        compared.set(member.id, undefined)
+        uncompared.set(member.id, baseline)
+        await compareServing(step.view)
         const problem = await phase.after?.(restarted)
         if (problem !== undefined)
           throw new ZkopsError('stopped.not-as-planned', `${member.name} is up, but ${problem}`)
-        const lost = restarted.ready ? await loginRegression(restarted, login, work) : undefined
-        if (lost !== undefined) throw lost
-        logins.set(member.id, login === 'itself' && restarted.ready)
         return { commandsMs: step.rolled.commandsMs, readyMs: step.rolled.readyMs }
       },
       async after() {
@@ -127,7 +141,7 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
     halt && (await handleFailure(halt.error, halt.step === undefined ? undefined : attempt, work, journal))
   if (failure === null) await journal.end('done', `${rolled.length} members`)
   // No member is left changed, so the journal must not block other changes.
-  else if (failure.rollback?.serving && left.length === work.steps.length) await journal.end('aborted', 'rolled back')
+  else if (failure.isUndone && left.length === work.steps.length) await journal.end('aborted', 'rolled back')
   const totalMs = Math.round(clock.now() - started)
   const waitedMs = rolled.reduce((sum, one) => sum + one.commandsMs + one.readyMs + one.settleMs, 0)
   return {
@@ -135,13 +149,13 @@ async function runSteps(work: RollWork, { journal, lock, steps }: Run): Promise<
     stepsDone: nothingLeft ? 1 : rolled.length,
     verified:
       failure === null
-        ? [...(await verifyRoll(work, rolled)), ...loginCheck(logins), lockCheck(lock)]
+        ? [...(await verifyRoll(work, rolled)), ...comparisonChecks(compared), lockCheck(lock)]
         : await checksAfterStop(work),
     journal: journal.file,
     undo: undoCommand(work.plan.undo),
     members: rolled,
     timing: { totalMs, waitedMs, waitedShare: totalMs === 0 ? 1 : Math.round((waitedMs / totalMs) * 1000) / 1000 },
-    ...failure,
+    ...failure?.result,
   }
 }
 
@@ -151,19 +165,22 @@ type NextRestart = Pick<Attempt, 'member' | 'view'>
 async function waitUntilReachable(
   work: RollWork,
   due: readonly RollStep[],
-): Promise<NextRestart & Pick<Attempt, 'pid'>> {
+): Promise<NextRestart & Pick<Attempt, 'pid' | 'baseline'>> {
   for (let candidate = await waitForGates(work, due); ; ) {
     const started = clock.now()
     const { view, member } = candidate
     const step = due.find(({ id }) => id === member.id)!
     const surveys = await surveyMembers(view, [member.id], work)
     await Promise.all([requirePreflight(view, step, surveys, work), requirePaths(view, member, work, surveys)])
-    const pid = surveys.get(member.id)?.process?.pid
-    if (clock.now() - started < POLL_MS) return { ...candidate, pid }
+    const survey = surveys.get(member.id)
+    const pid = survey?.process?.pid
+    const newConfig = work.kind.phases[step.phase]!.newConfig?.(member)
+    const baseline = await takeBaseline(member, view, { survey, newConfig }, work)
+    if (clock.now() - started < POLL_MS) return { ...candidate, pid, baseline }
     const probed = candidate
     candidate = await waitForGates(work, due)
     if (candidate.member.id === probed.member.id && candidate.view.leaders[0] === probed.view.leaders[0])
-      return { ...candidate, pid }
+      return { ...candidate, pid, baseline }
   }
 }
 

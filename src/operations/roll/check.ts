@@ -1,18 +1,20 @@
 /* Decides whether a new or resumed roll may begin: the state of the ensemble, then the preflight and the network paths. */
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
-import type { Refusal } from '../../support/change.ts'
+import { makePlan, type Plan, type Refusal, withNotes } from '../../support/change.ts'
 import { allVotersAnswer } from './gates.ts'
 import { lockRefusal } from './lock.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
 import { preflightFindings, preflightNotes, rollPreflight, type Surveys } from './preflight.ts'
-import { DOWNTIME, rolloutNotes, rolloutRefusal } from './rollout.ts'
-import { downtimeNotes } from './view.ts'
+import { ACCEPT_DOWNTIME, DOWNTIME, rolloutNotes, rolloutRefusal } from './rollout.ts'
+import { downtimeNotes, type RollView, votersIn } from './view.ts'
 import type { RollStep, Unplanned } from './work.ts'
 
 export interface RollJudgement extends PathJudgement {
   /** The user has accepted that restarted members cannot rejoin until a quorum of them has been restarted. */
   readonly outage: boolean
+  /** The data whose survival the preflight could not confirm. */
+  readonly atRisk?: string | undefined
 }
 
 export interface RollEvidence {
@@ -51,12 +53,13 @@ export async function checkRoll(
     (mayBeHandshakeFailure ? null : (unhealthy ?? kind.refused ?? null))
   const blocked = downtime ? null : infeasible
   const idle = ids.length === 0 && kind.kind !== 'reconfig enable'
-  if (refused !== null || idle) return refusedRoll(refused ?? blocked ?? unhealthy)
-  if (blocked !== null) {
-    // Advice about a server list is useless while the server rejects the file that contains it.
+  const needsDowntime = refused?.why.endsWith(ACCEPT_DOWNTIME) === true
+  if ((refused !== null && !needsDowntime) || idle) return refusedRoll(refused ?? blocked ?? unhealthy)
+  if (needsDowntime || blocked !== null) {
+    // An outage must not be suggested while the server would lose its data, or reject its zoo.cfg.
     const { answers } = await rollPreflight(view, steps, surveys, roll)
-    const aboutFiles = answers.filter(({ question }) => question === 'config')
-    return refusedRoll(firstRefusal(aboutFiles, accept) ?? blocked)
+    const aboutFiles = answers.filter(({ question }) => question === 'config' || question === 'data-directory')
+    return refusedRoll(firstRefusal(aboutFiles, accept) ?? refused ?? blocked)
   }
   const [preflight, paths] = await Promise.all([
     rollPreflight(view, steps, surveys, roll),
@@ -76,7 +79,24 @@ export async function checkRoll(
       ...paths.notes,
     ],
     outage,
+    atRisk: dataAtRisk(answers, view),
   }
+}
+
+/** Other voters keep a copy of what a restarted member has, unless their data differs. An only voter has just its files. */
+function dataAtRisk(answers: readonly Answer[], view: RollView): string | undefined {
+  if (answers.some(({ question, answer }) => question === 'data' && answer === 'no')) {
+    return 'whatever only a restarted member has, because the members have different data'
+  }
+  const open = answers.find(({ question, answer }) => question === 'data-directory' && answer !== 'yes')
+  if (open === undefined || votersIn(view).length > 1) return undefined
+  return `whatever the files of server ${open.server} lack, because they were not confirmed to have its data`
+}
+
+/** Adds the results of the checks to a plan. */
+export function checkedPlan(plan: Plan, { notes, atRisk }: RollJudgement): Plan {
+  const loses = { ...plan.loses, ...(atRisk !== undefined && { uncounted: atRisk }) }
+  return withNotes(makePlan({ ...plan, loses }), notes)
 }
 
 /** The refusals that a change in progress on another machine can cause. */

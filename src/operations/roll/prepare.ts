@@ -20,14 +20,13 @@ import {
   type PlanStep,
   type Refusal,
   refusedChange,
-  withNotes,
 } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
-import { checkRoll, refusedRoll, rootCause } from './check.ts'
+import { checkedPlan, checkRoll, refusedRoll, rootCause } from './check.ts'
 import { rollFinding } from './findings.ts'
 import { inRestartOrder, refusalOf } from './gates.ts'
 import { pendingSettings } from './pending-settings.ts'
@@ -168,12 +167,12 @@ async function changeOf(
   if (blocking !== null) return refusedChange(plan, blocking, findings)
   const unusable = executors.refused ?? (kind.phases.length === 0 ? kind.refused : null) ?? null
   const evidence = { surveys, pending, unhealthy: ensembleRefusal(view, ids, roll) }
-  const { refused, notes, outage, ...checked } =
-    unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
+  const checked = unusable === null ? await checkRoll(steps, evidence, roll) : refusedRoll(unusable)
+  const { refused, outage } = checked
   if (refused !== null) return refusedChange(plan, await rootCause(refused, roll), findings)
   if (steps.length > 0) findings.push(...executors.findings, ...checked.findings, ...deployed)
   const work: RollWork = { ...roll, plan, steps, done: new Set(), resumed: null, outage }
-  return { plan: withNotes(plan, notes), refused: null, findings, apply: () => applyRoll(work) }
+  return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
 }
 
 function ensembleRefusal(

@@ -2,8 +2,8 @@
  * Resumes an interrupted roll:
  *
  * 1. The journal lists the completed steps, and identifies the old process of the member whose step had begun.
- * 2. That step counts as done if the member has a new process, is serving, and has the roll's change in effect.
- *    Otherwise the step is repeated, which is harmless.
+ * 2. That step counts as done if the member has a new process, is serving, has the roll's change in effect, and matches
+ *    the baseline in the journal. Otherwise the step is repeated, which is harmless.
  * 3. The remaining steps run like any other roll, under the same journal.
  */
 
@@ -12,14 +12,15 @@ import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
-import { type Change, emptyPlan, idleChange, type Refusal, refusedChange, withNotes } from '../../support/change.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
+import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
-import { checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
+import { compareWith, regressionOf } from './baseline.ts'
+import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
 import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from './gates.ts'
 import { kindOf, type OtherKinds } from './kinds.ts'
-import { type LoginBaseline, loginRegression } from './login.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
 import { checkExecutors, envOf, planStep, withRollout } from './prepare.ts'
 import { DOWNTIME } from './rollout.ts'
@@ -101,10 +102,10 @@ export async function prepareResume(options: ResumeRollOptions, context: RollCon
     done,
     resumed: journal,
     outage: checked.outage,
-    logins: loginsOf(journal),
+    baselines: baselinesOf(journal),
   }
   const findings = [...found.findings, ...checked.findings]
-  return { plan: withNotes(plan, checked.notes), refused: null, findings, apply: () => applyRoll(work) }
+  return { plan: checkedPlan(plan, checked), refused: null, findings, apply: () => applyRoll(work) }
 }
 
 const ELECTION_MS = 15_000
@@ -154,18 +155,20 @@ async function doneSteps(
     )
     if (isRestarted !== true || (await roll.kind.phases[steps[entry.step - 1]!.phase]!.after?.(member)) !== undefined)
       continue
-    if ((await loginRegression(member, loginsOf(journal).get(entry.step) ?? null, roll)) === undefined)
-      done.add(entry.step)
+    const comparisons = await compareWith(baselinesOf(journal).get(entry.step) ?? {}, member, roll.observer.first, roll)
+    if (regressionOf(member, comparisons, roll.accept) === undefined) done.add(entry.step)
   }
   return done
 }
 
-/** A login that an earlier attempt broke must work again before the roll continues. */
-function loginsOf({ entries }: Journal): ReadonlyMap<number, LoginBaseline> {
+/** What an earlier attempt broke must work again before the roll continues. Earlier releases recorded only the login. */
+function baselinesOf({ entries }: Journal): ReadonlyMap<number, Baseline> {
   return new Map(
-    entries.flatMap((entry) =>
-      entry.event === 'begin' && entry.evidence?.login ? [[entry.step, entry.evidence.login as LoginBaseline]] : [],
-    ),
+    entries.flatMap((entry) => {
+      if (entry.event !== 'begin') return []
+      const { ports, login, data }: Baseline = entry.evidence ?? {}
+      return ports || login ? [[entry.step, { ports, login, data }]] : []
+    }),
   )
 }
 

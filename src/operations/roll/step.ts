@@ -10,6 +10,7 @@
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
 import { CutShortError, type MemberAction } from '../../ensemble/member-actions.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
@@ -30,6 +31,7 @@ export interface Attempt {
   readonly view: RollView
   /** The member's process on its host, if the survey found it. */
   readonly pid: number | undefined
+  readonly baseline: Baseline
   /** Whether this is the last step of the roll. */
   readonly last: boolean
 }
@@ -91,23 +93,38 @@ async function runAction(action: MemberAction, down: boolean, signal: AbortSigna
   return undefined
 }
 
-/** Restarts a member whose start failed, and waits until it serves. Throws the same errors as `restartMember`. */
-export async function restartAgain(member: RollMember, before: RollView, work: RollWork): Promise<void> {
+/** Restarts a member for a rollback, and waits until it serves. Throws the same errors as `restartMember`. */
+export async function restartAgain(
+  member: RollMember,
+  before: RollView,
+  work: RollWork,
+  commands?: readonly MemberAction[],
+): Promise<RollView> {
   const { actions, signal } = work
   const target = actionMember(member)
   const trace = await traceOf(member)
   const watch = watchStart(member, undefined, work)
-  const steps = actions.restart(target)
+  const steps = commands ?? actions.restart(target)
+  const port = watchPort(member, trace, work)
   let cutShort: ZkopsError | undefined
-  for (const action of steps) {
-    cutShort = await runAction(action, true, signal).catch(async (error) => {
-      const start = action.verb === 'restart' && isCode(error, 'stopped.command') ? actions.start(target) : null
-      if (start === null) throw error
-      return void (await start.run(signal))
+  try {
+    for (const action of steps) {
+      cutShort = await runAction(action, true, signal).catch(async (error) => {
+        const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
+        const start = mayNeedStart ? actions.start(target) : null
+        if (start === null) throw error
+        return void (await start.run(signal))
+      })
+      if (action.verb === 'stop') await waitForExit(member, trace, work)
+    }
+    return await waitForRejoin(member, before, work, watch, { cutShort, actions: steps }, false, async (now) => {
+      const isNew =
+        !member.ready || (hasRestarted(trace, await traceOf(now), now, port.seenAway) ?? (await watch.isNew()))
+      return isNew ? undefined : 'there is no evidence of a restart'
     })
-    if (action.verb === 'stop') await waitForExit(member, trace, work)
+  } finally {
+    port.over = true
   }
-  await waitForRejoin(member, before, work, watch, { cutShort, actions: steps }, false, async () => undefined)
 }
 
 /** Polls the client port, for a member whose restart cannot be detected from its process. */

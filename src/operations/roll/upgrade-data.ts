@@ -25,7 +25,7 @@ export async function checkDirectories(
     const dataPaths = localDataPaths(member, env)
     if (dataPaths === undefined) continue
     const { diagnose } = await import('../data/doctor/doctor.ts')
-    const role = member.state === 'standalone' ? 'standalone' : 'quorum'
+    const role = env.observer.first.overview.isEnsemble ? 'quorum' : 'standalone'
     const options = { ...dataPaths, server: to.name, role, jvmFlags: [], peers: [] } as const
     const { prediction, loss, alternatives, unknowns } = await diagnose({ ...options, signal: env.signal, progress })
     // The first alternative is for the newest patch release, which is the most likely to be installed.

@@ -10,12 +10,12 @@
  */
 
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
-import type { MemberAction } from '../../ensemble/member-actions.ts'
+import { type MemberAction, memberActions } from '../../ensemble/member-actions.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Installation } from '../../sandbox/locate.ts'
 import { resolveRelease } from '../../sandbox/releases.ts'
 import type { SandboxSpec } from '../../sandbox/state.ts'
-import type { Check, Refusal } from '../../support/change.ts'
+import { type Check, type Refusal, undoCommand } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { noProgress, type Progress } from '../../support/progress.ts'
@@ -27,11 +27,11 @@ import { checkRequirements, hasRequirements } from './requirements.ts'
 import { runtimesOf } from './runtime.ts'
 import { trapsBetween } from './traps.ts'
 import { checkDirectories } from './upgrade-data.ts'
-import { actionMember, type RollMember } from './view.ts'
-import type { KindData, RollEnv, RollKindOf } from './work.ts'
+import { actionMember, type RollMember, votersIn } from './view.ts'
+import type { KindData, Reversal, RollEnv, RollKindOf, RollWork } from './work.ts'
 
-/** `to` is a release or a release line. Throws `usage`. */
-export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll upgrade'> {
+/** `to` is a release or a release line. A resumed roll passes the `from` of its journal. Throws `usage`. */
+export function upgradeKind(to: string, progress: Progress, recorded?: string): RollKindOf<'roll upgrade'> {
   const release = isNewerLine(to) ? nearestRelease(to)! : releaseFor(to)
   const version = versionOf(to)!
   return async (env) => {
@@ -48,6 +48,10 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
     const running = pending.map((member, i) => ({ ...member, compresses: runtimes[i]?.compresses === true }))
     const data = await checkDirectories(pending, release, env, progress)
     const { sandbox } = actions
+    const undo = undoOf(pending, to, env)
+    // An ensemble keeps serving after a failed step, but an only server has to go back at once.
+    const canRevert = votersIn(env.observer.first).length === 1 && undoCommand(undo) !== null
+    const from = recorded ?? (canRevert ? releaseOf(pending[0]!.version ?? '')?.name : undefined)
     let found: Promise<Installation> | undefined
     const install = async () => {
       found ??= installRelease(release, progress, env.signal)
@@ -56,7 +60,7 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
     return {
       kind: 'roll upgrade',
       base: { to },
-      data: { to },
+      data: { to, from },
       release,
       refused:
         downgradeRefusal(running, to, env.accept) ??
@@ -65,12 +69,13 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
         required.refused ??
         data.refused,
       findings: [...required.findings, ...traps, ...unknown.findings, ...data.findings],
-      undo: undoOf(pending, to, env),
+      undo,
       ...(sandbox === null ? {} : { begin: install }),
       phases: [
         {
           verb: 'upgrade',
           detail: ({ version }) => `${version ?? 'unknown release'} → ${to}`,
+          revert: (member, work) => (from === undefined ? undefined : reversalOf(member, from, work)),
           isDone: (member) => runs(member, version),
           // A resumed roll skips `begin`, so each step also ensures the installation.
           ...(sandbox === null
@@ -82,6 +87,25 @@ export function upgradeKind(to: string, progress: Progress): RollKindOf<'roll up
       ],
       checks: async (all) => [releaseCheck(all, version)],
     }
+  }
+}
+
+/** A member that serves may have logged transactions of the new release, so the rules of a downgrade apply to it. */
+function reversalOf(member: RollMember, from: string, work: RollWork): Reversal | undefined {
+  const { found, actions, exec, waitMs: timeoutMs, progress, signal } = work
+  if (member.ready && downgradeRefusal([member], from, work.accept) !== null) return undefined
+  const release = releaseOf(from)!
+  return {
+    subject: `release ${from}`,
+    manual: `To return to ${from}, run "${work.plan.undo}".`,
+    async restore() {
+      if (actions.sandbox !== null) {
+        return sandboxActions(member, actions.sandbox, release, () => installRelease(release, progress, signal), work)
+      }
+      const members = work.members.map(actionMember)
+      const previous = await memberActions({ target: found.target, members, exec, to: from, timeoutMs })
+      return previous.restart(members.find(({ id }) => id === member.id)!)
+    },
   }
 }
 
@@ -112,7 +136,9 @@ function undoOf(pending: readonly RollMember[], to: string, env: RollEnv): strin
   const servers =
     pending.length === env.observer.first.members.length ? '' : ` --servers ${pending.map(({ id }) => id).join(',')}`
   const risk = refusalWith(env.accept) === null ? '' : ` --accept ${DOWNGRADE}`
-  const command = `zkops roll upgrade --to ${from}${servers}${env.flags}${risk}`
+  // If an only server is down, no member reports a release.
+  const ifDown = votersIn(env.observer.first).length === 1 ? ' --accept unknown-release' : ''
+  const command = `zkops roll upgrade --to ${from}${servers}${env.flags}${risk}${ifDown}`
   const { commands } = env.actions.executor(actionMember(pending[0]!), 'restart')
   const installs = env.actions.sandbox !== null || commands.some((one) => one.command.includes('{to}'))
   return installs ? command : `install ${from} again, then run: ${command}`
@@ -121,7 +147,7 @@ function undoOf(pending: readonly RollMember[], to: string, env: RollEnv): strin
 /** A member that is not serving reports no release, so the releases of its peers are used instead. */
 function unknownReleases(pending: readonly RollMember[], to: Version, { observer, accept }: RollEnv): Judgement {
   const peers = observer.first.members.filter(({ ready }) => ready)
-  const isAllowed = downgradeRefusal(peers, to.name, accept) === null
+  const isAllowed = peers.length > 0 && downgradeRefusal(peers, to.name, accept) === null
   const unknown = pending.filter(({ version }) => nearestRelease(version ?? '') === undefined)
   const describe = ({ name, version }: RollMember) =>
     `${name} runs an unknown release (${version ?? 'not reported'}), so the upgrade path was not checked`
@@ -182,7 +208,7 @@ function sandboxActions(
 }
 
 /** Rebuilds the roll from its journal. Throws `usage` for an unknown release. */
-export function resumedUpgrade({ to }: KindData['roll upgrade']): RollKindOf {
+export function resumedUpgrade({ to, from }: KindData['roll upgrade']): RollKindOf {
   if (typeof to !== 'string') throw new ZkopsError('input.journal', 'the journal has no target release')
-  return upgradeKind(to, noProgress)
+  return upgradeKind(to, noProgress, from)
 }

@@ -4,11 +4,11 @@ import type { Journal } from '../../change/ensemble/journal.ts'
 import type { Release } from '../../config/release.ts'
 import type { FoundTarget, LiveOptions } from '../../ensemble/inventory/target.ts'
 import type { MemberAction, MemberActions } from '../../ensemble/member-actions.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, NonNegative } from '../../support/json-types.ts'
 import type { Progress } from '../../support/progress.ts'
-import type { LoginBaseline } from './login.ts'
 import type { Stage } from './tls-stages.ts'
 import type { Observer, RollMember, RollView } from './view.ts'
 
@@ -54,7 +54,8 @@ export interface RollEnv {
 export interface KindData {
   'roll restart': null
   'roll config': { readonly folder: string }
-  'roll upgrade': { readonly to: string }
+  /** `from` is the release that an only server returns to if the upgrade fails. */
+  'roll upgrade': { readonly to: string; readonly from?: string | undefined }
   'roll tls': { readonly off: boolean; readonly phases: readonly { readonly to: Stage; readonly folder: string }[] }
   /** `myid` is the file to create, if any. Earlier releases record an accepted outage only in `downtime`. */
   'reconfig enable': { readonly folder: string; readonly downtime: boolean; readonly myid: string | null }
@@ -94,6 +95,8 @@ export interface RollPhase {
   readonly before?: (member: RollMember) => Promise<void>
   /** The file that `before` has replaced on this member, if any. */
   readonly replaced?: (member: RollMember) => ReplacedFile | undefined
+  /** Returns the member to its previous release, if that is safe. `member` is its state after the failed step. */
+  readonly revert?: (member: RollMember, work: RollWork) => Reversal | undefined
   /** The zoo.cfg that this phase installs on the member, if any. */
   readonly newConfig?: (member: RollMember) => Uint8Array | undefined
   readonly actions?: (member: RollMember) => readonly MemberAction[]
@@ -101,6 +104,15 @@ export interface RollPhase {
   readonly isDone?: (member: RollMember) => boolean
   /** Checks the member once it is back, and returns the problem, if any. */
   readonly after?: (member: RollMember) => Promise<string | undefined>
+}
+
+export interface Reversal {
+  /** What the member gets back, such as `release 3.8.4`. */
+  readonly subject: string
+  /** The instruction for the user if `restore` fails. */
+  readonly manual: string
+  /** Returns the actions that restart the member, if they are not the usual ones. */
+  restore(): Promise<readonly MemberAction[] | undefined>
 }
 
 interface ReplacedFile {
@@ -112,7 +124,7 @@ interface ReplacedFile {
 
 export interface Rollback {
   readonly id: Count
-  /** @description Whether the old file is in place again. */
+  /** @description Whether the old file or release is in place again. */
   readonly restored: boolean
   /** @description Whether the member is serving again. */
   readonly serving: boolean
@@ -144,7 +156,7 @@ export interface RollBase extends PlanBase {
   /** The membership, which must not change during the roll, except to `deployed`. */
   readonly configuration: string | null
   /** The members when the roll was planned. */
-  readonly members?: readonly Pick<RollMember, 'id' | 'version'>[]
+  readonly members?: readonly Pick<RollMember, 'id'>[]
   /** The static server list that the roll activates. */
   readonly deployed?: string
 }
@@ -168,8 +180,8 @@ export interface RollWork extends RollEnv, RollContext {
   readonly resumed: RollJournal | null
   /** Restarted members may be unable to rejoin until a quorum of them has been restarted. */
   readonly outage: boolean
-  /** The login baselines that earlier attempts recorded, by step number. */
-  readonly logins?: ReadonlyMap<number, LoginBaseline>
+  /** The baselines that earlier attempts recorded, by step number. */
+  readonly baselines?: ReadonlyMap<number, Baseline>
 }
 
 /** A roll whose steps are not planned yet. */
@@ -199,6 +211,6 @@ export interface RollApplied extends Applied {
   /** @description The members in restart order. */
   readonly members: readonly RolledMember[]
   readonly timing: RollTiming
-  /** @description Present if a member did not come back with its new zoo.cfg and a rollback was attempted. */
+  /** @description Present if a member failed with its new zoo.cfg or release and a rollback was attempted. */
   readonly rollback?: Rollback
 }

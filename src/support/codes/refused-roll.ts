@@ -67,8 +67,10 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.forgetful': {
     summary: 'A voter would start without its data.',
-    cause: 'Its data directory is empty, or the change points it at another one. Its vote could lose committed data.',
-    remedy: 'Move the data while the member is stopped. If the data is lost, see "zkops help replace-a-dead-disk".',
+    cause:
+      'Its data directory is empty, the change points it at another one, or its files lack data that it has in memory.',
+    remedy:
+      'If only the running server has the data, do not stop it: save it with "data repair --remedy data.save-tree". Otherwise correct the directories. If the data is lost, see "zkops help replace-a-dead-disk".',
   },
   'refused.journal': {
     summary: 'An unreadable journal may describe an unfinished change.',
@@ -119,7 +121,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.stores': {
     summary: 'The key store or trust store of a member is unusable.',
     cause: 'A store is not configured or not readable, or a certificate would be rejected.',
-    remedy: 'Correct the store that the refusal names, or pass --key-store and --trust-store.',
+    remedy:
+      'Correct the store that the refusal names, or its password. "roll tls" also takes --key-store and --trust-store.',
   },
   'refused.tls': {
     summary: 'Quorum TLS cannot be switched in one rolling restart.',

@@ -36,6 +36,17 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
     cause: 'Another client changed them, or added children, while the change was being applied.',
     remedy: 'Review the conflicts. Run the same command again to include them, or run "zkops znode undo".',
   },
+  'stopped.client-port': {
+    summary: 'A client port of a restarted member no longer works.',
+    cause: 'The restart brought a key store, password, address or firewall rule into use that breaks the port.',
+    remedy: 'Correct the cause, then run the printed command. If it is intended, add --accept client-port.',
+  },
+  'stopped.data-lost': {
+    summary: 'A restarted member lacks data that it had before.',
+    cause: 'It started on another or an incomplete data directory, for example without its volume.',
+    remedy:
+      'Keep clients away from it, and delete no files. Find its old directories, and check them with "zkops data doctor".',
+  },
   'stopped.demo': {
     summary: 'The demo stopped.',
     cause: 'One of its commands returned an unexpected exit code.',

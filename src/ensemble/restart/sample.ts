@@ -1,0 +1,60 @@
+/* Collects the evidence for the comparison in compare.ts. */
+import { posix } from 'node:path'
+import { type Member, settingOf } from '../../config/member.ts'
+import type { Session } from '../../net/client/session.ts'
+import type { MemberResponse } from '../../net/observe/model.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
+import { hex64 } from '../../support/hex.ts'
+import type { ClientPortKind } from '../client-ports/configured.ts'
+import type { NextStart } from '../preflight/next-start.ts'
+import type { DataSample, ParentStat } from './compare.ts'
+
+/** A server does not read its zxid and its count atomically, so a sample needs two consecutive responses. */
+export function dataSample(
+  first: MemberResponse | null | undefined,
+  second: MemberResponse | null,
+): DataSample | undefined {
+  const znodes = second?.metrics.get('znode_count')
+  if (second?.zxid == null || znodes === undefined) return undefined
+  const isExact = first?.zxid === second.zxid && first.metrics.get('znode_count') === znodes
+  return { zxid: hex64(second.zxid), znodes, isExact }
+}
+
+const MAX_ZNODES = 200
+/** A longer list of children may exceed the size limit of a reply. */
+const MAX_CHILDREN = 1000
+
+/** Reads the stats of `paths`, or else of the parents nearest to the root. Missing and protected znodes are skipped. */
+export async function readParents(session: Session, paths?: readonly string[]): Promise<Record<string, ParentStat>> {
+  const parents: Record<string, ParentStat> = {}
+  const visit = async (path: string): Promise<readonly string[]> => {
+    const stat = await session.exists(path)
+    if (stat === null || (paths === undefined && stat.numChildren === 0)) return []
+    const { czxid, pzxid, cversion, numChildren } = stat
+    parents[path] = { czxid: hex64(czxid), pzxid: hex64(pzxid), cversion, numChildren }
+    if (paths !== undefined || numChildren > MAX_CHILDREN) return []
+    // A starting server changes /zookeeper without a transaction.
+    return (await session.children(path)).names
+      .map((name) => posix.join(path, name))
+      .filter((one) => one !== '/zookeeper')
+  }
+  for (let level = paths ?? ['/'], left = MAX_ZNODES; level.length > 0; ) {
+    const children = await Promise.all(
+      level.map((path) => visit(path).catch(ignoreCodes('server.no-node', 'server.no-auth'))),
+    )
+    left -= level.length
+    level = children.flatMap((names) => names ?? []).slice(0, left)
+  }
+  return parents
+}
+
+/** Whether the next start keeps a client port. `current` is the configuration on disk before the change. */
+export function keepsPort(kind: ClientPortKind, id: number, current: Member, next: NextStart): boolean {
+  const key = kind === 'plain' ? 'clientPort' : 'secureClientPort'
+  const entry = next.list?.servers.get(BigInt(id))
+  if ((kind === 'plain' ? entry?.client : entry?.secureClient) != null) return true
+  const isChanged = [key, `${key}Address`].some(
+    (one) => settingOf(current, one)?.value !== settingOf(next.config, one)?.value,
+  )
+  return !isChanged && (next.list === undefined || settingOf(next.config, key) !== undefined)
+}
