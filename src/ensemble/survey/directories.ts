@@ -22,8 +22,8 @@ export function directoriesOf(sections: readonly Section[], permissions: Permiss
     const [realPath, realStore] = utf8(own[0]!.body).split('\n').filter(Boolean)
     const writable = realPath === undefined ? UNKNOWN : permissions.check(path, WRITE | SEARCH, { realPath })
     const versioned = `${path}/version-2`
-    const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
     const mount = realPath === undefined ? undefined : permissions.mountOf(realStore ?? realPath)
+    const dataFiles = dataFilesOf(part('files'), versioned, mount?.isView ? realStore : undefined, permissions)
     const myid = /^\s*\+?(\d+)(\s|$)/.exec(part('id')?.body ?? '')?.[1]
     return {
       path,
