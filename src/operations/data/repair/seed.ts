@@ -65,17 +65,17 @@ export interface SeedChange extends OfflineChange {
 export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   const { directory, snapshots, logs } = options.location
   const running = await runningServerRefusal(directory, [snapshots, logs])
-  const change = await planOnStopped(options)
-  if (running === undefined) return change
+  if (running === undefined) return planOnStopped(options, stagingDirectory(rootOf(snapshots)))
   // A user must learn that the seed is impossible before stopping the server for it.
-  const { refused } = change
-  const isPermanent =
-    refused !== null && !['refused.loss', 'refused.has-snapshot', 'refused.unfinished'].includes(refused.code)
-  const why = `do not stop the server for a seed, which is impossible: ${refused?.why}; ${running.why}`
-  return refusedChange(change.plan, isPermanent ? { ...refused, why } : running)
+  const scratch = await scratchDirectory('zkops-seed-')
+  const { plan, refused } = await planOnStopped(options, scratch.directory).finally(() => scratch.remove())
+  if (refused === null || !LACKS_TRANSACTIONS.has(refused.code)) return refusedChange(plan, running)
+  return refusedChange(plan, { ...refused, why: `do not stop the server for a seed: ${refused.why}; ${running.why}` })
 }
 
-async function planOnStopped(options: SeedOptions): Promise<SeedChange> {
+const LACKS_TRANSACTIONS: ReadonlySet<string> = new Set(['refused.hole', 'refused.incomplete', 'refused.no-logs'])
+
+async function planOnStopped(options: SeedOptions, staging: string): Promise<SeedChange> {
   const { location } = options
   const root = rootOf(location.snapshots)
   const runLocked = await changeLockFor(root, [location.snapshots, location.logs])
@@ -96,7 +96,7 @@ async function planOnStopped(options: SeedOptions): Promise<SeedChange> {
   }
   const unknown = unknownRefusal(location.layout?.unknowns)
   if (unknown !== undefined) return refuse(unknown)
-  const built = await build(options, join(stagingDirectory(root), 'built'))
+  const built = await build(options, join(staging, 'built'))
   if (built.refused !== null) return refuse(built.refused, built.findings)
   const { fromZxid, toZxid } = built.plan.base.proof as BuildProof
   const incomplete = incompleteLogsRefusal(location, fromZxid)
