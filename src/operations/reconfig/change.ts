@@ -149,8 +149,9 @@ export async function planAndCheck(
   const options = { degraded: accepted.has('degraded'), mixed: accepted.has('mixed'), strict }
   const pre = prechecks(seen, { ...change, disk }, options)
   const checks = [...pre, ...servers, ...network, ...hosts.filter((check) => check !== disk)]
-  // A change in progress elsewhere also fails other checks, so the lock holder is reported first.
+  // A change in progress elsewhere also fails other checks, so only unsaved data is reported before the lock holder.
   const refused =
+    firstRefusalIn(checks, ['refused.forgetful']) ??
     firstRefusalIn(checks, ['refused.locked']) ??
     firstRefusalIn(checks, PERMANENT_REFUSALS) ??
     plan.refused ??

@@ -114,10 +114,15 @@ export async function preflightChecks(
       one.answer === 'no' && CHECKS['next start'].includes(one.question) && before.servers.has(one.server!)
     return harmless ? { ...one, tolerated: true } : one
   })
-  return Object.entries(CHECKS).flatMap(([check, questions]) => {
+  // A change can cause an election, in which a member may load its files again.
+  const unsaved = answers.flatMap((one) =>
+    one.answer === 'no' && one.stop ? [{ ...one, tolerated: !one.stop.isOnlyCopy }] : [],
+  )
+  const checks = Object.entries(CHECKS).flatMap(([check, questions]) => {
     const own = adjusted.filter(({ question }) => questions.includes(question))
     return own.length === 0 ? [] : [preCheck(check, questions, own, accept)]
   })
+  return unsaved.length === 0 ? checks : [preCheck('data files', ['data-directory'], unsaved, accept), ...checks]
 }
 
 const CHECKS: Readonly<Record<'PRE7' | 'next start' | 'dynamic file' | 'quorum TLS' | 'data', readonly Question[]>> = {

@@ -2,6 +2,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withSession } from '../../../src/net/client/session.ts'
+import { prepareRoll } from '../../../src/operations/roll/prepare.ts'
+import { restartKind } from '../../../src/operations/roll/restart.ts'
 import { locate } from '../../../src/sandbox/locate.ts'
 import { resolveRelease } from '../../../src/sandbox/releases.ts'
 import { noProgress } from '../../../src/support/progress.ts'
@@ -10,6 +12,7 @@ import { lostWrites, startWriter } from '../../helpers/clients/writer.ts'
 import { execute, passed } from '../../helpers/commands/deployment-change.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { type Deployment, type DeploymentOptions, startDeployment } from '../../helpers/servers/deployment.ts'
+import { reservePorts } from '../../helpers/servers/ports.ts'
 
 vi.setConfig({ testTimeout: 900_000 })
 
@@ -101,6 +104,25 @@ full('an edited dataDir is refused before downtime is suggested', async () => {
   for (const line of ['zkops roll restart', CONFIGURE, ENABLE]) {
     expect((await execute(deployment, line, 5)).refused.code).toBe('refused.forgetful')
   }
+  expect(deployment.starts(1)).toBe(1)
+})
+
+full('files that vanish after the plan refuse the restart, and a membership change', async () => {
+  const deployment = await deploy({
+    members: 1,
+    properties: { ...VOTER.properties, reconfigEnabled: true, skipACL: 'yes' },
+  })
+  const { host, ports, dataDir } = deployment.member(1)
+  const live = { inventory: deployment.writeInventory() }
+  const options = { live, accept: ['downtime'], servers: undefined, exec: undefined, settleMs: 0, waitMs: undefined }
+  const change = await prepareRoll(options, { progress: noProgress, signal: new AbortController().signal }, restartKind)
+  expect(change.refused).toBeNull()
+  await deployment.shell(`rm ${dataDir}/version-2/*.*`)
+  await expect(change.apply()).rejects.toMatchObject({ code: 'refused.forgetful' })
+  const spec = `${host}:${ports.quorum}:${ports.election};${host}:${(await reservePorts(1))[0]}`
+  expect((await execute(deployment, `zkops reconfig address 1 --spec '${spec}'`, 5)).refused.code).toBe(
+    'refused.forgetful',
+  )
   expect(deployment.starts(1)).toBe(1)
 })
 
