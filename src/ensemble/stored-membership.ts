@@ -2,10 +2,10 @@
 import { votersOf } from '../config/ensemble.ts'
 import type { Membership } from '../net/observe/membership.ts'
 import { idOf, type ObservedMember } from '../net/observe/model.ts'
-import { nullOnFailure } from '../support/attempt.ts'
+import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Target } from './inventory/target.ts'
 import { nextStartOf, predatesConfig } from './preflight/next-start.ts'
-import { surveyHost } from './survey/survey.ts'
+import { surveyMember } from './survey/member.ts'
 
 /** Null if no list can be read through `exec`, or if the lists do not decide. Throws `interrupted`. */
 export async function storedMembership(
@@ -13,12 +13,11 @@ export async function storedMembership(
   { servers, timeoutMs }: Target,
   signal: AbortSignal,
 ): Promise<Membership | null> {
-  const running = servers.filter(
-    ({ id, exec }) => exec !== null && members.some((member) => member.answer !== null && idOf(member) === id),
-  )
-  const lists = running.map(async (server): Promise<readonly Membership[]> => {
-    const result = await surveyHost(server, { timeoutMs, signal, port: server.ports.client }).catch(nullOnFailure)
-    const next = nextStartOf(server.id, result?.survey)
+  const lists = members.map(async (member): Promise<readonly Membership[]> => {
+    const server = servers.find(({ id }) => id === idOf(member))
+    if (member.answer === null || server?.exec == null) return []
+    const survey = await surveyMember(member, server, execTimeoutMs(timeoutMs), signal)
+    const next = 'why' in survey ? survey.why : nextStartOf(server.id, survey)
     if (typeof next === 'string' || next.list == null) return []
     // A process does not see later edits of a static list, whereas it writes its dynamic files itself.
     if (next.dynamic === null && predatesConfig(next.survey)) return []

@@ -1,5 +1,5 @@
 /* Merges the findings of the logs, the hosts, the doctor, lint and the health check. */
-import type { Finding } from '../../support/finding.ts'
+import { type Finding, forbidsStop } from '../../support/finding.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { ExaminedDirectory } from './directories.ts'
 import type { LogFinding } from './log-findings.ts'
@@ -91,7 +91,7 @@ function doctorFindings(
       ...finding,
       severity: isDoubtful ? 'warning' : finding.severity,
       source: 'doctor',
-      next: finding.code === reason ? (repairCommand(result) ?? command) : command,
+      next: finding.code === reason || forbidsStop(finding) ? (repairCommand(result) ?? command) : command,
     }))
 }
 

@@ -1,5 +1,5 @@
 /* Orders all findings: current faults and their causes first, then past incidents, then advice. */
-import { SEVERITIES } from '../../support/finding.ts'
+import { forbidsStop, SEVERITIES } from '../../support/finding.ts'
 import { isLongStall } from './causality.ts'
 import type { LogFinding } from './log-findings.ts'
 import { canBeStalled, conditionsOf, type LiveState, unavailableMembers } from './present.ts'
@@ -24,6 +24,7 @@ const OUTAGE =
 const STALL = /^health\.(?:fsync-|jvm-pause)/
 
 const TIERS = [
+  'do not stop',
   'duplicate id',
   'cause',
   'absence',
@@ -97,6 +98,7 @@ export function orderDiagnosisFindings(
     const memberIds = /^\d+$/.test(member ?? '') ? [Number(member)] : member && OUTAGE.test(code) ? [null] : []
     const tier = (): Entry['tier'] => {
       if (!isCause(finding)) return 'advice'
+      if (forbidsStop(finding)) return 'do not stop'
       if (source === 'health') {
         const isOutage =
           severity === 'error' || (memberIds.length > 0 && unavailable.length > 0 && mayExplain(memberIds))
@@ -148,6 +150,7 @@ function linkToCause({ finding, tier, memberIds }: Entry, earlier: readonly Entr
   if (finding.consequenceOf !== undefined || (tier !== 'absence' && tier !== 'symptom')) return finding
   const cause = earlier.find((candidate) => {
     if (candidate.tier === tier || candidate.finding.consequenceOf !== undefined) return false
+    if (candidate.tier === 'do not stop') return false
     const isSameMember = candidate.memberIds.some((id) => memberIds.includes(id))
     if (tier === 'absence') return isSameMember
     // Causes found in the logs are already linked, and a closed client port does not affect the quorum.
@@ -169,6 +172,8 @@ function linkedOutage(
   const cause = earlier.find(
     (other) =>
       other.tier !== 'other fault' &&
+      other.tier !== 'do not stop' &&
+      other.finding.code !== 'health.client-port' &&
       !other.finding.recovered &&
       other.memberIds.some((id) => affected.includes(id) || affected.includes(null)),
   )

@@ -96,7 +96,9 @@ export async function collectDetails(
       : null,
   ])
   const nextStarts =
-    hostDetails === null ? undefined : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys)
+    hostDetails === null
+      ? undefined
+      : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys, target.flags)
   const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
   return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
 }

@@ -11,11 +11,11 @@ import { zxidFromName } from '../../datadir/names.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { isThisMachine } from '../../ensemble/member-host.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
+import { directoriesOf, type HostFailure, surveyMember } from '../../ensemble/survey/member.ts'
 import type { Directory, RemoteFile, Survey } from '../../ensemble/survey/model.ts'
-import { surveyHost, withoutVersion } from '../../ensemble/survey/survey.ts'
+import { withoutVersion } from '../../ensemble/survey/survey.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import { execTimeoutMs } from '../../net/remote/time-limit.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import { autopurgeOf } from './autopurge.ts'
 
 export interface Disk {
@@ -62,12 +62,6 @@ export interface HostDetails {
   readonly unseen: ReadonlyMap<string, HostFailure>
 }
 
-export interface HostFailure {
-  readonly why: string
-  readonly timedOut: boolean
-  readonly remedy?: string | undefined
-}
-
 export interface LocalOptions {
   /** Members on this machine are surveyed too. */
   readonly includeLocal: boolean
@@ -105,36 +99,6 @@ export async function surveyHosts(
     ),
     unseen: new Map(all.flatMap((one) => ('unseen' in one ? [[one.key, one.unseen] as const] : []))),
   }
-}
-
-async function surveyMember(
-  member: ObservedMember,
-  server: TargetServer | undefined,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<Survey | HostFailure> {
-  const [dataDir, dataLogDir] = directoriesOf(member, server)
-  const local = { id: member.address.id ?? 0, host: member.address.host, zone: null, config: null, exec: null }
-  // Placeholders in the exec command are still filled in from the inventory.
-  const options = { timeoutMs, signal, name: server?.exec == null ? 'the local script' : 'exec', dataDir, dataLogDir }
-  try {
-    const { survey, failure } = await surveyHost(server ?? { ...local, dataDir, dataLogDir }, {
-      ...options,
-      port: member.address.clientPort,
-    })
-    if (failure !== undefined) throw failure
-    return survey ?? { why: 'the host printed nothing', timedOut: false }
-  } catch (error) {
-    if (!(error instanceof ZkopsError) || signal.aborted) throw error
-    return { why: error.message, timedOut: error.code === 'server.timeout', remedy: error.hint }
-  }
-}
-
-/** The directories that the server reports, or else those in the inventory. */
-function directoriesOf({ answer }: ObservedMember, server: TargetServer | undefined): [string | null, string | null] {
-  const directorySetting = (name: 'dataDir' | 'dataLogDir'): string | null =>
-    answer?.settings.get(name) ?? server?.[name] ?? null
-  return [directorySetting('dataDir'), directorySetting('dataLogDir')]
 }
 
 function factsOf(

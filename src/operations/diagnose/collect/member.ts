@@ -39,7 +39,7 @@ export async function surveyMember(server: TargetServer, limits: Limits): Promis
   const { survey, failure } = await surveyHost(server, {
     ...limits,
     diagnosis: true,
-    port: server.ports.client,
+    port: server.ports.client ?? server.ports.secure,
     name: 'exec',
   })
   return { server, survey, problem: failure?.message, hasAccess: true }

@@ -2,7 +2,7 @@
 import { DEFAULT_RELEASE_LINE, releaseOf } from '../../../config/release.ts'
 import { type ListedDirectories, parseListing } from '../../../datadir/access/ls-listing.ts'
 import { judgeStart } from '../../../datadir/access/obstacles.ts'
-import { accessCommands, obstacleFindings } from '../../../datadir/access/remedies.ts'
+import { accessCommands, assumptionFindings, obstacleFindings } from '../../../datadir/access/remedies.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { type Bundle, listingOf } from './bundle.ts'
 import type { CollectedMember } from './result.ts'
@@ -16,9 +16,13 @@ export function accessFindings(id: number, { user, dataDir, dataLogDir }: Listed
   if (dataDir === undefined || dataLogDir === undefined) return []
   const release = releaseOf(DEFAULT_RELEASE_LINE)!
   const { obstacles } = judgeStart({ release, role: 'quorum', snapshots: dataDir, logs: dataLogDir })
-  return obstacleFindings(obstacles, `server ${id}`, (group) => {
+  const findings = obstacleFindings(obstacles, `server ${id}`, (group) => {
     const commands = user === undefined ? [] : accessCommands(group, user, [dataDir.path, dataLogDir.path])
     if (commands.length === 0) return undefined
     return `If ${user!.source} is the server's user, run "${commands.join(' && ')}" as root, and start the server.`
-  }).map((finding) => ({ ...finding, member: String(id) }))
+  })
+  return [...findings, ...assumptionFindings(user, [dataLogDir, dataDir])].map((finding) => ({
+    ...finding,
+    member: String(id),
+  }))
 }
