@@ -1,21 +1,27 @@
-/* Gathers the evidence for `judgeStop` for commands that work on files. It opens no session. */
+/* Gathers the evidence for `judgeStop`. It opens no session. */
 
 import { readMember } from '../../config/files/read-member.ts'
 import { baseOfConfig } from '../../config/inventory/from-config.ts'
+import type { TargetServer } from '../../config/inventory/target.ts'
 import { memberId } from '../../config/member.ts'
-import { DEFAULT_RELEASE_LINE, releaseOf } from '../../config/release.ts'
+import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
 import type { LocalServer } from '../../datadir/local-server.ts'
 import { fromFourLetter } from '../../net/observe/from-four-letter.ts'
-import type { MemberAddress, MemberResponse } from '../../net/observe/model.ts'
+import { idOf, type MemberAddress, type MemberResponse, type ObservedMember } from '../../net/observe/model.ts'
 import { orUndefined, type SourceContext } from '../../net/observe/source.ts'
+import { execTimeoutMs } from '../../net/remote/time-limit.ts'
 import { attemptUnless } from '../../support/attempt.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { tlsMaterial } from '../access.ts'
-import { findTarget, type LiveOptions } from '../inventory/target.ts'
+import { findTarget, type LiveOptions, type Target } from '../inventory/target.ts'
+import { isThisMachine } from '../member-host.ts'
 import { memberAddressesOf } from '../observe-target.ts'
 import { routesOf } from '../routes.ts'
+import { surveyMember } from '../survey/member.ts'
 import type { Survey } from '../survey/model.ts'
 import { surveyHost } from '../survey/survey.ts'
+import { directoriesInUse, seesOwnFiles } from './directories.ts'
+import type { SnapshotMember } from './forced-snapshot.ts'
 import type { StopEvidence } from './verdict.ts'
 
 const QUERY_TIMEOUT_MS = 2000
@@ -25,7 +31,40 @@ const SURVEY_TIMEOUT_MS = 10_000
 
 /** The evidence about one server, without regard to the other members. */
 export function evidenceOf(id: number, answer: MemberResponse | null, survey: Survey | undefined): StopEvidence {
-  return { id, answer, survey, votes: true, release: releaseOf(DEFAULT_RELEASE_LINE)! }
+  return {
+    id,
+    answer,
+    survey,
+    votes: true,
+    release: nearestRelease(answer?.version ?? '') ?? releaseOf(DEFAULT_RELEASE_LINE)!,
+  }
+}
+
+export interface RunningMember extends SnapshotMember {
+  readonly observed: ObservedMember
+  readonly server: TargetServer | undefined
+  /** Why its host was not surveyed. */
+  readonly failure: string | undefined
+}
+
+/** Surveys a member that has just been queried. */
+export async function surveyRunning(
+  observed: ObservedMember,
+  { servers, timeoutMs }: Target,
+  { includeLocal, signal }: { readonly includeLocal: boolean; readonly signal: AbortSignal },
+): Promise<RunningMember> {
+  const { address, answer } = observed
+  const server = servers.find(({ id }) => id === idOf(observed))
+  const isReachable = server?.exec != null || (includeLocal && (await isThisMachine(address.host)))
+  const result = isReachable
+    ? await surveyMember(observed, server, execTimeoutMs(timeoutMs), signal)
+    : { why: 'it is on another host, and has no exec in zkops.yaml' }
+  const [survey, failure] = 'why' in result ? [undefined, result.why] : [result, undefined]
+  const id = idOf(observed) ?? (answer?.state === 'standalone' ? 0 : (survey?.dataDir?.myid ?? 0))
+  const evidence = evidenceOf(id, answer, survey)
+  const surveyed = survey && { id, answer, survey }
+  const used = surveyed && seesOwnFiles(surveyed) ? directoriesInUse(surveyed, evidence.release) : undefined
+  return { ...evidence, votes: address.role !== 'observer', observed, server, used, failure }
 }
 
 export async function observeLocalServer({ config }: LocalServer, signal: AbortSignal): Promise<StopEvidence> {

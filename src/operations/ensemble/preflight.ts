@@ -41,14 +41,16 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
   const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
   const restarted = members.filter(({ id }) => restarts.some((one) => one.id === id))
+  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
+  // The comparison opens sessions, which can end a server whose directory was deleted.
+  const comparesData = members.length > 1 && !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
   const [evidence, data, stores] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
-    checkDataConsistency(request),
+    comparesData ? checkDataConsistency(request) : [],
     Promise.all(restarted.map((one) => checkClientStores(one, signal))),
   ])
   const tls = judgeQuorumTls(evidence, restarts)
-  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
-  return { ...tls, answers: [...own, ...stores.flat(), ...tls.answers, data] }
+  return { ...tls, answers: [own, ...stores, tls.answers, data].flat() }
 }
 
 function tlsMember(member: PreflightMember): TlsMember {

@@ -14,7 +14,7 @@ import { idOf } from '../../net/observe/model.ts'
 export function judgeNextStarts(
   { members, membership }: Overview,
   surveys: ReadonlyMap<string, Survey>,
-  flags: string = '',
+  flags: string,
 ): ReadonlyMap<string, readonly Answer[]> {
   const voters = votingMembers(members, membership)
   const known = members.flatMap((member) => {

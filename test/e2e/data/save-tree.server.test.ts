@@ -66,7 +66,7 @@ test.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
 test.each(scenarioReleases(['3.4', '3.8', '3.10'], ['3.9']))(
   'one command saves three %s members under a writing client',
   async (zookeeper) => {
-    await using deployment = await startDeployment({ zookeeper, properties: FULL ? {} : { snapCount: 10_000 } })
+    await using deployment = await startDeployment({ zookeeper, properties: FULL ? {} : { snapCount: 4000 } })
     deployment.writeInventory()
     await write(deployment)
     const before = await treeOf(deployment.connect)
@@ -85,6 +85,15 @@ test.each(scenarioReleases(['3.4', '3.8', '3.10'], ['3.9']))(
     await killAndStart(deployment)
     for (const { connect } of deployment.members) expect(await treeOf(connect)).toEqual(before)
     expect(await lostWrites(deployment.connect, writer)).toEqual([])
+
+    // After a start, no log is open, so the first session would end all three.
+    await killAndStart(deployment)
+    await run(deployment, 'rm -r ?/data/version-2', 0)
+    expect(await run(deployment, 'zkops health check', 1)).toMatch(COMMAND)
+    expect(await run(deployment, 'zkops roll restart --dry-run', 5)).toMatch(COMMAND)
+    await run(deployment, `${command} --execute`, 0)
+    await killAndStart(deployment)
+    expect(await treeOf(deployment.connect)).toEqual(before)
   },
   900_000,
 )

@@ -1,4 +1,5 @@
 /* Causes snapshots until a simulated start shows that each member's files have what it serves. */
+
 import { basename } from 'node:path'
 import { filesOf } from '../../../datadir/access/obstacles.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
@@ -9,13 +10,14 @@ import {
   snapCountOf,
   snapshotRefusal,
 } from '../../../ensemble/stop/forced-snapshot.ts'
+import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop } from '../../../ensemble/stop/verdict.ts'
 import type { Check } from '../../../support/change.ts'
 import { clock } from '../../../support/clock.ts'
 import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { loadedBy } from '../doctor/running.ts'
-import { observeMembers, type SaveContext, type SaveMember, simulateStart } from './members.ts'
+import { observeMembers, type SaveContext, simulateStart } from './members.ts'
 import { sendFailingWrites } from './trigger.ts'
 
 const SETTLE_MS = 1000
@@ -24,7 +26,7 @@ const BATCHES_PER_SNAP_COUNT = 5
 
 /** Throws `stopped.*` and `server.*`. */
 export async function forceSnapshots(
-  unsaved: readonly SaveMember[],
+  unsaved: readonly RunningMember[],
   access: SessionAccess,
   context: SaveContext,
 ): Promise<readonly Check[]> {
@@ -66,7 +68,7 @@ export async function forceSnapshots(
 }
 
 /** After a restart, the files would match a tree that has lost the data. */
-function sameServer(before: SaveMember, members: readonly SaveMember[]): SaveMember {
+function sameServer(before: RunningMember, members: readonly RunningMember[]): RunningMember {
   const now = members.find(({ id }) => id === before.id)
   if (now?.used === undefined)
     throw new ZkopsError(
@@ -81,13 +83,13 @@ function sameServer(before: SaveMember, members: readonly SaveMember[]): SaveMem
   )
 }
 
-function newestSnapshot({ used }: SaveMember): string {
+function newestSnapshot({ used }: RunningMember): string {
   const file = filesOf(used!.snapshots, 'snapshot')[0]?.file
   return `${file?.name} ${file?.bytes} ${file?.modifiedMs}`
 }
 
 /** Undefined while the files still lack something. */
-async function verify(member: SaveMember, context: SaveContext): Promise<readonly Check[] | undefined> {
+async function verify(member: RunningMember, context: SaveContext): Promise<readonly Check[] | undefined> {
   const { id, answer } = member
   const check = `the files of server ${id} have its tree`
   const examination = await simulateStart(member, context).catch((error) => {

@@ -1,17 +1,19 @@
 /* Creates again the directories and the myid that were deleted under a running server. Nothing is overwritten. */
+
 import { missingStores } from '../../../ensemble/stop/forced-snapshot.ts'
+import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { isInQuorum } from '../../../net/observe/model.ts'
 import { type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
-import { hostOf, type SaveMember } from './members.ts'
+import { hostOf } from './members.ts'
 
 interface MissingPath {
   readonly path: string
   readonly command: string
 }
 
-export function missingPaths(member: SaveMember): readonly MissingPath[] {
+export function missingPaths(member: RunningMember): readonly MissingPath[] {
   const { id, survey, used } = member
   const directories = missingStores(member).flatMap(({ path, status, store }) => [
     ...(status === 'missing' ? [{ path, command: `mkdir -p -m 750 ${quoted(path)}` }] : []),
@@ -25,7 +27,7 @@ export function missingPaths(member: SaveMember): readonly MissingPath[] {
 }
 
 /** Only root and the server's user can create a directory that the server may write to. */
-export function creationRefusal(member: SaveMember, callerUid: number): Refusal | undefined {
+export function creationRefusal(member: RunningMember, callerUid: number): Refusal | undefined {
   const uid = member.survey?.process?.uid
   if (uid !== undefined && (callerUid === uid || callerUid === 0)) return undefined
   const commands = missingPaths(member).map(({ command }) => command)
@@ -35,12 +37,12 @@ export function creationRefusal(member: SaveMember, callerUid: number): Refusal 
   )
 }
 
-export async function callerUidOn(member: SaveMember, signal: AbortSignal): Promise<number> {
+export async function callerUidOn(member: RunningMember, signal: AbortSignal): Promise<number> {
   return Number.parseInt((await hostOf(member, signal).run('id -u')).stdout.toString(), 10)
 }
 
 /** Throws `stopped.command`. */
-export async function createMissing(member: SaveMember, signal: AbortSignal): Promise<void> {
+export async function createMissing(member: RunningMember, signal: AbortSignal): Promise<void> {
   const uid = member.survey!.process!.uid!
   const commands = missingPaths(member).flatMap(({ path, command }) => [command, `chown -h ${uid} ${quoted(path)}`])
   const { exitCode, problem } = await hostOf(member, signal).run(`(umask 022 && set -C && ${commands.join(' && ')})`)

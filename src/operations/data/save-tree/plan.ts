@@ -4,10 +4,12 @@
  * Every member logs the writes that cause the snapshot, so all are checked and all that need it are saved. The repair
  * only adds files and plans from the current state, so it needs no journal: after an interruption, it is run again.
  */
+
 import { localServerOf } from '../../../datadir/local-server.ts'
 import { findTarget, type LiveOptions, type SecretPrompt } from '../../../ensemble/inventory/target.ts'
 import { sessionAccess } from '../../../ensemble/session.ts'
 import { isServing, maxFailedWrites, snapshotRefusal } from '../../../ensemble/stop/forced-snapshot.ts'
+import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { judgeStop, SAVE_TREE, type StopVerdict, stopWarning } from '../../../ensemble/stop/verdict.ts'
 import {
   type Applied,
@@ -29,7 +31,7 @@ import { loadedBy } from '../doctor/running.ts'
 import { forceSnapshots } from './apply.ts'
 import { callerUidOn, createMissing, creationRefusal, missingPaths } from './directories.ts'
 import { saveFinding } from './findings.ts'
-import { observeMembers, type SaveContext, type SaveMember, simulateStart } from './members.ts'
+import { observeMembers, type SaveContext, simulateStart } from './members.ts'
 import { allowsAdminSnapshot, requestSnapshot, WRITES_PER_SECOND } from './trigger.ts'
 
 export interface SaveOptions extends Omit<SaveContext, 'found'> {
@@ -59,7 +61,7 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
     const name = wanted === undefined ? `the server of ${path}` : `server ${wanted}`
     throw new ZkopsError('usage', `${name} is not among the members that were queried`)
   }
-  const verdicts = new Map<SaveMember, StopVerdict>()
+  const verdicts = new Map<RunningMember, StopVerdict>()
   for (const one of members) verdicts.set(one, await verdictOf(one, members, selected.includes(one), context))
   const unsaved = members.filter((one) => verdicts.get(one)!.answer === 'no')
   const doubts = selected.flatMap((one) => doubtAbout(one, verdicts.get(one)!) ?? [])
@@ -100,8 +102,8 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
 
 /** The files of a selected member are read, unless their listing already decides. */
 async function verdictOf(
-  member: SaveMember,
-  members: readonly SaveMember[],
+  member: RunningMember,
+  members: readonly RunningMember[],
   isSelected: boolean,
   context: SaveContext,
 ): Promise<StopVerdict> {
@@ -118,7 +120,7 @@ async function verdictOf(
   }
 }
 
-function doubtAbout(member: SaveMember, verdict: StopVerdict): string | undefined {
+function doubtAbout(member: RunningMember, verdict: StopVerdict): string | undefined {
   const silence =
     member.answer === null ? (member.observed.failures.at(-1)?.message ?? 'it does not respond') : undefined
   const why = member.failure ?? silence ?? (verdict.answer === 'unknown' ? verdict.why : undefined)
@@ -126,9 +128,9 @@ function doubtAbout(member: SaveMember, verdict: StopVerdict): string | undefine
 }
 
 function planOf(
-  members: readonly SaveMember[],
-  unsaved: readonly SaveMember[],
-  incomplete: readonly SaveMember[],
+  members: readonly RunningMember[],
+  unsaved: readonly RunningMember[],
+  incomplete: readonly RunningMember[],
   context: SaveContext,
 ): Plan {
   const writes = `up to ${maxFailedWrites(unsaved)} writes that fail and change no znode, at most ${WRITES_PER_SECOND} a second`

@@ -1,7 +1,9 @@
 /* The two ways to make a running server write a snapshot. */
+
 import { randomUUID } from 'node:crypto'
 import { accessOf } from '../../../ensemble/access.ts'
 import type { SessionAccess } from '../../../ensemble/session.ts'
+import type { RunningMember } from '../../../ensemble/stop/observe.ts'
 import { overHttpOrHttps } from '../../../net/admin/admin-access.ts'
 import { adminSnapshot } from '../../../net/admin/admin-snapshot.ts'
 import { withSession } from '../../../net/client/session.ts'
@@ -9,7 +11,7 @@ import { noClientPort, sessionEndpoint } from '../../../net/observe/source.ts'
 import { clock } from '../../../support/clock.ts'
 import { isCode, isKind } from '../../../support/errors.ts'
 import { hostPort } from '../../../support/host-port.ts'
-import type { SaveContext, SaveMember } from './members.ts'
+import type { SaveContext } from './members.ts'
 
 export const WRITES_PER_SECOND = 10_000
 /** Stays below a follower's share of the default globalOutstandingLimit, at which other clients are throttled. */
@@ -18,7 +20,7 @@ const IMPOSSIBLE_VERSION = -2
 const SNAPSHOT_TIMEOUT_MS = 600_000
 
 /** The command needs a login. It does not roll the log, so it cannot replace a deleted one that is still in use. */
-export function allowsAdminSnapshot({ answer, release, survey }: SaveMember, { found }: SaveContext): boolean {
+export function allowsAdminSnapshot({ answer, release, survey }: RunningMember, { found }: SaveContext): boolean {
   const openLogs = survey?.process?.openLogs ?? []
   const hasLog = openLogs.length > 0 && openLogs.every(({ isDeleted }) => !isDeleted)
   return hasLog && release.minor >= 9 && answer?.via === 'admin' && found.target.admin?.auth != null
@@ -26,7 +28,7 @@ export function allowsAdminSnapshot({ answer, release, survey }: SaveMember, { f
 
 /** A refusal is no failure, because the failing writes remain. */
 export async function requestSnapshot(
-  { observed }: SaveMember,
+  { observed }: RunningMember,
   { found, signal, progress }: SaveContext,
 ): Promise<void> {
   const access = await accessOf(found.target)
@@ -42,7 +44,7 @@ export async function requestSnapshot(
 
 /** Deletes a znode that does not exist, `count` times. Throws `server.*`. */
 export async function sendFailingWrites(
-  { observed }: SaveMember,
+  { observed }: RunningMember,
   count: number,
   access: SessionAccess,
   signal: AbortSignal,
