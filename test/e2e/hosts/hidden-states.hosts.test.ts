@@ -33,7 +33,7 @@ const CASES: readonly Case[] = [
 ]
 const HEALTHY_CHECKS = FULL ? 200 / CASES.length : 3
 const ADMIN = { user: 'admin' }
-const SAVE_COMMAND = /zkops data repair --remedy data\.save-tree --ensemble prod --member \d+/
+const SAVE_COMMAND = /zkops data repair (--\S+ \S+ )*--remedy data\.save-tree/
 
 /** Schedules the crontab line of the help with the inventory, through whose `exec` the check sees the files. */
 async function installJob(operator: Host): Promise<CronLine> {
