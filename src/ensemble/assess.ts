@@ -21,6 +21,7 @@ import { clientEndpoint } from '../net/observe/source.ts'
 import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import { accessOf } from './access.ts'
+import { orAtPlainPort } from './client-ports/plain-fallback.ts'
 import type { FoundTarget, Target } from './inventory/target.ts'
 import { type FoundOptions, type ObservedTarget, observeFound } from './observe-target.ts'
 import { isFormerMember, type Overview, overviewOf } from './overview.ts'
@@ -34,6 +35,8 @@ export interface AssessOptions extends FoundOptions {
   readonly testLogin?: boolean
   /** Reads the membership through `exec` if there is no leader (default: true, unless polling). */
   readonly readsFiles?: boolean
+  /** Uses the plaintext port of a member whose TLS port fails. The caller must then report that failure itself. */
+  readonly triesPlainPort?: boolean
 }
 
 /** Throws `input.*`, and if a login fails. Members that do not respond are part of the result. */
@@ -44,7 +47,16 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
   const access = { ...(await accessOf(target)), signal }
   const depth = { thorough: true, ownLists: !polling && server === undefined }
   const observed = await observeFound(found, { login: () => storedLogin(target), ...options, access, ...depth })
-  const { membership: reported, members: queried } = observed.overview
+  if (observed.writeHazard !== undefined) return observed
+  const distinct = polling
+    ? observed.overview.members
+    : await identifyDuplicates(await dropAliases(observed.overview.members, access), access)
+  const queried = await Promise.all(
+    (await markTlsProblems(distinct, access)).map((one) =>
+      options.triesPlainPort ? orAtPlainPort(one, target, access) : one,
+    ),
+  )
+  const reported = observed.overview.membership
   const hasOnlyInventory = target.source.kind === 'inventory' && reported === null && !queried.some(isInQuorum)
   const isElecting = queried.some((member) => ['looking', 'read-only'].includes(stateOf(member)) && !isKeeper(member))
   const stored =
@@ -52,10 +64,7 @@ export async function assessEnsemble(found: FoundTarget, options: AssessOptions)
       ? await (await import('./stored-membership.ts')).storedMembership(queried, target, signal)
       : null
   const rules = stored ?? quorumRules(observed.overview, target)
-  const distinct = polling
-    ? observed.overview.members
-    : await identifyDuplicates(await dropAliases(observed.overview.members, access), access)
-  const sampled = markUnreachable(withMissingContainers(await markTlsProblems(distinct, access)), rules, false)
+  const sampled = markUnreachable(withMissingContainers(queried), rules, false)
   const witness = server === undefined ? quorumWitness(sampled, rules) : undefined
   const checked =
     witness === undefined || polling

@@ -15,6 +15,8 @@ export interface ObservedTarget extends FoundTarget {
   readonly name: string
   readonly overview: Overview
   readonly tookMs: number
+  /** Why no session may be opened. */
+  readonly writeHazard?: string | undefined
 }
 
 /** Throws `usage.*`, `input.*`; members that do not answer are part of the result. */
@@ -22,7 +24,8 @@ export async function observeTarget(options: LiveOptions, signal: AbortSignal): 
   return observeFound(await findTarget(options), { signal })
 }
 
-export interface FoundOptions extends Pick<ObserveOptions, 'thorough' | 'login' | 'ownLists' | 'keeper'> {
+export interface FoundOptions
+  extends Pick<ObserveOptions, 'thorough' | 'login' | 'ownLists' | 'keeper' | 'writeHazard'> {
   /** Query only this server, if its address is known in advance. */
   readonly server?: number | undefined
   readonly knownMembers?: ObserveOptions['knownMembers']
@@ -35,10 +38,8 @@ export interface FoundOptions extends Pick<ObserveOptions, 'thorough' | 'login' 
   readonly signal: AbortSignal
 }
 
-export async function observeFound(
-  found: FoundTarget,
-  { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal }: FoundOptions,
-): Promise<ObservedTarget> {
+export async function observeFound(found: FoundTarget, request: FoundOptions): Promise<ObservedTarget> {
+  const { server, knownMembers, query, known, observers, thorough, login, ownLists, keeper, access, signal } = request
   const { target } = found
   const all = known?.members.map(({ address: endpoint }) => endpoint) ?? memberAddressesOf(target)
   const one =
@@ -50,11 +51,12 @@ export async function observeFound(
         )
   const options = { ...(access ?? (await accessOf(target))), knownMembers, query, observers, ownLists, keeper, signal }
   const discover = one === undefined && known === undefined
-  const observed = await observeEnsemble(one === undefined ? all : [one], { ...options, discover, thorough, login })
+  const sessions = { thorough, login, writeHazard: request.writeHazard }
+  const observed = await observeEnsemble(one === undefined ? all : [one], { ...options, ...sessions, discover })
   const complete = observed.membership?.from === 'voting-view' ? null : observed.membership
   const membership = complete ?? known?.membership ?? observed.membership
   const overview = overviewOf({ ...observed, membership })
-  return { ...found, name: targetName(target), overview, tookMs: observed.tookMs }
+  return { ...found, name: targetName(target), overview, tookMs: observed.tookMs, writeHazard: observed.writeHazard }
 }
 
 export function targetName({ ensemble, name, connect }: Target): string {

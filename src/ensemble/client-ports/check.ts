@@ -27,16 +27,15 @@ const POSSIBLE_PORT_TIMEOUT_MS = 1000
 const DEFAULT_MAX_CLIENT_CNXNS = 60
 
 /**
- * `observed` must be a fresh sample, because a port that replied to it is not tried again. The list is empty for a member
+ * `member` must be a fresh sample, because a port that replied to it is not tried again. The list is empty for a member
  * that serves no clients. Throws `interrupted`, and `input.*` for unreadable credentials.
  */
 export async function checkClientPorts(
-  observed: ObservedMember,
+  member: ObservedMember,
   target: Target,
   options: PortCheckOptions,
 ): Promise<readonly PortAnswer[]> {
   const access = { ...(options.access ?? (await accessOf(target))), signal: options.signal }
-  const member = await orAtPlainPort(observed, target, access)
   if (!servesClients(member)) return []
   const sources = await sourcesOf(member, target, options)
   const ports = configuredPorts(sources)
@@ -48,14 +47,6 @@ export async function checkClientPorts(
 
 const servesClients = ({ answer }: ObservedMember): boolean =>
   answer !== null && answer.state !== 'looking' && !answer.refusesClients
-
-/** A member whose TLS port fails may still report its state on the plaintext port. */
-async function orAtPlainPort(member: ObservedMember, target: Target, access: ObserveOptions): Promise<ObservedMember> {
-  const { address, answer, failures, unreachable } = member
-  const clientPort = target.servers.find(({ id }) => id === address.id)?.ports.client ?? null
-  const hasTlsFailure = answer === null && failures.at(-1)?.code === 'server.tls' && unreachable !== 'tls'
-  return hasTlsFailure && clientPort !== null ? observeMember({ ...address, clientPort, admin: null }, access) : member
-}
 
 async function sourcesOf(member: ObservedMember, target: Target, options: PortCheckOptions): Promise<PortSources> {
   const server = target.servers.find(({ id }) => id === idOf(member))

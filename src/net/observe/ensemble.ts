@@ -15,7 +15,7 @@
 import { allowLookupTime } from '../lookup.ts'
 import { findAliases, queryAtOwnAddresses, withoutWildcardAlias } from './aliases.ts'
 import { queryDiscoveredMembers, unqueriedMembers, withVerifiedId } from './discover.ts'
-import { hasConfigZnode, identify, readConfig } from './identify.ts'
+import { hasConfigZnode, identify, newestMembership, readConfig } from './identify.ts'
 import { refuseKeeper } from './keeper.ts'
 import { resolveSharedLoopback } from './loopback.ts'
 import { observeMember } from './member.ts'
@@ -32,6 +32,8 @@ export interface ObservedEnsemble {
   readonly members: readonly ObservedMember[]
   /** Null if no member reports it. */
   readonly membership: Membership | null
+  /** Why no session may be opened. */
+  readonly writeHazard?: string | undefined
 }
 
 export async function observeEnsemble(
@@ -52,6 +54,15 @@ export async function observeEnsemble(
         }),
       )
   if (!options.keeper) refuseKeeper(queried)
+  const writeHazard = await options.writeHazard?.(queried)
+  if (writeHazard !== undefined)
+    return {
+      at,
+      tookMs: performance.now() - started,
+      members: queried,
+      membership: newestMembership(queried),
+      writeHazard,
+    }
   const identified = areSeeds ? await identifySeeds(queried, options) : await identify(queried, discover, options)
   const { membership, unassignedIds } = identified
   const aliases = areSeeds && membership !== null ? await findAliases(identified.known, membership, options) : []

@@ -87,7 +87,7 @@ async function identifyWith(
 }
 
 /** The most common configuration among those with the highest version. One without a version ranks lowest. */
-function newestMembership(members: readonly ObservedMember[]): Membership | null {
+export function newestMembership(members: readonly ObservedMember[]): Membership | null {
   const all = members.flatMap(({ answer }) => answer?.membership ?? [])
   const highest = all.reduce((max, { version }) => maxOf(max, version ?? -1n), -1n)
   const same = groupBy(

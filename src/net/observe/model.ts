@@ -64,6 +64,8 @@ export interface ObserveOptions {
   /** The members that an earlier run found, by `addressKey`. */
   readonly knownMembers?: Readonly<Record<string, Pick<MemberAddress, 'id' | 'role'>>> | undefined
   readonly signal?: AbortSignal | undefined
+  /** Returns a reason not to open a session with these members. No others are then discovered. */
+  readonly writeHazard?: ((members: readonly ObservedMember[]) => Promise<string | undefined>) | undefined
   /** Replaces the function that queries one member. */
   readonly query?: ((address: MemberAddress, options: ObserveOptions) => Promise<ObservedMember>) | undefined
 }

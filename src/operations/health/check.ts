@@ -26,6 +26,7 @@ import { withTargetFlags } from '../../ensemble/remedies.ts'
 import { findSilence, type Silence } from '../../ensemble/state/silence.ts'
 import type { ReadState } from '../../ensemble/state/state.ts'
 import { ownerOf, readOwnState, stateFileFor, stateTarget } from '../../ensemble/state/state-owner.ts'
+import { writeHazard } from '../../ensemble/stop/write-guard.ts'
 import { idOf, stateOf } from '../../net/observe/model.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { bySeverity, type Finding } from '../../support/finding.ts'
@@ -153,21 +154,31 @@ interface Run {
   readonly ensembleFile: string | null
 }
 
+/** The rules whose measurements may open a session. */
+const OPENS_SESSION = /^health\.(?:update-latency|no-session|znodes-differ|digest-mismatches)$/
+
 async function check(run: Run, { state: before, problem, unsupported = false }: ReadState): Promise<HealthResult> {
   const { found, rules, limits, options, ensembleFile } = run
+  const { local, signal } = options
   const file = unsupported ? null : run.file
   const { target } = found
   const {
     overview: initialOverview,
     tookMs,
     name,
+    writeHazard: hazard,
   } = await observeConfirmed(found, {
     ...options,
     knownMembers: before?.places,
     keeper: true,
-    readsFiles: options.local !== false,
+    readsFiles: local !== false,
+    triesPlainPort: rules.includes(clientPort),
+    writeHazard:
+      local === false ? undefined : (all) => writeHazard(all, target, { includeLocal: local === true, signal }),
   })
-  const applied = applicableRules(rules, initialOverview)
+  const applied = applicableRules(rules, initialOverview).filter(
+    ({ code }) => hazard === undefined || !OPENS_SESSION.test(code),
+  )
   const unskipped = chosenRules([], options.skip)
   const sparesClientPorts = !unskipped.includes(clientPort)
   const { overview, details } = await collectDetails(initialOverview, target, {

@@ -79,8 +79,11 @@ export async function collectDetails(
   const probing = isSelected('health.client-port')
     ? clientPortsOf(overview, target, hostDetails, options.signal)
     : Promise.resolve(undefined)
-  const [clientPorts, certificates, clients, data, recounted, backup] = await Promise.all([
+  const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
     probing,
+    hostDetails !== null && isSelected('health.next-start')
+      ? nextStartsOf(overview, target, hostDetails, options.signal)
+      : undefined,
     isSelected('health.certificate-expiry')
       ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
       : [],
@@ -95,10 +98,6 @@ export async function collectDetails(
       ? backupFacts(options.backup, target.timeoutMs, options.signal)
       : null,
   ])
-  const nextStarts =
-    hostDetails === null
-      ? undefined
-      : (await import('./next-start.ts')).judgeNextStarts(overview, hostDetails.surveys, target.flags)
   const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
   return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
 }
@@ -130,6 +129,22 @@ function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): Obse
   if (answer === null) return member
   const all = new Map([...(metrics.get(memberKey(member)) ?? []), ...answer.metrics])
   return { ...member, answer: { ...answer, metrics: all } }
+}
+
+async function nextStartsOf(
+  overview: Overview,
+  target: Target,
+  { surveys }: HostDetails,
+  signal: AbortSignal,
+): Promise<HealthDetails['nextStarts']> {
+  const judged = (await import('./next-start.ts')).judgeNextStarts(overview, surveys, target.flags)
+  const { changedClientStores } = await import('./client-stores.ts')
+  const entries = overview.members.map(async (member) => {
+    const key = memberKey(member)
+    const stores = await changedClientStores(member, surveys.get(key), target, signal)
+    return [key, [...(judged.get(key) ?? []), ...stores]] as const
+  })
+  return new Map(await Promise.all(entries))
 }
 
 async function clientPortsOf(

@@ -131,7 +131,19 @@ test.each(FULL ? ['3.5', '3.6', '3.8', '3.9', '3.10'] : ['3.9'])(
     const atLimit = async (): Promise<string> => usable(await check(anonymous))
     if (zookeeper !== '3.5') await expect.poll(atLimit, { timeout: 8000 }).toBe('plain yes, tls unknown')
 
-    writeFileSync(server.keyStore, 'no key')
+    const [closed] = await reservePorts(1)
+    const withoutTlsPort = await check(inventoryOf(server, { tls }, () => ({ secure: closed })))
+    expect([faults(withoutTlsPort), usable(withoutTlsPort)]).toEqual([
+      ['error health.client-port'],
+      'plain yes, tls no',
+    ])
+
+    // A change counts only if it is clearly later than the start of the process.
+    const breakStore = async (): Promise<readonly string[]> => {
+      writeFileSync(server.keyStore, 'no key')
+      return faults(await check(inventoryOf(server, EXEC), { only: ['next-start'] }))
+    }
+    await expect.poll(breakStore, { timeout: 60_000 }).toEqual(['warning health.next-start'])
     await server.kill()
     await server.start()
     for (const inventory of [anonymous, certified]) {

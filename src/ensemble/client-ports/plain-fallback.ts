@@ -1,0 +1,20 @@
+/* With TLS settings, a member is queried on its TLS port. If only that port fails, the member must not count as down. */
+import { observeMember } from '../../net/observe/member.ts'
+import { type ObservedMember, type ObserveOptions, routeFailureOf } from '../../net/observe/model.ts'
+import type { Target } from '../inventory/target.ts'
+
+/** Queries an unresponsive member on its plaintext port, which is sent no credentials. */
+export async function orAtPlainPort(
+  member: ObservedMember,
+  { servers }: Target,
+  options: ObserveOptions,
+): Promise<ObservedMember> {
+  const { address, answer, unreachable } = member
+  if (answer !== null || address.clientPort !== null || unreachable === 'tls' || routeFailureOf(member)) return member
+  const clientPort = servers.find(({ id }) => id === address.id)?.ports.client ?? null
+  const sharing = servers.filter(({ clientHost, ports }) => clientHost === address.host && ports.client === clientPort)
+  if (clientPort === null || clientPort === address.securePort || sharing.length !== 1) return member
+  const plain = await observeMember({ ...address, clientPort }, { ...options, timeoutMs: options.timeoutMs / 2 })
+  // A standalone server reports the id 0.
+  return plain.answer !== null && (plain.answer.id || address.id) === address.id ? plain : member
+}

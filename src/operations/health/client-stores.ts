@@ -1,0 +1,34 @@
+/* A server may keep using the TLS stores that it loaded at its start, so a handshake does not test the files on disk. */
+import { settingOf } from '../../config/member.ts'
+import { nearestRelease } from '../../config/release.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import type { Answer } from '../../ensemble/preflight/answer.ts'
+import { isAfterStart, nextStartOf, predatesConfig } from '../../ensemble/preflight/next-start.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
+import { idOf, type ObservedMember } from '../../net/observe/model.ts'
+
+const LOCATIONS = ['ssl.keyStore.location', 'ssl.trustStore.location']
+
+/** Opens the client stores only if they, or zoo.cfg, have changed since the server started. */
+export async function changedClientStores(
+  member: ObservedMember,
+  survey: Survey | undefined,
+  { servers }: Target,
+  signal: AbortSignal,
+): Promise<readonly Answer[]> {
+  const { answer } = member
+  const id = idOf(member) ?? 0
+  const [next, release] = [nextStartOf(id, survey), nearestRelease(answer?.version ?? '')]
+  if (typeof next === 'string' || release === undefined) return []
+  const hasChanged = (path: string): boolean =>
+    predatesConfig(survey) ||
+    next.survey.absent.includes(path) ||
+    isAfterStart(survey, next.survey.paths.get(path)?.changedMs)
+  if (!LOCATIONS.flatMap((key) => settingOf(next.config, key)?.value ?? []).some(hasChanged)) return []
+  const { checkClientStores } = await import('../../ensemble/network/client-stores.ts')
+  const executor = servers.find((server) => server.id === id) ?? null
+  return checkClientStores(
+    { id, answer, release, survey, executor, votes: false, expected: null, storesMembership: false },
+    signal,
+  )
+}
