@@ -1,10 +1,10 @@
 /* A snapshot of another ensemble is copied onto one of three real members. */
-import { copyFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { BIN, run, zkops } from '../../helpers/cli/run.ts'
 import { type JavaClient, javaClient } from '../../helpers/clients/java-client.ts'
-import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../../helpers/servers/ensemble.ts'
 
 async function withClient<T>(ensemble: TestEnsemble, work: (java: JavaClient) => Promise<T>): Promise<T> {
@@ -23,15 +23,16 @@ async function acceptLoss(refusal: string): Promise<void> {
 async function stopFollower(ensemble: TestEnsemble, zookeeper: string) {
   await withClient(ensemble, (java) => java.create('/own', 'kept'))
   const { servers } = ensemble.status
-  const { id, config, dataDir } = servers.find(({ mode }) => mode === 'follower')!
+  const { id, config, dataDir } = servers.find(({ state }) => state === 'following')!
   const others = servers.filter((one) => one.id !== id)
   await ensemble.stop(id)
   const connect = others.map(({ clientPort }) => `127.0.0.1:${clientPort}`).join()
-  const source = join(FIXTURES, recorded(zookeeper), 'ensemble/server.3/data/version-2')
-  const name = readdirSync(source).findLast((one) => one.startsWith('snapshot.2'))!
+  const source = join(FIXTURES, '3.8.6/ensemble/server.2/data/version-2')
+  const name = 'snapshot.200000021'
   return {
     config,
-    repair: (...flags: string[]) => zkops(['data', 'repair', config, '--connect', connect, '--execute', ...flags]),
+    repair: (...flags: string[]) =>
+      zkops(['data', 'repair', config, '--server', zookeeper, '--connect', connect, '--execute', ...flags]),
     check: () => zkops(['epoch', 'check', ...servers.map((one) => one.config)]),
     write: (file: string, text: string) => writeFileSync(join(dataDir, 'version-2', file), text),
     copyForeignSnapshot: () => copyFileSync(join(source, name), join(dataDir, 'version-2', name)),
@@ -50,7 +51,8 @@ test.each(FULL ? ['3.4.14', '3.8.6', '3.9.7'] : ['3.9.7'])('%s: the first remedy
   const member = await stopFollower(ensemble, zookeeper)
   // Outdated epoch files beside the member's own data need no consent if the others confirm that data.
   member.write('acceptedEpoch', '0')
-  expect(await member.repair('--remedy', 'epoch.repair')).toMatchObject({ exitCode: 0 })
+  const confirmed = await member.repair('--remedy', 'epoch.repair')
+  expect(confirmed.exitCode, confirmed.stdout + confirmed.stderr).toBe(0)
 
   member.copyForeignSnapshot()
   member.write('acceptedEpoch', '2')

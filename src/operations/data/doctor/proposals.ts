@@ -159,5 +159,3 @@ export function backupProposal({ dataDir, snapshots, logs }: ServerPaths): Propo
   const command = `tar -cf ${quoted(file)} ${sources.map(quoted).join(' ')}`
   return shellProposal(command, NOTHING, 'a backup, not a repair: the next start overwrites the evidence')
 }
-
-export { epochProposals } from './epoch-remedies.ts'

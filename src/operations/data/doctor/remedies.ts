@@ -15,6 +15,7 @@ import type { Loss } from '../../../datadir/startup/loss.ts'
 import { isLog } from '../../../datadir/startup/unread-logs.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { verifiedFixes } from './byte-fixes.ts'
+import { epochProposals } from './epoch-remedies.ts'
 import { relocationProposals } from './ignored-data.ts'
 import { logSwapProposals, renameProposals } from './misnamed.ts'
 import { directorySwapProposals, misplacedFilesProposal } from './mixed.ts'
@@ -23,7 +24,6 @@ import {
   backupProposal,
   coveredLogProposals,
   createDirectoryCommand,
-  epochProposals,
   lowerLimitProposal,
   oversizedRecordProposals,
   quarantineDirectories,
@@ -38,6 +38,7 @@ import {
   shellProposal,
   truncateProposals,
 } from './proposals.ts'
+import { withQuarantineLosses } from './quarantine-loss.ts'
 import { damagedLogs, isShort, trailingShortLogs } from './reached.ts'
 import { NOTHING, type Proposal } from './remedy.ts'
 import { isPatchable, isRepairable, readOptions } from './repairable.ts'
@@ -59,7 +60,7 @@ export async function proposalsFor(one: RemedyContext): Promise<readonly Proposa
   const swapped = refusal === null || refusal.code === 'log.gap' ? await logSwapProposals(one) : []
   if (swapped.length > 0) return [...swapped, ...resyncProposals(one)]
   if (refusal === null) return forStart(one)
-  const proposals = await forRefusal(refusal, one)
+  const proposals = await withQuarantineLosses(await forRefusal(refusal, one), one)
   // Log repairs need a snapshot to start from, so a missing snapshot is fixed first.
   return proposals.length === 0 && one.start.picked?.snapshot === null ? withoutSnapshot(one) : proposals
 }
@@ -74,7 +75,7 @@ async function forRefusal(refusal: Refusal, one: RemedyContext): Promise<readonl
       const skippedSnapshots = (start.picked?.unloaded ?? []).map(({ file }) => file)
       const move =
         skippedSnapshots.length === 0 ? [] : [quarantineSnapshots(one, 'data.snapshot-failed', skippedSnapshots)]
-      return [...move, ...(await renameProposals(one)), ...(await epochProposals(one)), ...resyncProposals(one)]
+      return [...move, ...(await renameProposals(one)), ...(await epochProposals(one, resyncProposals(one)))]
     }
     return [
       ...(await framingRepairs(one, damaged)),

@@ -4,7 +4,6 @@ import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { signedEpochOf } from '../../../datadir/startup/epoch/start.ts'
 import { maxOf } from '../../../support/bigint.ts'
 import type { Finding } from '../../../support/finding.ts'
-import { quoted } from '../../../support/shell-words.ts'
 import type { JudgedEpochs } from './inspect.ts'
 
 /** What is at risk when a member starts with such data. */
@@ -28,7 +27,7 @@ export function foreignDataFindings(
   if (acceptance.answer !== 'no') return []
   const remedy =
     acceptance.source === 'files'
-      ? `Do not raise the epoch files. To quarantine the data or resync the member, run: zkops data doctor ${quoted(directory)}`
+      ? 'Do not raise the epoch files. Quarantine the data or resync the member, as zkops data doctor proposes.'
       : 'Run zkops data compare on the directories of all members before you start this member or restart another.'
   return [
     {
