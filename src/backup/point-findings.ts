@@ -74,6 +74,11 @@ export async function endFindings(
   return [backupFinding('backup.behind', 'warning', message, { remedy: `Pass --timeline ${next.id} to select those.` })]
 }
 
+/** Why the backups may not reach the requested time, given the findings of a fetched point. */
+export function behindReason(findings: readonly Finding[]): string | undefined {
+  return findings.find(({ code }) => code === 'backup.behind')?.message
+}
+
 /** Reports the timelines that were written entirely between the selected transaction and the requested time. */
 export async function skippedTimelineFindings(
   catalog: Catalog,

@@ -16,6 +16,7 @@ import { backupFinding } from './findings.ts'
 import { lossAfter } from './loss.ts'
 import type { FetchContext } from './materialize.ts'
 import { errorForPath, findingForPath } from './path-hints.ts'
+import { behindReason } from './point-findings.ts'
 import { withRepository } from './repository.ts'
 import { interpretPointInTime } from './select-point.ts'
 import { backupSettings, type RepositoryOptions } from './settings.ts'
@@ -79,7 +80,7 @@ export function fetchTree(
       point: {
         text: fetchedPoint.text,
         timeMs: at.timeMs,
-        behind: fetchedPoint.findings.find(({ code }) => code === 'backup.behind')?.message,
+        behind: behindReason(fetchedPoint.findings),
         loses: lossAfter(fetchedPoint.history, fetchedPoint.zxid),
       },
     }

@@ -6,6 +6,7 @@ import { backupFinding } from '../../backup/findings.ts'
 import { encodeDocument } from '../../backup/format.ts'
 import { lossAfter } from '../../backup/loss.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
+import { behindReason } from '../../backup/point-findings.ts'
 import { randomId, withRepository } from '../../backup/repository.ts'
 import { MARKER_NAME, type RestoreMarker } from '../../backup/restore-marker.ts'
 import { backupSettings, type RepositoryOptions } from '../../backup/settings.ts'
@@ -136,7 +137,11 @@ async function planRestore(
         step('configure', subdirectories[i]!, `${serverEntries[i]} (${files.map(({ name }) => name).join(', ')})`),
       ),
     ],
-    loses: { ...draft.loses, ...lossAfter(fetched.history, zxid) },
+    loses: {
+      ...draft.loses,
+      ...lossAfter(fetched.history, zxid),
+      ...(behindReason(fetched.findings) && { uncounted: 'transactions between the last backup and that time' }),
+    },
     undo: `The backups are not changed; ${removalOf(output)}.`,
   })
   const findings = [

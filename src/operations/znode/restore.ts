@@ -55,7 +55,9 @@ export async function planRestore(connection: Connection, options: RestoreOption
   const planning = await openPlanContext(connection, { kind: 'znode restore', path, key: zxid, parents }, options)
   const { planner, earlier } = planning
   const { observed } = planner
-  const refused = systemRefusal(connection, path) ?? tree.refusal ?? (await unverifiedRefusal(connection, options))
+  // The first run was checked, and its own writes have changed the live stats since.
+  const outdated = planning.resumed === undefined ? await outdatedReason(connection, options) : undefined
+  const refused = systemRefusal(connection, path) ?? tree.refusal ?? unverifiedRefusal(options, outdated)
   if (refused !== undefined) return prepare(planning, { refused, findings: tree.findings })
   const newer = tally<string>()
   const sessions = tally<string>()
@@ -138,11 +140,9 @@ export async function planRestore(connection: Connection, options: RestoreOption
 }
 
 /** Restoring from an inconsistent or incomplete tree would write wrong data, and --prune would delete valid znodes. */
-async function unverifiedRefusal(connection: Connection, options: RestoreOptions): Promise<Refusal | undefined> {
-  if (options.accept.includes('not-proved')) return undefined
-  const error = options.tree.findings.find(({ severity }) => severity === 'error')
-  const cause = error?.message ?? (await outdatedReason(connection, options))
-  if (cause === undefined) return undefined
+function unverifiedRefusal({ tree, accept }: RestoreOptions, outdated: string | undefined): Refusal | undefined {
+  const cause = tree.findings.find(({ severity }) => severity === 'error')?.message ?? outdated
+  if (cause === undefined || accept.includes('not-proved')) return undefined
   return refusal('not-proved', `${cause}. Pass --accept not-proved to restore from this tree anyway`)
 }
 

@@ -173,6 +173,8 @@ describe.each(['3.4.14', '3.9.7'])('ZooKeeper %s', (zookeeper) => {
   test('masked hashes and unreadable znodes are refused', async () => {
     await java.create(root, 'r', `world:anyone:15,${digestId('other')}:31`)
     expect(await cli.execute('rm', root)).toMatchObject(refusedAs('masked-acl'))
+    const accepted = await cli.text(['rm', root, '--accept', 'masked-acl', '--dry-run'])
+    expect(accepted.stdout).toContain('loses: possibly the masked digest entries')
     expect(codes(await cli.json(['export', root, '--output', 'e.jsonl']))).toEqual(['znode.masked-acl'])
     expect(await cli.execute('import', 'e.jsonl', '--to', `${root}c`)).toMatchObject(refusedAs('masked-acl'))
     await java.create(`${root}/hidden`, 'h', `${digestId('other')}:31`)

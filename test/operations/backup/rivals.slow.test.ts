@@ -80,6 +80,7 @@ test('a time at which a retired timeline may have been in use gives a warning', 
     backup('restore', repo, '--at', new Date(timeMs).toISOString(), '--output', join(root, 'out'), '--dry-run')
   const { json, codes } = await plan(CLONE_MS + 60_000)
   expect([json.plan.base.timeline, codes]).toEqual([1, ['backup.behind']])
+  expect(json.plan.loses.uncounted).toContain('between the last backup and that time')
   expect(json.findings[0].remedy).toContain('--timeline 2')
   for (const timeMs of [CLONE_MS - 60_000, LATER_MS + 10_500]) expect((await plan(timeMs)).codes).toEqual([])
 })
