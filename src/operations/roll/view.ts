@@ -9,6 +9,7 @@ import { isUnreached } from '../../ensemble/outage.ts'
 import { differingLists, type Overview, overviewOf } from '../../ensemble/overview.ts'
 import type { Rollout } from '../../ensemble/preflight/rollout.ts'
 import { syncedObservers } from '../../ensemble/quorum.ts'
+import { writeHazard } from '../../ensemble/stop/write-guard.ts'
 import { observeEnsemble, withOwnLists } from '../../net/observe/ensemble.ts'
 import { type Membership, peersText } from '../../net/observe/membership.ts'
 import {
@@ -22,6 +23,7 @@ import {
   stateOf,
 } from '../../net/observe/model.ts'
 import type { PlatformState } from '../../net/platform/model.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export interface RollMember {
   readonly id: number
@@ -67,7 +69,7 @@ export interface Observer {
   poll(lists?: boolean): Promise<RollView>
 }
 
-/** `soleId` is the id of an ensemble's only server, if a journal records it. Throws the errors of `observeFound`. */
+/** `soleId` is the id of the only server in a journal. Throws as `observeFound` does, and `refused.forgetful`. */
 export async function observerOf(
   found: FoundTarget,
   signal: AbortSignal,
@@ -76,7 +78,14 @@ export async function observerOf(
 ): Promise<Observer> {
   const { target } = found
   const access = await accessOf(target)
-  const initial = await observeFound(found, { access, observers: true, ownLists: true, signal })
+  const initial = await observeFound(found, {
+    access,
+    observers: true,
+    ownLists: true,
+    signal,
+    writeHazard: (members) => writeHazard(members, target, { includeLocal: true, signal }),
+  })
+  if (initial.writeHazard !== undefined) throw new ZkopsError('refused.forgetful', initial.writeHazard)
   const overview = withSoleServer(initial.overview, soleId)
   const memberAddresses = overview.members.map(({ address }) => address)
   const allowDifferentLists = accept.includes('membership')

@@ -28,7 +28,7 @@ export async function fakeHosts(versions?: readonly string[]) {
   for (const id of [1, 2, 3]) {
     mkdirSync(path(id, 'data/version-2'), { recursive: true })
     writeFileSync(path(id, 'data/myid'), `${id}\n`)
-    writeFileSync(path(id, 'data/version-2/snapshot.0'), '')
+    writeFileSync(path(id, 'data/version-2/snapshot.100000005'), Buffer.alloc(1024))
     writeFileSync(path(id), `dataDir=${path(id, 'data')}\ninitLimit=10\nsyncLimit=5\n${entries}`)
   }
   writeFileSync(join(dir, 'kubectl'), kubectl(dir), { mode: 0o755 })

@@ -158,6 +158,8 @@ test.each([
     `tickTime=2000\ndataDir=${folder}\nclientPort=2181\ninitLimit=10\nsyncLimit=5\n${servers.join('\n')}\n`,
   )
   writeFileSync(join(folder, 'myid'), '1\n')
+  mkdirSync(join(folder, 'version-2'), { recursive: true })
+  writeFileSync(join(folder, 'version-2/snapshot.100000005'), Buffer.alloc(1024))
   await using members = await FakeEnsemble.start(`restart: 'true'\nconfig: ${config}`)
   const { refused } = await planOf(
     members,
