@@ -2,11 +2,13 @@ import { join } from 'node:path'
 import { locate } from '../src/sandbox/locate.ts'
 import { findProgram } from '../src/sandbox/programs.ts'
 import { noProgress } from '../src/support/progress.ts'
+import { startDeployment } from '../test/helpers/servers/deployment.ts'
 import { startEnsemble } from '../test/helpers/servers/ensemble.ts'
 import { type Command, median, runInTurn } from './measure.ts'
 import { atMost, faster, headline, peakAtMost, type Row, slower } from './rows.ts'
 
 const ROUNDS = 21
+const NO_BASELINE = 'ZKOPS_BENCH_BASELINE is not set'
 
 /**
  * A check of three healthy members with state and rules, against its own help, against what zkServer.sh status runs, and
@@ -35,6 +37,7 @@ export async function health(root: string): Promise<Row[]> {
     ),
     slower('the same : check_zookeeper.py, one key of three members', checks!, stocks ?? String(stock)),
     ...stateRows(root, connect, dir),
+    await inventoryRow(root),
   ]
 }
 
@@ -54,7 +57,7 @@ function stateRows(root: string, connect: string, dir: string): Row[] {
   const [kept, sampled, keptBefore, sampledBefore = kept] = runInTurn(commands, ROUNDS, { exits: [0, 1] })
   const extraMs = median(sampled!.map(({ wallMs }, i) => wallMs - sampledBefore![i]!.wallMs))
   return [
-    slower('with a state file : the baseline build', kept!, keptBefore ?? 'ZKOPS_BENCH_BASELINE is not set', 1.05),
+    slower('with a state file : the baseline build', kept!, keptBefore ?? NO_BASELINE, 1.05),
     atMost(
       `without one, longer than ${baseline === undefined ? 'with one' : 'the baseline build'}`,
       extraMs / 1000,
@@ -62,6 +65,22 @@ function stateRows(root: string, connect: string, dir: string): Row[] {
       's',
     ),
   ]
+}
+
+/** With default settings the AdminServers answer, so each client port needs a probe. `exec` adds the surveys. */
+async function inventoryRow(root: string): Promise<Row> {
+  await using deployment = await startDeployment()
+  const inventory = deployment.writeInventory()
+  const builds = [root, process.env.ZKOPS_BENCH_BASELINE ?? []].flat()
+  const commands = builds.map(
+    (build, i): Command => [
+      process.execPath,
+      ...[join(build, 'bin/run.js'), 'health', 'check', '--inventory', inventory],
+      ...['--state', join(deployment.dir, `state-${i}.json`)],
+    ],
+  )
+  const [now, before] = runInTurn(commands, ROUNDS, { exits: [0, 1] })
+  return slower('with AdminServers and exec : the baseline build', now!, before ?? NO_BASELINE, 1.1)
 }
 
 /** One key of all members; it asks them one after the other, reads 2 KiB of each and takes those that are down for well. */

@@ -83,7 +83,7 @@ export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): O
     if (before === undefined || after === undefined) return undefined
     // Two paths that contain the same files are treated as the same directory.
     if (before.every((name) => after.includes(name))) return 'same'
-    const problem = `server ${id} would switch its ${key} from ${used} to ${next.path}, and lose the transactions it acknowledged`
+    const problem = `server ${id} would switch its ${survey.dataDir === survey.dataLogDir ? 'dataDir' : key} from ${used} to ${next.path}, and lose the transactions it acknowledged`
     return no('moved-data', problem, MOVE_DATA)
   })
   const moved = compared.find((one) => typeof one === 'object')

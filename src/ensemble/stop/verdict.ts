@@ -64,7 +64,7 @@ export function stopWarning(
   const save = isAssumed ? 'If dataDir or dataLogDir was edited, restore the setting. Otherwise save' : 'Save'
   return {
     problem: `do not stop ${name}: its tree exists only in memory, because ${why}${copies}`,
-    remedy: `Do not stop it. ${save} the tree while the server runs: ${command}`,
+    remedy: `${save} the tree while the server runs: ${command}`,
     command,
   }
 }

@@ -4,34 +4,42 @@
  */
 import { counterOf } from '../../formats/zxid.ts'
 import { hasConfigZnode } from '../../net/observe/identify.ts'
-import { isInQuorum, type ObservedMember } from '../../net/observe/model.ts'
+import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Target } from '../inventory/target.ts'
 
 export interface WriteGuardOptions {
   /** Members on this machine are surveyed too. */
   readonly includeLocal: boolean
+  /** The caller opens sessions in any case, not only to find the members. */
+  readonly opensSessions?: boolean
   readonly signal: AbortSignal
 }
 
-/** Returns the warning if a session would end a server. Hosts are surveyed only before the first transaction of an epoch. */
+/** A transaction in the leader's epoch shows that logs are open. The zxid of a standalone server does not. */
+function mayCreateLog(member: ObservedMember, { sasl }: Target, opensSessions: boolean): boolean {
+  const { answer } = member
+  if (answer?.state === 'standalone') return opensSessions
+  if (answer?.state !== 'leading' || answer.zxid === null || counterOf(answer.zxid) > 0n) return false
+  return opensSessions || sasl !== undefined || (answer.membership?.from !== 'conf' && hasConfigZnode(member))
+}
+
+/** Returns the warning if a session could end a server. */
 export async function writeHazard(
   members: readonly ObservedMember[],
   target: Target,
-  { includeLocal, signal }: WriteGuardOptions,
+  { includeLocal, opensSessions = false, signal }: WriteGuardOptions,
 ): Promise<string | undefined> {
-  const leader = members.find(({ answer }) => answer?.state === 'leading')
-  if (leader?.answer?.zxid == null || counterOf(leader.answer.zxid) > 0n) return undefined
-  // No session is needed to find the members if conf lists them.
-  if (target.sasl === undefined && (leader.answer.membership?.from === 'conf' || !hasConfigZnode(leader)))
-    return undefined
+  if (!members.some((member) => mayCreateLog(member, target, opensSessions))) return undefined
   if (!includeLocal && target.servers.every(({ exec }) => exec === null)) return undefined
   const { surveyRunning } = await import('./observe.ts')
-  const { missingStores } = await import('./forced-snapshot.ts')
+  const { isServing, missingStores } = await import('./forced-snapshot.ts')
   const { judgeStop, stopWarning } = await import('./verdict.ts')
   const surveyed = await Promise.all(
-    members.filter(isInQuorum).map((one) => surveyRunning(one, target, { includeLocal, signal })),
+    members.filter(isServing).map((one) => surveyRunning(one, target, { includeLocal, signal })),
   )
-  for (const member of surveyed.filter((one) => missingStores(one).length > 0)) {
+  for (const member of surveyed.filter(
+    (one) => missingStores(one).length > 0 && !one.survey?.process?.openLogs.length,
+  )) {
     const stop = judgeStop(member, surveyed)
     if (stop.answer !== 'no') continue
     const { problem, remedy } = stopWarning(`server ${member.id}`, stop, `${target.flags} --member ${member.id}`)
