@@ -25,6 +25,7 @@ export interface Layout {
   /** Whether the inventory has `tls`. The servers reject a TLS client without a certificate. */
   readonly operatorTls: boolean
   readonly dataLogDir: boolean
+  readonly snapCount?: number | undefined
 }
 
 export const PLAIN_LAYOUT: Layout = {
@@ -62,6 +63,7 @@ function optionsOf(layout: Layout, authority: OpensslCa): EnsembleOptions {
     reconfig,
     members,
     properties: {
+      snapCount: layout.snapCount,
       ...Object.fromEntries(
         servers.map(({ id, host, role }) => [`server.${id}`, `${host}:2888:3888:${role}${client}`]),
       ),

@@ -18,15 +18,17 @@ interface Case extends Layout {
   readonly deletion: DamageName
 }
 
-const PLAIN: Case = { ...PLAIN_LAYOUT, deletion: 'all data files deleted' }
+/** A rescue sends up to snapCount writes, so only three cases of the full tier keep the default. */
+const DEFAULT_SNAP_COUNT = FULL ? { snapCount: undefined } : {}
+const PLAIN: Case = { ...PLAIN_LAYOUT, snapCount: 6000, deletion: 'all data files deleted' }
 const BOTH: Case = { ...PLAIN, clientPorts: 'both', operatorTls: true }
 const TLS: Case = { ...BOTH, clientPorts: 'TLS' }
 const CASES: readonly Case[] = [
-  { ...BOTH, topology: 'standalone', dataLogDir: false },
+  { ...BOTH, ...DEFAULT_SNAP_COUNT, topology: 'standalone', dataLogDir: false },
   { ...TLS, topology: 'one voter', deletion: 'the newest log deleted' },
-  { ...BOTH, operatorTls: false },
+  { ...BOTH, ...DEFAULT_SNAP_COUNT, operatorTls: false },
   { ...TLS, reconfig: true, deletion: 'all logs deleted' },
-  { ...PLAIN, topology: 'standalone', zookeeper: '3.4', dataLogDir: false },
+  { ...PLAIN, ...DEFAULT_SNAP_COUNT, topology: 'standalone', zookeeper: '3.4', dataLogDir: false },
   { ...PLAIN, topology: 'standalone', zookeeper: '3.8', deletion: 'all but the newest log deleted' },
   { ...PLAIN, topology: 'one voter', zookeeper: '3.7', reconfig: true },
   { ...PLAIN, zookeeper: '3.8', deletion: 'all snapshots deleted' },
