@@ -83,7 +83,7 @@ export async function observerOf(
     observers: true,
     ownLists: true,
     signal,
-    writeHazard: (members) => writeHazard(members, target, { includeLocal: true, signal }),
+    writeHazard: (members) => writeHazard(members, target, { includeLocal: true, opensSessions: true, signal }),
   })
   if (initial.writeHazard !== undefined) throw new ZkopsError('refused.forgetful', initial.writeHazard)
   const overview = withSoleServer(initial.overview, soleId)
