@@ -123,7 +123,7 @@ const answerText = ({ args, exitCode, findings, refusal }: Answer): string =>
 
 /** Restarts a member and reads from it. Returns what is wrong with it, if anything. */
 async function restartFailure(
-  { layout, ensemble, witness }: Testbed,
+  { layout, ensemble, witness, ports }: Testbed,
   id: number,
   patient: boolean,
 ): Promise<string | undefined> {
@@ -145,6 +145,12 @@ async function restartFailure(
   )
   if (state === undefined) return 'does not rejoin'
   if (state === 'exited' || (state === 'standalone' && layout.topology !== 'standalone')) return `is ${state}`
+  // The AdminServer of a standalone server reports its mode before the start has succeeded.
+  await until(
+    `server ${id} accepts a client or exits`,
+    async () => (await witness.canUse(id, ports[0]!)) || hasExited(),
+  )
+  if (await hasExited()) return 'is exited'
   const { lost } = await witness.read(id)
   return lost.length > 0 ? `lacks ${lost.length} acknowledged writes` : undefined
 }

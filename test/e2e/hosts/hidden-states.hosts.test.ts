@@ -90,7 +90,7 @@ describeOnHosts('the cron job', () => {
           })
           printed.push(`${stdout}${stderr}${exitCode === 0 ? '' : `exit ${exitCode}`}`)
         }
-        expect(printed.filter(Boolean)).toEqual([])
+        expect(printed.filter(Boolean), printed.join('')).toEqual([])
       })
 
       test('reports an edited dataDir', async () => {
