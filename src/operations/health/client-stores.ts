@@ -3,7 +3,7 @@ import { settingOf } from '../../config/member.ts'
 import { nearestRelease } from '../../config/release.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Answer } from '../../ensemble/preflight/answer.ts'
-import { isAfterStart, nextStartOf, predatesConfig } from '../../ensemble/preflight/next-start.ts'
+import { isAfterStart, nextStartOf, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 
@@ -20,10 +20,11 @@ export async function changedClientStores(
   const id = idOf(member) ?? 0
   const [next, release] = [nextStartOf(id, survey), nearestRelease(answer?.version ?? '')]
   if (typeof next === 'string' || release === undefined) return []
+  const { config, dynamic } = next.survey.files
+  // The server itself rewrites zoo.cfg with each new dynamic file.
+  const isEdited = predatesConfig(survey) && config!.modifiedMs! > (dynamic?.modifiedMs ?? 0) + SLACK_MS
   const hasChanged = (path: string): boolean =>
-    predatesConfig(survey) ||
-    next.survey.absent.includes(path) ||
-    isAfterStart(survey, next.survey.paths.get(path)?.changedMs)
+    isEdited || next.survey.absent.includes(path) || isAfterStart(survey, next.survey.paths.get(path)?.changedMs)
   if (!LOCATIONS.flatMap((key) => settingOf(next.config, key)?.value ?? []).some(hasChanged)) return []
   const { checkClientStores } = await import('../../ensemble/network/client-stores.ts')
   const executor = servers.find((server) => server.id === id) ?? null

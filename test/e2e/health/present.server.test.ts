@@ -138,12 +138,12 @@ test.each(FULL ? ['3.5', '3.6', '3.8', '3.9', '3.10'] : ['3.9'])(
       'plain yes, tls no',
     ])
 
-    // A change counts only if it is clearly later than the start of the process.
-    const breakStore = async (): Promise<readonly string[]> => {
-      writeFileSync(server.keyStore, 'no key')
-      return faults(await check(inventoryOf(server, EXEC), { only: ['next-start'] }))
-    }
-    await expect.poll(breakStore, { timeout: 60_000 }).toEqual(['warning health.next-start'])
+    rmSync(server.keyStore)
+    const { findings } = await check(inventoryOf(server, EXEC), { only: ['next-start'] })
+    expect(findings.map(({ message }) => message)).toContainEqual(
+      expect.stringContaining('would fail every TLS handshake'),
+    )
+    writeFileSync(server.keyStore, 'no key')
     await server.kill()
     await server.start()
     for (const inventory of [anonymous, certified]) {
