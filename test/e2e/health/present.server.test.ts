@@ -127,8 +127,8 @@ test.each(FULL ? ['3.5', '3.6', '3.8', '3.9', '3.10'] : ['3.9'])(
       connect({ host: HOST, port: secure, ...material }).on('error', () => {}),
     )
     await Promise.all(clients.map((client) => once(client, 'secureConnect')))
-    // Release 3.5 does not enforce the limit with Netty.
     const atLimit = async (): Promise<string> => usable(await check(anonymous))
+    // Release 3.5 does not enforce the limit with Netty.
     if (zookeeper !== '3.5') await expect.poll(atLimit, { timeout: 8000 }).toBe('plain yes, tls unknown')
 
     const [closed] = await reservePorts(1)
@@ -150,6 +150,7 @@ test.each(FULL ? ['3.5', '3.6', '3.8', '3.9', '3.10'] : ['3.9'])(
       const message = expect.stringContaining(`TLS client port ${HOST}:${secure} fails the TLS handshake`)
       expect((await check(inventory)).findings).toContainEqual(expect.objectContaining({ severity: 'error', message }))
     }
+    expect(warnings()).toContainEqual(expect.stringContaining('Failed to initialize a channel'))
     expect(await diagnose(anonymous)).toEqual(['error health.client-port'])
   },
 )
