@@ -35,7 +35,7 @@ const CASES: readonly Case[] = [
 ]
 const HEALTHY_CHECKS = FULL ? 200 / CASES.length : 3
 /** On a busy machine, a TLS handshake does take a second. Only the full tier keeps the rules that measure time. */
-const UNTIMED = FULL ? '' : ' --skip slow-answer avg-latency'
+const UNTIMED = FULL ? '' : ' --skip slow-answer avg-latency read-latency update-latency fsync-mean'
 const ADMIN = { user: 'admin' }
 const SAVE_COMMAND = /zkops data repair (--\S+ \S+ )*--remedy data\.save-tree/
 
