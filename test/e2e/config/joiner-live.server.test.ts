@@ -77,7 +77,12 @@ test('running members are authoritative for shared settings and membership', asy
     const file = join(folder, 'zoo.cfg')
     const text = readFileSync(ensemble.status.servers[0]!.config, 'utf8')
     const refused = async (over: Partial<JoinerOptions>) => {
-      const options = { ids: [4], servers: ['zk4:2888:3888;2181'], from: file, live: { connect: ensemble.connect } }
+      const options = {
+        ids: [4],
+        servers: ['127.0.0.4:2888:3888;2181'],
+        from: file,
+        live: { connect: ensemble.connect },
+      }
       const places = {
         confDir: '/c',
         dataDir: '/d',
@@ -89,6 +94,7 @@ test('running members are authoritative for shared settings and membership', asy
     }
     writeFileSync(file, text)
     expect(await refused({})).toBeNull()
+    expect(await refused({ servers: ['zk4:2888:3888;2181'] })).toMatchObject({ code: 'refused.loopback-host' })
     // a list that is behind does not matter, what runs does
     writeFileSync(file, text.replace(/^dynamicConfigFile=.*$/m, 'server.1=elsewhere:2888:3888;2181'))
     expect(await refused({})).toBeNull()
