@@ -43,7 +43,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const restarted = members.filter(({ id }) => restarts.some((one) => one.id === id))
   const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
   // The comparison opens sessions, which can end a server whose directory was deleted.
-  const comparesData = members.length > 1 && !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
+  const comparesData = !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
   const [evidence, data, stores] = await Promise.all([
     observeQuorumTls(connected.map(tlsMember), { timeoutMs: target.timeoutMs, routes: routesOf(target), signal }),
     comparesData ? checkDataConsistency(request) : [],
@@ -72,7 +72,7 @@ export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>
   return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
-async function checkDataConsistency(request: PreflightRequest): Promise<Answer> {
+async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {
   const { members } = request
   const baseFields = { question: 'data', server: null } as const
   if (mustAvoidWrites(members))
@@ -81,5 +81,7 @@ async function checkDataConsistency(request: PreflightRequest): Promise<Answer> 
   const { answer, detail, resolvesDivergence } = await checkMemberData({ ...request, members: observed })
   if (answer === 'no')
     return { ...baseFields, ...no('data-differs', detail, 'Follow its advice first'), tolerated: resolvesDivergence }
+  // One server has no other data to differ from.
+  if (answer !== 'yes' && members.length === 1) return []
   return { ...baseFields, ...passIfExamined([checkItem(`all running members, ${detail}`, answer === 'yes', detail)]) }
 }

@@ -137,7 +137,7 @@ test.each([
     [set('survey.files.myid.status', 'missing'), noMyid, set('survey.dataDir.dataFiles', undefined)],
     'config? disk? data-directory? data-files?',
   ],
-  ['no dataDir', [replace(/data.*\n/g, '')], 'config.rejected data-directory?'],
+  ['no dataDir', [replace(/data.*\n/g, '')], 'config.rejected disk? data-directory? data-files?'],
   [
     'a client address that may be that of its entry',
     [replace('zk1:2888:3888', 'zk1:2888:3888;192.0.2.9:2181'), line('clientPortAddress=zk1')],
