@@ -267,7 +267,7 @@ seen=
 for directory in "$data" "$logs" "$given_data" "$given_logs" "$used_logs"; do
   case "|$seen|" in *"|$directory|"*) continue ;; esac
   seen="$seen|$directory"
-  describe "$directory"
+  describe "$directory"; opens "$directory/version-2"
   # Restored files can have ACLs of their own. A running server has already opened them.
   [ -n "$process" ] || opens_lines "$(ls -1td "$directory/version-2/"* | head -n 20)"
   section id; head -c 64 "$directory/myid"

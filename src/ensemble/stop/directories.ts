@@ -29,8 +29,10 @@ export function pathInUse({ answer, survey }: SurveyedServer, key: 'dataDir' | '
 }
 
 /** A missing directory may only mean that `exec` runs outside the server's container. */
-export function isVisible({ store, dataFiles, myid }: Directory, { process }: Survey): boolean {
+export function isVisible({ store, dataFiles, myid }: Directory, { process, absent }: Survey): boolean {
   if (myid !== undefined || (dataFiles !== undefined && !store.isMissing)) return true
+  // A user who may list the descriptors of a process may also look into its root directory.
+  if (process?.openFiles !== undefined && absent.includes(store.path)) return true
   return process !== undefined && (process.sharesMounts || process.openLogs.some(({ isDeleted }) => isDeleted))
 }
 

@@ -60,10 +60,10 @@ export function stopWarning(
   flags: string,
 ): { readonly problem: string; readonly remedy: string; readonly command: string } {
   const command = `zkops data repair${flags} --remedy ${SAVE_TREE}`
-  const copies = isOnlyCopy ? '' : '; a quorum of the other members has the data'
+  const risk = isOnlyCopy ? 'its tree exists only in memory' : 'it would forget writes that it has acknowledged'
   const save = isAssumed ? 'If dataDir or dataLogDir was edited, restore the setting. Otherwise save' : 'Save'
   return {
-    problem: `do not stop ${name}: its tree exists only in memory, because ${why}${copies}`,
+    problem: `do not stop ${name}: ${risk}, because ${why}`,
     remedy: `${save} the tree while the server runs: ${command}`,
     command,
   }

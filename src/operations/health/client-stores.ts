@@ -1,6 +1,6 @@
 /* A server may keep using the TLS stores that it loaded at its start, so a handshake does not test the files on disk. */
 import { settingOf } from '../../config/member.ts'
-import { nearestRelease } from '../../config/release.ts'
+import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Answer } from '../../ensemble/preflight/answer.ts'
 import { isAfterStart, nextStartOf, predatesConfig, SLACK_MS } from '../../ensemble/preflight/next-start.ts'
@@ -18,8 +18,10 @@ export async function changedClientStores(
 ): Promise<readonly Answer[]> {
   const { answer } = member
   const id = idOf(member) ?? 0
-  const [next, release] = [nextStartOf(id, survey), nearestRelease(answer?.version ?? '')]
-  if (typeof next === 'string' || release === undefined) return []
+  // A server whose only port fails its handshakes reports no release.
+  const [next, release] = [nextStartOf(id, survey), nearestRelease(answer?.version ?? DEFAULT_RELEASE_LINE)]
+  if (typeof next === 'string' || release === undefined || (answer === null && next.survey.process === undefined))
+    return []
   const { config, dynamic } = next.survey.files
   // The server itself rewrites zoo.cfg with each new dynamic file.
   const isEdited = predatesConfig(survey) && config!.modifiedMs! > (dynamic?.modifiedMs ?? 0) + SLACK_MS

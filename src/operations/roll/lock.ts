@@ -31,6 +31,7 @@ export async function lockSession(env: RollEnv): Promise<HeldSession> {
   }
   const access = await rollAccess(env)
   const connect = answeringAddresses(members, access.tls !== null).join(',')
+  if (connect === '') throw new ZkopsError('server.no-port', 'no member responds')
   return holdSession({ connect, ...access, sessionTimeoutMs: SESSION_MS, signal: env.signal }, LOCK_PATH)
 }
 

@@ -113,3 +113,26 @@ test('the AdminServer writes the snapshot if the log is intact', async () => {
   await killAndStart(deployment)
   expect(await treeOf(deployment.connect)).toEqual(before)
 })
+
+test('an edited dataDir, and one that is deleted under an idle server with other mounts', async () => {
+  const properties = { snapCount: 100, '4lw.commands.whitelist': '*' }
+  await using deployment = await startDeployment({ members: 0, properties })
+  deployment.writeInventory({ dataDir: deployment.member(1).dataDir })
+  await write(deployment)
+  const before = await treeOf(deployment.connect)
+  await run(deployment, "mkdir 1/new && sed -i.old 's|/data$|/new|' 1/zoo.cfg", 0)
+  expect(await run(deployment, 'zkops data doctor --member 1', 1)).toContain('data.directory-changed')
+  const { findings } = JSON.parse(await run(deployment, 'zkops health check --json', 1))
+  expect(findings.find(({ code }) => code === 'health.file-differs').remedy).toMatch(/^Resolve health.next-start/)
+  await run(deployment, 'mv 1/zoo.cfg.old 1/zoo.cfg', 0)
+
+  await killAndStart(deployment)
+  await run(deployment, 'rm -r 1/data', 0)
+  const prefix = process.getuid() === 0 ? 'unshare --mount ' : ''
+  const [command] = COMMAND.exec(await run(deployment, `${prefix}zkops health check`, 1))!
+  expect(await run(deployment, `${prefix}zkops data doctor 1/data`, 3)).toContain('do not stop')
+  expect(await run(deployment, `${prefix}zkops roll restart --accept downtime --dry-run`, 5)).toContain(command)
+  await run(deployment, `${prefix}${command} --execute`, 0)
+  await killAndStart(deployment)
+  expect(await treeOf(deployment.connect)).toEqual(before)
+})

@@ -95,6 +95,18 @@ test.each([
   ['files with a gap', [loads({ lastZxid: 0x1_0000_0009n, firstLostZxid: 0x1_0000_0004n })], 'no'],
   ['damaged files', [loads({ damage: 'log.checksum' })], 'no'],
   ['a record that is being written', [loads({ lastZxid: 0x1_0000_000an, firstLostZxid: 0x1_0000_000bn })], 'yes'],
+  [
+    'a directory that is also missing in the mount namespace of the server',
+    [
+      standalone,
+      noStores,
+      ({ survey }) => {
+        Object.assign(survey.process, { sharesMounts: false, openFiles: 50 })
+        survey.absent.push('/data/version-2', '/logs/version-2')
+      },
+    ],
+    'no',
+  ],
   ['no process', [snapshots(), logs(), stop], 'yes'],
   ['a process that is starting', [snapshots(), (m) => Object.assign(m, { answer: null })], 'unknown'],
   [

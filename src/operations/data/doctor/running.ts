@@ -1,5 +1,6 @@
 /* Compares the doctor's result with the server that runs on the files. All other remedies assume a stopped server. */
 import { isSamePath } from '../../../datadir/resolve/stores.ts'
+import { judgeMember } from '../../../ensemble/preflight/judge.ts'
 import type { Loaded } from '../../../ensemble/stop/files.ts'
 import { judgeStop, SAVE_TREE, type StopEvidence, stopWarning } from '../../../ensemble/stop/verdict.ts'
 import { ascending } from '../../../support/bigint.ts'
@@ -46,6 +47,14 @@ export function withRunningServer(
 ): DoctorResult {
   const { evidence, flags } = running
   const stop = judgeStop({ ...evidence, loaded: isOwnStart(examination, evidence) ? loadedBy(examination) : undefined })
+  const moved = judgeMember({ ...evidence, expected: null, storesMembership: false }).find(
+    ({ question }) => question === 'data-directory',
+  )
+  if (evidence.answer !== null && moved?.answer === 'no' && moved.fault === 'moved-data' && !moved.stop) {
+    const findings = [saveFinding('data.directory-changed', 'error', moved.problem), ...result.findings]
+    // The remedies would repair a directory that the server does not use.
+    return { ...result, findings, remedies: [], followUps: [] }
+  }
   if (stop.answer === 'yes') return result
   if (stop.answer === 'unknown') {
     if (evidence.survey?.process === undefined) return result

@@ -9,6 +9,13 @@ export const SAVE_TREE_FINDINGS = {
       'Do not stop the server. Run zkops data repair --remedy data.save-tree, which makes it write a snapshot. Then find what deleted the files.',
     source: 'SyncRequestProcessor; see zkops help doctor',
   },
+  'data.directory-changed': {
+    summary: 'The next start would not use the files of the running server.',
+    cause: 'dataDir or dataLogDir in zoo.cfg was edited after the start.',
+    evidence: 'Both directories, in the message.',
+    remedy: 'Restore the setting before any restart.',
+    source: 'the preflight; see zkops help preflight',
+  },
   'data.not-compared': {
     summary: 'A server runs on the files, but could not be compared with them.',
     cause: 'It reports no zxid on a plaintext client port, and its open files are not visible.',

@@ -27,6 +27,7 @@ import {
 } from '../../../support/change.ts'
 import { isCode, isKind, ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { warn } from '../../../support/warn.ts'
 import { loadedBy } from '../doctor/running.ts'
 import { forceSnapshots } from './apply.ts'
 import { callerUidOn, createMissing, creationRefusal, missingPaths } from './directories.ts'
@@ -42,6 +43,7 @@ export interface SaveOptions extends Omit<SaveContext, 'found'> {
   readonly prompt: SecretPrompt
 }
 
+const UNSAVED = 'The tree is not saved yet: do not stop the server.'
 const NO_STEPS = emptyPlan('data repair', { remedy: SAVE_TREE })
 
 /** Throws `usage` and `input.*`. */
@@ -87,8 +89,9 @@ export async function planSaveTree({ path, member: wanted, live, prompt, ...work
       const verified = await forceSnapshots(unsaved, access, context)
       return { stepsDone: plan.steps.length, verified, journal: null, undo: null }
     } catch (error) {
+      if (work.signal.aborted) warn(`${UNSAVED} Run the command again.`)
       if (!(error instanceof ZkopsError) || work.signal.aborted) throw error
-      const hint = `The tree is not saved yet: do not stop the server. ${error.hint ?? 'Correct the cause.'} Then run the command again.`
+      const hint = `${UNSAVED} ${error.hint ?? 'Correct the cause.'} Then run the command again.`
       throw new ZkopsError(isKind(error, 'stopped') ? error.code : 'stopped.change', error.message, {
         hint,
         cause: error,
