@@ -240,7 +240,8 @@ test('its memory use stays constant', async () => {
 setInterval(() => { globalThis.gc(); appendFileSync(${JSON.stringify(file)}, process.memoryUsage().heapUsed + '\\n') }, 500).unref()`,
   )
   const args = ['ensemble', 'top', '--connect', connect, '--interval', '100ms', '--count', '60', '--format', 'jsonl']
-  await zkops(args, { nodeArgs: ['--expose-gc', '--import', probe] })
+  // Compiled code counts towards the heap, and grows as functions become hot.
+  await zkops(args, { nodeArgs: ['--expose-gc', '--no-opt', '--no-sparkplug', '--import', probe] })
   const heaps = readFileSync(file, 'utf8').trim().split('\n').map(Number)
   rmSync(folder, { recursive: true })
   expect(heaps.length).toBeGreaterThan(8)
