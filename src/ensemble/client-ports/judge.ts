@@ -22,8 +22,7 @@ export interface ServerLoad {
   readonly limit: number
 }
 
-const portName = (port: ClientPort): string =>
-  `${port.kind === 'tls' ? 'TLS client' : 'client'} port ${hostPort(port)}`
+const portName = (port: ClientPort): string => `${port.kind === 'tls' ? 'TLS client' : 'client'} port ${hostPort(port)}`
 
 export const hasSucceeded = ({ outcome }: Probe): boolean => outcome === 'answered' || outcome === 'presented'
 
