@@ -1,14 +1,12 @@
 /* Finds the server process of a data directory from what every user may read. The directory need not exist. */
 import { readlinkSync } from 'node:fs'
-import { basename, isAbsolute, resolve } from 'node:path'
-import { processIds } from '../io/open-files.ts'
+import { isAbsolute, resolve } from 'node:path'
 import { attempt, attemptUnless } from '../support/attempt.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { textOrEmptySync } from '../support/text-or-empty.ts'
 import { rootOf } from './log-files.ts'
 import { configuredPaths } from './resolve/configs.ts'
 import { isSamePath } from './resolve/stores.ts'
-import { isServerMain } from './server-process.ts'
+import { serverProcesses } from './server-process.ts'
 
 export interface LocalServer {
   readonly pid: number
@@ -19,13 +17,10 @@ export interface LocalServer {
 /** `path` is the server's dataDir, its version-2 or its zoo.cfg. */
 export function localServerOf(path: string): LocalServer | undefined {
   const root = rootOf(resolve(path))
-  for (const pid of processIds()) {
-    const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').filter(Boolean)
-    // Wrappers such as sudo repeat the arguments.
-    if (basename(words[0] ?? '') !== 'java' || !words.some(isServerMain)) continue
-    const base = isAbsolute(words.at(-1)!) ? '/' : attempt(() => readlinkSync(`/proc/${pid}/cwd`))
+  for (const { pid, argument } of serverProcesses()) {
+    const base = isAbsolute(argument) ? '/' : attempt(() => readlinkSync(`/proc/${pid}/cwd`))
     if (base === undefined) continue
-    const config = resolve(base, words.at(-1)!)
+    const config = resolve(base, argument)
     const dataDir = attemptUnless(ZkopsError, () => configuredPaths(config).dataDir)
     if (dataDir !== undefined && [config, dataDir].some((one) => isSamePath(one, root))) return { pid, config }
   }

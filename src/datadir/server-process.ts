@@ -13,6 +13,15 @@ export async function serverCommand(pid: number): Promise<readonly string[] | un
   return commandLine.some(isServerMain) ? commandLine : undefined
 }
 
+/** Lists the server JVMs with their last argument, which is normally the zoo.cfg. */
+export function serverProcesses(): readonly { readonly pid: number; readonly argument: string }[] {
+  return processIds().flatMap((pid) => {
+    const words = textOrEmptySync(`/proc/${pid}/cmdline`).split('\0').filter(Boolean)
+    // Wrappers such as sudo repeat the arguments.
+    return basename(words[0] ?? '') === 'java' && words.some(isServerMain) ? [{ pid, argument: words.at(-1)! }] : []
+  })
+}
+
 interface EmbeddedCandidate {
   readonly pid: number
   readonly words: readonly string[]

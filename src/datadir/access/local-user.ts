@@ -1,16 +1,15 @@
 /* Gathers the evidence on this machine for the user of a server: its process, its systemd unit and the accounts. */
 
 import { readFileSync } from 'node:fs'
-import { basename, isAbsolute, join } from 'node:path'
+import { isAbsolute, join } from 'node:path'
 import { serviceUnitsOf } from '../../config/launcher/service-unit.ts'
-import { processIds } from '../../io/open-files.ts'
 import { attemptUnless } from '../../support/attempt.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { namesIn } from '../../support/file-status.ts'
 import { textOrEmptySync } from '../../support/text-or-empty.ts'
 import { configuredPaths } from '../resolve/configs.ts'
 import { isSamePath } from '../resolve/stores.ts'
-import { isServerMain } from '../server-process.ts'
+import { serverProcesses } from '../server-process.ts'
 import type { Account } from './permissions.ts'
 import { accountFromId, credentialsOf, type UnitEvidence, type UserEvidence } from './server-user.ts'
 import { toolOutput } from './tool-output.ts'
@@ -42,11 +41,7 @@ export function localUserEvidence(
 }
 
 function processOf(dataDir: string): number | undefined {
-  return processIds().find((one) => {
-    const words = textOrEmptySync(`/proc/${one}/cmdline`).split('\0').filter(Boolean)
-    // Wrappers such as sudo repeat the arguments.
-    return basename(words[0] ?? '') === 'java' && words.some(isServerMain) && configures(words.at(-1)!, dataDir)
-  })
+  return serverProcesses().find(({ argument }) => configures(argument, dataDir))?.pid
 }
 
 function unitsOf(dataDir: string): readonly UnitEvidence[] {
