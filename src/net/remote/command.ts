@@ -27,7 +27,11 @@ export interface CommandValues {
 }
 
 /** Where a script runs: through `exec`, or on this machine if that is null. */
-export type Executor = CommandValues & { readonly exec: string | null }
+export type Executor = CommandValues & {
+  readonly exec: string | null
+  /** Scripts also reach the volumes of a Docker container that is stopped or restarting. */
+  readonly reachesStopped?: boolean
+}
 
 export const SUDO_EXEC = 'exec: ssh {host} sudo -n sh -c {command}'
 
