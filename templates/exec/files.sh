@@ -1,5 +1,5 @@
 #!/bin/sh
-# Reads a member's data files: files.sh list DIRECTORY... or files.sh send FILE FROM
+# Reads a member's data files: files.sh list DIRECTORY... or files.sh send BOUNDARY FROM FILE...
 # "section" and "try" come from src/net/remote/frame.ts, and src/input/member/remote-files.ts describes the output.
 block=65536
 
@@ -9,7 +9,7 @@ list() {
   section directory "$1"
   for path in "$1"/*; do
     # A file may be purged at any time.
-    facts=$(stat -L -c "%s %b %B %Y" -- "$path") || continue
+    facts=$(stat -L -c "%s %b %B %u %g %a %Y %y|" -- "$path") || continue
     if [ -d "$path" ]; then section directory "$path"; continue; fi
     [ -f "$path" ] || continue
     if [ ! -r "$path" ]; then section unreadable "$facts" "$path"; continue; fi
@@ -28,9 +28,11 @@ is_zero() {
     if command -v cmp >/dev/null; then cmp - /dev/zero 2>&1 | grep -q "EOF on"; else [ "$(tr -d "\000" | head -c 1 | wc -c)" -eq 0 ]; fi
 }
 
+marker() { printf "\n%s%20s%20s" "$boundary" "$1" "$2"; }
+
 # Sends the blocks from FROM on, without the zeros that a server preallocates. A negative FROM counts from the last block.
 send() {
-  file=$1 from=$2
+  from=$1
   size=$(stat -L -c %s -- "$file") || return
   end=$(((size + block - 1) / block))
   case ${file##*/} in log.*)
@@ -39,14 +41,21 @@ send() {
     done ;;
   esac
   [ "$from" -ge 0 ] || from=$((end + from > 0 ? end + from : 0))
-  printf "%19s %19s\n" $((from * block)) "$size"
+  marker $((from * block)) "$size"
   [ $end -le "$from" ] || dd if="$file" bs=$block skip="$from" count=$((end - from))
 }
 
 if [ "$1" = send ]; then
-  send "$2" "$3" || { [ -e "$2" ] || exit 3; exit 1; }
+  boundary=$2 start=$3
+  shift 3
+  for file do
+    if problem=$(send "$start" 2>&1 >&3); then marker sent 0
+    elif [ ! -e "$file" ]; then marker missing 0
+    else printf "%s\n" "$problem" >&2; exit 1; fi
+  done
 else
   shift
+  section clock "$(date +%s)"
   for directory do list "$directory"; done
   exit 0
 fi

@@ -1,8 +1,21 @@
 /* What --member transfers, and what it leaves behind. The member is a stand-in: see ExecMember. */
 import { spawn, spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { openMembers, type RemoteCopy } from '../../src/input/member/open.ts'
+import { deferredFiles } from '../../src/io/deferred-files.ts'
+import { noProgress } from '../../src/support/progress.ts'
 import { create, log, record, writeOldFile } from '../helpers/builders/log.ts'
 import { BIN, leftovers, run, zkopsProcess } from '../helpers/cli/run.ts'
 import { until } from '../helpers/hosts/until.ts'
@@ -40,6 +53,34 @@ test('only the logs of a range are transferred, without their padding', async ()
     expect({ exitCode, lines: txnCount(stdout) }, stderr).toEqual({ exitCode: 0, lines })
     expect(Math.round(member.sentBytes / LOG_BYTES), args).toBe(logs)
   }
+})
+
+test('a complete copy takes one transfer, and a second copy links the unchanged files', async () => {
+  using member = memberWithLogs({ isMinimal: shouldTestWith('busybox') }, 20 << 20)
+  const extra = join(member.root, "it's more")
+  mkdirSync(extra)
+  writeFileSync(join(extra, 'log.1'), 'recent'.repeat(99), { mode: 0o604 })
+  utimesSync(join(extra, 'log.1'), new Date(), new Date(Date.now() + HOUR_MS))
+  utimesSync(logOf(member, 1), 1000, 1000.25)
+  const files = [0, 1, 2, 3].map((index) => logOf(member, index)).concat(join(extra, 'log.1'))
+  const copy = async (reuse?: RemoteCopy): Promise<RemoteCopy> => {
+    const options = { juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
+    const selection = { ensemble: 'prod', inventory: member.inventory, ids: [1] }
+    const { remote } = (await openMembers(selection, { ...options, mayEvict: false, also: [extra], reuse }))[0]!
+    const before = member.calls
+    await remote.fetchAll()
+    expect(member.calls - before).toBe(1)
+    expect(files.filter((file) => !readFileSync(remote.root + file).equals(readFileSync(file)))).toEqual([])
+    expect(files.filter((file) => deferredFiles.has(remote.root + file))).toEqual([])
+    return remote
+  }
+  const first = await copy()
+  expect(first.listing.files.at(-1)).toMatchObject({ uid: process.getuid!(), gid: process.getgid!(), mode: 0o604 })
+  expect(statSync(first.root + logOf(member, 3)).blocks * 512).toBeLessThan(2 * LOG_BYTES)
+  for (const file of [logOf(member, 1), first.root + logOf(member, 2)]) writeFileSync(file, 'edit', { flag: 'r+' })
+  utimesSync(logOf(member, 1), 1000, 1000.5)
+  const { root } = await copy(first)
+  expect(files.map((file) => statSync(root + file).nlink)).toEqual([2, 1, 1, 1, 1])
 })
 
 test('a gap at the end of a range is reported', async () => {

@@ -3,8 +3,7 @@
  * sparse placeholder with its size, first bytes and last bytes, and gets its content when a reader opens it.
  */
 import * as fs from 'node:fs'
-import { tmpdir } from 'node:os'
-import { basename, dirname, join, resolve } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { isDiskFull } from '../../datadir/disk-full.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { logFile } from '../../datadir/log-files.ts'
@@ -14,10 +13,10 @@ import { createKernel } from '../../formats/kernel/create.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
-import { temporaryDirectory } from '../../io/temporary-directory.ts'
+import { usableBytes } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
+import { attempt } from '../../support/attempt.ts'
 import { fileError, ZkopsError } from '../../support/errors.ts'
-import { isAccessible } from '../../support/file-status.ts'
 import { noProgress } from '../../support/progress.ts'
 import { warn } from '../../support/warn.ts'
 import { BLOCK_BYTES, type ListedFile, transfer } from './remote-files.ts'
@@ -27,31 +26,19 @@ export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly mayEvict: boolean
 }
 
-/** The placeholders, the last block of a log and other programs need some space too. */
-const RESERVE_BYTES = 1 << 20
-
 export class Mirror {
   readonly root: string
   readonly #server: Executor
   readonly #options: MirrorOptions
   readonly #fetched = new Map<ListedFile, Extent>()
+  readonly #files = new Set<ListedFile>()
+  /** The log that a running server writes. */
+  #growing: ListedFile | undefined
+  readonly #purged = new Set<ListedFile>()
+  #partials = 0
   #queue: Promise<unknown> = Promise.resolve()
 
-  /** Uses the first temporary directory with space for `files`, or else the one with the most. Throws `input.*`. */
-  static async create(server: Executor, files: readonly ListedFile[], options: MirrorOptions): Promise<Mirror> {
-    const bytes = files.map(spaceFor).reduce((all, one) => (options.mayEvict ? Math.max(all, one) : all + one), 0)
-    const disks = [tmpdir(), '/var/tmp', '/tmp'].filter((path) => isAccessible(path, fs.constants.W_OK))
-    const parent =
-      disks.find((path) => freeBytes(path) > bytes + RESERVE_BYTES) ??
-      disks.sort((a, b) => freeBytes(b) - freeBytes(a))[0] ??
-      '/dev/shm'
-    const { directory } = await temporaryDirectory(resolve(parent, 'zkops-member-')).catch((error) => {
-      throw writeError(error, parent)
-    })
-    return new Mirror(directory, server, options)
-  }
-
-  private constructor(root: string, server: Executor, options: MirrorOptions) {
+  constructor(root: string, server: Executor, options: MirrorOptions) {
     this.root = root
     this.#server = server
     this.#options = options
@@ -79,28 +66,50 @@ export class Mirror {
   /** `mayGrow` is for the log that a running server writes. */
   addDeferred(file: ListedFile, mayGrow: boolean): void {
     this.#addPlaceholder(file)
+    this.#files.add(file)
+    if (mayGrow) this.#growing = file
     if (file.head.length >= file.bytes && !mayGrow) this.#fetched.set(file, 'all')
     deferredFiles.set(this.pathOf(file.path), {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
-      // One file is opened at a time, so that none is evicted between its transfer and its opening.
-      withContent: (extent, open) => {
-        const opened = this.#queue.then(() => this.#fetch(file, extent, mayGrow)).then(open)
-        this.#queue = opened.catch(() => {})
-        return opened
-      },
+      withContent: (extent, open) => this.#inTurn(() => this.#fetch([file], extent).then(open)),
+    })
+  }
+
+  /** Links the earlier copy of an unchanged file, unless that is a placeholder or has been rewritten. */
+  adopt(file: ListedFile, earlier: Mirror, original: ListedFile): void {
+    if (file === this.#growing || this.#fetched.has(file) || earlier.#fetched.get(original) !== 'all') return
+    attempt(() => {
+      const [source, partial] = [earlier.pathOf(file.path), this.#partialOf(file)]
+      const { size, mtimeMs } = fs.statSync(source)
+      if (size !== file.bytes || Math.abs(mtimeMs - file.modifiedMs) >= 1) return
+      fs.linkSync(source, partial)
+      this.#publish(file, partial, 'all')
     })
   }
 
   /** Whether `zxid` directly follows the last transaction of a log. The whole log is fetched, because it will be read. */
   async leadsTo(log: ListedFile, zxid: bigint): Promise<boolean> {
-    await this.fetchNow(log)
+    await this.fetchNow([log])
     const ends = await logEnds(this.pathOf(log.path), payloadLimit(this.#options.juteMaxbuffer))
     return ends?.lastZxid === zxid - 1n
   }
 
-  async fetchNow({ path, isReadable }: ListedFile): Promise<void> {
-    if (isReadable) await deferredFiles.get(this.pathOf(path))!.withContent('all', async () => {})
+  fetchNow(files: readonly ListedFile[]): Promise<void> {
+    return this.#inTurn(() => this.#fetch(files, 'all'))
+  }
+
+  async fetchAll(): Promise<void> {
+    await this.fetchNow([...this.#files])
+    for (const file of this.#purged) throw this.#missing(file)
+    for (const { path, isReadable } of this.#files) if (isReadable) deferredFiles.delete(this.pathOf(path))
+  }
+
+  /** One file is opened at a time, so that none is evicted between its transfer and its opening. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(work)
+    this.#queue = result.catch(() => {})
+    return result
   }
 
   #addPlaceholder({ path, bytes, head, tail, modifiedMs }: ListedFile): void {
@@ -111,51 +120,69 @@ export class Mirror {
     fs.utimesSync(copy, modifiedMs / 1000, modifiedMs / 1000)
   }
 
-  async #fetch(file: ListedFile, extent: Extent, mayGrow: boolean): Promise<void> {
-    if (this.#fetched.get(file) === 'all' || this.#fetched.get(file) === extent) return
+  async #fetch(wanted: readonly ListedFile[], extent: Extent): Promise<void> {
+    const files = wanted.filter((file) => file.isReadable && !['all', extent].includes(this.#fetched.get(file)!))
+    if (files.length === 0) return
     const { juteMaxbuffer, mayEvict, progress } = this.#options
-    const { path, modifiedMs } = file
-    if (mayEvict && freeBytes(this.root) < spaceFor(file) + RESERVE_BYTES) {
+    if (mayEvict && usableBytes(this.root) < spaceFor(files[0]!)) {
       for (const other of this.#fetched.keys()) this.#addPlaceholder(other)
       this.#fetched.clear()
     }
-    // Readers must not find the file while it is incomplete, and the checks below must not wait for this transfer.
-    const partial = join(this.root, `.${basename(path)}`)
-    const descriptor = fs.openSync(partial, 'w')
-    const send = (fromBlock: number): Promise<boolean> =>
-      transfer(this.#server, { path, fromBlock, descriptor }, this.#options)
+    const requests = files.map((file) => ({
+      file,
+      path: file.path,
+      copy: this.#partialOf(file),
+      onEnd: (exists: boolean) => exists || this.#purged.add(file),
+    }))
+    const fromBlock = extent === 'all' ? 0 : -2 - Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES)
     try {
-      progress.start(`fetching ${path}`, undefined, 'bytes')
-      fs.writeFileSync(descriptor, file.head)
-      const limit = payloadLimit(juteMaxbuffer)
-      if (!(await send(extent === 'all' ? 0 : -2 - Math.ceil(limit / BLOCK_BYTES)))) this.#purged(file, descriptor)
-      else if (mayGrow && extent === 'all' && (await logEnds(partial, limit)) === undefined) {
-        // A last record that is complete at the second attempt was being written, and is left out. Damage stays.
-        const end = await this.#endOfRecords(partial)
-        if ((await send(Math.floor(end / BLOCK_BYTES))) && (await this.#endOfRecords(partial)) > end) {
-          const { size } = fs.fstatSync(descriptor)
-          for (const length of [Math.max(end, LOG_HEADER_BYTES), size]) fs.ftruncateSync(descriptor, length)
-        }
+      progress.start(`fetching ${files[0]!.path}`, undefined, 'bytes')
+      for (const { file, copy } of requests) fs.writeFileSync(copy, file.head)
+      await transfer(this.#server, requests, fromBlock, this.#options)
+      for (const { file, copy } of requests) {
+        if (this.#purged.has(file)) this.#empty(file, copy)
+        else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
+        this.#publish(file, copy, extent)
       }
-      fs.futimesSync(descriptor, modifiedMs / 1000, modifiedMs / 1000)
-      // A rename over a file makes ext4 write the copy to the disk, although it is only temporary.
-      fs.rmSync(this.pathOf(path))
-      fs.renameSync(partial, this.pathOf(path))
-      this.#fetched.set(file, extent)
     } catch (error) {
       throw writeError(error, dirname(this.root))
     } finally {
       progress.finish()
-      fs.closeSync(descriptor)
     }
   }
 
+  /** Readers must not find a file while it is incomplete. */
+  #partialOf({ path }: ListedFile): string {
+    return join(this.root, `.${++this.#partials}-${basename(path)}`)
+  }
+
+  #publish(file: ListedFile, partial: string, extent: Extent): void {
+    fs.utimesSync(partial, file.modifiedMs / 1000, file.modifiedMs / 1000)
+    // A rename over a file makes ext4 write the copy to the disk, although it is only temporary.
+    fs.rmSync(this.pathOf(file.path))
+    fs.renameSync(partial, this.pathOf(file.path))
+    this.#fetched.set(file, extent)
+  }
+
+  /** A last record that is complete at the second attempt was being written. Damage stays. */
+  async #dropUnfinishedRecord({ path }: ListedFile, copy: string): Promise<void> {
+    if (await logEnds(copy, payloadLimit(this.#options.juteMaxbuffer))) return
+    const end = await this.#endOfRecords(copy)
+    await transfer(this.#server, [{ path, copy }], Math.floor(end / BLOCK_BYTES), this.#options)
+    if ((await this.#endOfRecords(copy)) <= end) return
+    for (const length of [Math.max(end, LOG_HEADER_BYTES), fs.statSync(copy).size]) fs.truncateSync(copy, length)
+  }
+
   /** A purged log is read as one without records, so that the newer logs are still read. */
-  #purged({ path, head }: ListedFile, descriptor: number): void {
+  #empty(file: ListedFile, copy: string): void {
+    if (!isLiveLogName(file.path)) throw this.#missing(file)
+    warn(`${this.#missing(file).message}, so its transactions are missing.`)
+    fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
+  }
+
+  #missing({ path }: ListedFile): ZkopsError {
     const message = `${path} was deleted on server ${this.#server.id} before it could be read`
-    if (!isLiveLogName(path)) throw new ZkopsError('input.missing', message, { hint: 'Run the command again.' })
-    warn(`${message}, so its transactions are missing.`)
-    fs.ftruncateSync(descriptor, Math.min(head.length, LOG_HEADER_BYTES))
+    return new ZkopsError('input.missing', message, { hint: 'Run the command again.' })
   }
 
   async #endOfRecords(file: string): Promise<number> {
@@ -168,13 +195,8 @@ export class Mirror {
 }
 
 /** A file system that compresses reports fewer allocated bytes than a copy needs, so this is an estimate. */
-function spaceFor({ bytes, allocatedBytes }: ListedFile): number {
+export function spaceFor({ bytes, allocatedBytes }: ListedFile): number {
   return Math.min(bytes, allocatedBytes)
-}
-
-function freeBytes(directory: string): number {
-  const { bavail, bsize } = fs.statfsSync(directory)
-  return bavail * bsize
 }
 
 function writeError(error: unknown, directory: string): unknown {

@@ -11,6 +11,7 @@ import { storeAt } from '../../datadir/resolve/stores.ts'
 import { bytesOf } from '../../ensemble/preflight/next-start.ts'
 import { locateDirectories } from '../../ensemble/survey/locate.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
+import { temporaryDirectory, temporaryParent } from '../../io/temporary-directory.ts'
 import { containerOf } from '../../net/platform/container.ts'
 import { REPAIR_A_POD } from '../../net/platform/model.ts'
 import { ascending } from '../../support/bigint.ts'
@@ -18,8 +19,15 @@ import { ZkopsError } from '../../support/errors.ts'
 import { registerTemporaryName } from '../../support/extracted-archives.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { MemberSelection } from '../open.ts'
-import { Mirror, type MirrorOptions } from './mirror.ts'
-import { ACCESS_HINT, asUnreachable, type ListedFile, listFiles, unreadable } from './remote-files.ts'
+import { Mirror, type MirrorOptions, spaceFor } from './mirror.ts'
+import {
+  ACCESS_HINT,
+  asUnreachable,
+  type ListedFile,
+  listFiles,
+  type RemoteListing,
+  unreadable,
+} from './remote-files.ts'
 import { selectMembers } from './select.ts'
 import { logsInWindow } from './window.ts'
 
@@ -28,6 +36,11 @@ export interface RemoteCopy {
   readonly survey: Survey
   /** The copy of the member's path P is `root + P`. */
   readonly root: string
+  readonly server: InventoryServer
+  readonly listing: RemoteListing
+  readonly mirror: Mirror
+  /** Fetches all readable files in one `exec`, and makes them plain files. Throws `input.missing` if one was purged. */
+  fetchAll(): Promise<void>
 }
 
 export interface MemberLocation extends DataLocation {
@@ -43,17 +56,29 @@ interface MemberOptions extends MirrorOptions {
   readonly showsHost?: boolean
   /** The caller reports missing directories itself. */
   readonly mayBeMissing?: boolean
+  /** Further directories to mirror, without the content of their subdirectories. They may be missing. */
+  readonly also?: readonly string[] | undefined
+  /** An earlier copy of the member, whose unchanged files are hard-linked. */
+  readonly reuse?: RemoteCopy | undefined
 }
+
+type ListedMember = Awaited<ReturnType<typeof listMember>>
+
+/** A second write within this time may leave the modification time as it is. */
+const CLOCK_RESOLUTION_MS = 1000
 
 /** Throws `usage`, `input.*`, `refused.executor`, `server.*` and `stopped.output`. */
 export async function openMembers(selection: MemberSelection, options: MemberOptions): Promise<MemberLocation[]> {
   const { servers } = await selectMembers(selection)
   const showsHost = options.showsHost || servers.length > 1
-  return Promise.all(servers.map((server) => openMember(server, { ...options, showsHost })))
+  const members = await Promise.all(servers.map((server) => listMember(server, options)))
+  const bytes = members.reduce((sum, member) => sum + member.bytes, 0)
+  const parent = options.reuse === undefined ? temporaryParent(bytes) : dirname(options.reuse.root)
+  return Promise.all(members.map((member) => mirrorMember(member, parent, { ...options, showsHost })))
 }
 
-async function openMember(server: InventoryServer, options: MemberOptions): Promise<MemberLocation> {
-  const { signal, window = {}, showsHost } = options
+async function listMember(server: InventoryServer, options: MemberOptions) {
+  const { signal, window = {}, also = [] } = options
   const located = await locateDirectories(server, signal).catch((error) => Promise.reject(asUnreachable(error)))
   const { survey, dataDir, dataLogDir } = located
   const roots = [...new Set([dataDir, dataLogDir ?? dataDir].map((path) => join(path, '.')))]
@@ -61,7 +86,7 @@ async function openMember(server: InventoryServer, options: MemberOptions): Prom
   if (denied !== undefined) throw unreadable(server, denied.path, 'permission denied', ACCESS_HINT)
   // The doctor also looks for data that was restored one level too high or too low.
   const paths = roots.flatMap((root) => [root, join(root, 'version-2'), join(root, 'version-2/version-2')])
-  const listing = await listFiles(server, [...new Set(paths)], signal)
+  const listing = await listFiles(server, [...new Set([...paths, ...also.map((path) => join(path, '.'))])], signal)
   const missing = roots.find((root) => !listing.directories.includes(root))
   if (missing !== undefined && !options.mayBeMissing) {
     throw new ZkopsError('input.missing', `${missing} does not exist on server ${server.id}`, {
@@ -79,15 +104,30 @@ async function openMember(server: InventoryServer, options: MemberOptions): Prom
   const selected = logsInWindow(logs, window)
   const skipped = new Set(logs.filter((log) => !selected.includes(log)).map(({ file }) => file))
   const files = listing.files.filter((file) => !skipped.has(file))
-  const mirror = await Mirror.create(server, options.mayEvict ? selected.map(({ file }) => file) : files, options)
+  const bytes = options.mayEvict
+    ? selected.reduce((most, { file }) => Math.max(most, spaceFor(file)), 0)
+    : files.reduce((sum, file) => sum + spaceFor(file), 0)
+  return { server, located, listing, paths, logs, selected, skipped, files, bytes }
+}
+
+async function mirrorMember(member: ListedMember, parent: string, options: MemberOptions): Promise<MemberLocation> {
+  const { server, located, listing, paths, logs, selected, skipped, files } = member
+  const { survey } = located
+  const { showsHost, reuse } = options
+  const mirror = new Mirror((await temporaryDirectory('zkops-member-', parent)).directory, server, options)
   registerTemporaryName(mirror.root, showsHost ? `${server.host}:` : '', pathNote(server, showsHost))
   for (const path of listing.directories) mirror.addDirectory(path)
   for (const file of files) mirror.addDeferred(file, file === logs.at(-1)?.file)
+  if (reuse !== undefined) adoptUnchanged(mirror, files, reuse)
   const { config, dynamic, next } = survey.files
   for (const file of [config, dynamic, next, ...survey.launchers]) {
     if (file?.status === 'read') mirror.addFile(file.path, bytesOf(file)!)
   }
-  if (!options.mayEvict) await fetchNamesakes(mirror, files)
+  if (!options.mayEvict)
+    await fetchNamesakes(
+      mirror,
+      files.filter(({ path }) => paths.includes(dirname(path))),
+    )
   // Readers report a gap at the end of the range only if they see the log after it.
   const [last, after] = [selected.at(-1), logs[logs.indexOf(selected.at(-1)!) + 1]]
   if (after !== undefined && !(await mirror.leadsTo(last!.file, after.zxid))) {
@@ -102,7 +142,7 @@ async function openMember(server: InventoryServer, options: MemberOptions): Prom
     snapshots: storeAt(layout.dataDir.value).path,
     logs: storeAt(layout.dataLogDir.value).path,
     layout,
-    remote: { survey, root: mirror.root },
+    remote: { survey, root: mirror.root, server, listing, mirror, fetchAll: () => mirror.fetchAll() },
     findings: skipped.size === 0 ? [] : [{ code: 'data.logs-skipped', severity: 'info', message }],
   }
 }
@@ -118,8 +158,15 @@ function pathNote(server: InventoryServer, showsHost = false): string {
 async function fetchNamesakes(mirror: Mirror, files: readonly ListedFile[]): Promise<void> {
   const byName = new Map(files.map((file) => [basename(file.path), file]))
   const repeated = new Set(files.filter((file) => byName.get(basename(file.path)) !== file).map(nameOf))
+  await mirror.fetchNow(files.filter((file) => repeated.has(nameOf(file))))
+}
+
+function adoptUnchanged(mirror: Mirror, files: readonly ListedFile[], earlier: RemoteCopy): void {
+  const originals = new Map(earlier.listing.files.map((file) => [file.path, file]))
   for (const file of files) {
-    if (repeated.has(nameOf(file))) await mirror.fetchNow(file)
+    const original = originals.get(file.path)
+    if (original?.bytes !== file.bytes || original.modifiedMs !== file.modifiedMs) continue
+    if (file.modifiedMs < earlier.listing.listedMs - CLOCK_RESOLUTION_MS) mirror.adopt(file, earlier.mirror, original)
   }
 }
 

@@ -1,14 +1,16 @@
 /*
  * Lists and transfers a member's data files with templates/exec/files.sh. A listing has these sections:
  *
- *   directory PATH, denied PATH
- *   file SIZE BLOCKS BLOCK_SIZE MODIFIED PATH    the first bytes follow; `unreadable` has the same fields
- *   tail                                         the last bytes of a snapshot follow
+ *   clock SECONDS, directory PATH, denied PATH
+ *   file SIZE BLOCKS BLOCK_SIZE UID GID MODE SECONDS DATE| PATH    the first bytes follow; `unreadable` has the same fields
+ *   tail                                                           the last bytes of a snapshot follow
  *
- * A transfer is the line "OFFSET SIZE" of fixed length, and then the bytes from that offset on.
+ * A transfer has markers, each a random boundary and two fields of fixed length. A file is the marker "OFFSET SIZE",
+ * the bytes from that offset on, and the marker "sent" or "missing". Its length can change while it is sent.
  */
 
-import { ftruncateSync, writeSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { closeSync, constants, ftruncateSync, openSync, writeSync } from 'node:fs'
 import type { Executor } from '../../net/remote/command.ts'
 import { lastLines } from '../../net/remote/run.ts'
 import { packagedScript, runScript, type ScriptOptions, type ScriptResult } from '../../net/remote/script.ts'
@@ -19,6 +21,10 @@ export interface ListedFile {
   readonly path: string
   readonly bytes: number
   readonly allocatedBytes: number
+  readonly uid: number
+  readonly gid: number
+  /** The permission bits. */
+  readonly mode: number
   readonly modifiedMs: number
   readonly isReadable: boolean
   readonly head: Buffer
@@ -26,13 +32,15 @@ export interface ListedFile {
 }
 
 export interface RemoteListing {
+  /** When the listing began by the member's clock, rounded down to a second. */
+  readonly listedMs: number
   readonly directories: readonly string[]
   readonly files: readonly ListedFile[]
 }
 
 export const BLOCK_BYTES = 65_536
-const HEADER_BYTES = 40
-const MISSING = 3
+const FIELDS_BYTES = 40
+const FACTS = /^(\d+) (\d+) (\d+) (\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
 const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 
@@ -48,7 +56,7 @@ export async function listFiles(
   const denied = sections.find(({ kind }) => kind === 'denied')?.detail
   if (denied !== undefined) throw unreadable(server, denied, 'permission denied', ACCESS_HINT)
   const files = sections.flatMap(({ kind, detail, body, error }, i): ListedFile[] => {
-    const [, bytes, blocks, blockBytes, seconds, path] = /^(\d+) (\d+) (\d+) (-?\d+) (.*)/.exec(detail) ?? []
+    const [, bytes, blocks, blockBytes, uid, gid, mode, seconds, fraction = 0, path] = FACTS.exec(detail) ?? []
     const tail = sections[i + 1]?.kind === 'tail' ? sections[i + 1] : undefined
     const problem = error ?? tail?.error
     if (path === undefined || problem?.includes('No such file')) return []
@@ -58,47 +66,93 @@ export async function listFiles(
         path,
         bytes: Number(bytes),
         allocatedBytes: Number(blocks) * Number(blockBytes),
-        modifiedMs: 1000 * Number(seconds),
+        uid: Number(uid),
+        gid: Number(gid),
+        mode: Number.parseInt(mode!, 8),
+        modifiedMs: 1000 * Number(seconds) + 1000 * Number(fraction),
         isReadable: kind === 'file',
         head: Buffer.from(body, 'latin1'),
         tail: Buffer.from(tail?.body ?? '', 'latin1'),
       },
     ]
   })
-  return { directories: sections.flatMap(({ kind, detail }) => (kind === 'directory' ? detail : [])), files }
+  const details = (wanted: string): string[] => sections.flatMap(({ kind, detail }) => (kind === wanted ? detail : []))
+  return { listedMs: 1000 * Number(details('clock')[0]), directories: details('directory'), files }
+}
+
+export interface FileRequest {
+  readonly path: string
+  /** The local file to write. What it has before the first block is kept. */
+  readonly copy: string
+  /** Called when the file has arrived, or with false if it has been deleted. */
+  readonly onEnd?: (exists: boolean) => void
 }
 
 /**
- * Writes a file to `descriptor` from a block on. A negative number counts from the last block with data. Returns false
- * if the file has been deleted. Throws like `listFiles`.
+ * Copies files in one `exec`, each from a block on. A negative number counts from the last block with data. Throws like
+ * `listFiles`, and the system error of a failed write.
  */
 export async function transfer(
   server: Executor,
-  { path, fromBlock, descriptor }: { readonly path: string; readonly fromBlock: number; readonly descriptor: number },
-  { signal, progress }: { readonly signal: AbortSignal; readonly progress: Progress },
-): Promise<boolean> {
-  let position: number | undefined
-  let header = ''
-  const onOutput = (bytes: Buffer): void => {
-    let at = Math.min(bytes.length, HEADER_BYTES - header.length)
-    header += bytes.toString('latin1', 0, at)
-    if (position === undefined && header.length === HEADER_BYTES) {
-      const [, offset, size] = /^ *(\d+) +(\d+)\n$/.exec(header) ?? []
-      if (size === undefined) throw unreadable(server, path, 'exec alters the output of a command')
+  files: readonly FileRequest[],
+  fromBlock: number,
+  { signal, progress }: { readonly signal: AbortSignal; readonly progress: Pick<Progress, 'update'> },
+): Promise<void> {
+  const boundary = randomBytes(16).toString('hex')
+  let [index, position] = [0, 0]
+  let descriptor: number | undefined
+  const altered = (): ZkopsError =>
+    unreadable(server, (files[index] ?? files[0]!).path, 'exec alters the output of a command')
+  const close = (): void => {
+    if (descriptor !== undefined) closeSync(descriptor)
+    descriptor = undefined
+  }
+  const onData = (bytes: Buffer): void => {
+    if (descriptor === undefined) throw altered()
+    for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at)
+    position += bytes.length
+    progress.update(position)
+  }
+  const onMarker = (fields: string): void => {
+    const [, offset, end, size] = /^ *(?:(\d+)|(sent|missing)) +(\d+)$/.exec(fields) ?? []
+    if (size === undefined || index === files.length) throw altered()
+    close()
+    if (end !== undefined) files[index++]!.onEnd?.(end === 'sent')
+    else {
+      descriptor = openSync(files[index]!.copy, constants.O_WRONLY | constants.O_CREAT)
       ftruncateSync(descriptor, Number(size))
       position = Number(offset)
     }
-    while (position !== undefined && at < bytes.length) {
-      const count = writeSync(descriptor, bytes, at, bytes.length - at, position)
-      at += count
-      position += count
-      progress.update(position)
+  }
+  const args = ['send', boundary, String(fromBlock), ...files.map(({ path }) => path)]
+  const onOutput = markerSplitter(`\n${boundary}`, onData, onMarker)
+  const { stderr } = await run(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput }).finally(close)
+  if (index === files.length) return
+  const cause = lastLines(stderr.replace(/^\d.* (records|copied).*\n?/gm, ''))
+  throw cause === '' ? altered() : unreadable(server, files[index]!.path, cause)
+}
+
+/** Returns a consumer for a stream whose pieces may end anywhere. */
+export function markerSplitter(
+  boundary: string,
+  onData: (bytes: Buffer) => void,
+  onMarker: (fields: string) => void,
+): (piece: Buffer) => void {
+  let rest: Buffer = Buffer.alloc(0)
+  return (piece) => {
+    rest = rest.length === 0 ? piece : Buffer.concat([rest, piece])
+    for (;;) {
+      const found = rest.indexOf(boundary)
+      // The last bytes may be the start of a boundary.
+      const start = found === -1 ? rest.indexOf(boundary[0]!, -boundary.length) : found
+      const data = start === -1 ? rest : rest.subarray(0, start)
+      if (data.length > 0) onData(data)
+      rest = rest.subarray(data.length)
+      if (rest.length < boundary.length + FIELDS_BYTES) return
+      onMarker(rest.toString('latin1', boundary.length, boundary.length + FIELDS_BYTES))
+      rest = rest.subarray(boundary.length + FIELDS_BYTES)
     }
   }
-  const args = ['send', path, String(fromBlock)]
-  const { exitCode, stderr } = await run(server, { args, timeoutMs: TRANSFER_TIMEOUT_MS, signal, onOutput })
-  if (exitCode === 0 || exitCode === MISSING) return exitCode === 0
-  throw unreadable(server, path, lastLines(stderr.replace(/^\d.* (records|copied).*\n?/gm, '')))
 }
 
 async function run(server: Executor, options: ScriptOptions): Promise<ScriptResult> {

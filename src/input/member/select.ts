@@ -28,7 +28,7 @@ export async function selectMembers({
         hint: `Pass one of these ids to --member: ${known.join(', ')}.`,
       })
     }
-    if (server.exec !== null || isLocalHost(server.host)) return server
+    if (server.exec !== null || isLocalHost(server.host)) return { ...server, reachesStopped: true }
     throw new ZkopsError('usage', `cannot read the files of server ${id}: the inventory has no exec`, {
       hint: 'Add a line such as "exec: ssh {host}" to the ensemble in zkops.yaml. See: zkops help inventory',
     })

@@ -57,6 +57,11 @@ export class ExecMember implements Disposable {
     writeFileSync(join(this.root, `before-${call}`), code)
   }
 
+  /** How often `exec` ran during the last command. */
+  get calls(): number {
+    return statSync(join(this.root, 'calls')).size
+  }
+
   /** The bytes that the member sent during the last command. */
   get sentBytes(): number {
     return statSync(join(this.root, 'wire')).size
