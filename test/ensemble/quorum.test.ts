@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
+import { inRestartOrder } from '../../src/change/restart/gates.ts'
+import { syncCountMismatch } from '../../src/change/restart/view.ts'
 import { overviewOf } from '../../src/ensemble/overview.ts'
 import { membershipOf } from '../../src/net/observe/membership.ts'
 import type { MemberResponse, ObservedMember } from '../../src/net/observe/model.ts'
 import { judge } from '../../src/operations/health/judge.ts'
 import { chosenRules, limitsFrom } from '../../src/operations/health/limits.ts'
 import { healthView } from '../../src/operations/health/view.ts'
-import { inRestartOrder } from '../../src/operations/roll/gates.ts'
-import { syncCountMismatch } from '../../src/operations/roll/view.ts'
 import { rollView } from '../helpers/builders/roll-view.ts'
 
 /** Server 1 leads, those of `down` do not answer. */

@@ -47,3 +47,9 @@ export async function writeHazard(
   }
   return undefined
 }
+
+/** Opening a session is a transaction. After the first one, 3.4 has a log but no snapshot, which 3.5 rejects. */
+export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
+  const hasTransactions = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
+  return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
+}

@@ -12,7 +12,7 @@ import { judgeMember, type MemberEvidence, nextStartFor } from '../../ensemble/p
 import { judgeQuorumTls, type Restart, type TlsVerdict } from '../../ensemble/preflight/quorum-tls.ts'
 import { routesOf } from '../../ensemble/routes.ts'
 import type { SessionAuth } from '../../ensemble/session.ts'
-import { counterOf } from '../../formats/zxid.ts'
+import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { checkMemberData, type DataRequest } from '../../znodes/members/gate.ts'
@@ -64,12 +64,6 @@ function tlsMember(member: PreflightMember): TlsMember {
   if (answer === null || address?.electionPort == null) return { id, votes, executor, config, election: null }
   const host = hostKind(address.host) === 'wildcard' ? observed.address.host : address.host
   return { id, votes, executor, config, election: { host, port: address.electionPort } }
-}
-
-/** Opening a session is a transaction. After the first one, 3.4 has a log but no snapshot, which 3.5 rejects. */
-export function mustAvoidWrites(members: readonly Pick<ObservedMember, 'answer'>[]): boolean {
-  const hasTransactions = members.some(({ answer }) => counterOf(answer?.zxid ?? 0n) > 0n)
-  return !hasTransactions && members.some(({ answer }) => answer?.version?.startsWith('3.4.'))
 }
 
 async function checkDataConsistency(request: PreflightRequest): Promise<Answer | []> {

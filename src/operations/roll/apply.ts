@@ -19,23 +19,29 @@ import { withOptionalLock } from '../../change/ensemble/lock-znode.ts'
 import { requireWindowOpen } from '../../change/ensemble/maintenance.ts'
 import { portableFlags } from '../../change/ensemble/resume-flags.ts'
 import { type OnlineChange, type Run, runChange, type StepAction } from '../../change/ensemble/runner.ts'
+import {
+  type Comparisons,
+  compareWith,
+  comparisonChecks,
+  regressionOf,
+  takeBaseline,
+} from '../../change/restart/baseline.ts'
+import { blockedBy, blockedInOutage, nextToRestart } from '../../change/restart/gates.ts'
+import { lockCheck, lockSession } from '../../change/restart/lock.ts'
+import { DOWNTIME } from '../../change/restart/rollout.ts'
+import { traceOf } from '../../change/restart/trace.ts'
+import { hasQuorumWithout, type RollMember, type RollView } from '../../change/restart/view.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { maintenanceOf } from '../../ensemble/state/maintenance.ts'
 import { undoCommand } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { secondsText } from '../../support/duration.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { type Comparisons, compareWith, comparisonChecks, regressionOf, takeBaseline } from './baseline.ts'
 import { checksAfterStop, handleFailure } from './failure.ts'
-import { blockedBy, blockedInOutage, nextToRestart } from './gates.ts'
-import { lockCheck, lockSession } from './lock.ts'
 import { requirePaths } from './paths.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
-import { DOWNTIME } from './rollout.ts'
 import { type Attempt, restartMember, type Step } from './step.ts'
-import { traceOf } from './trace.ts'
 import { verifyRoll } from './verify.ts'
-import { hasQuorumWithout, type RollMember, type RollView } from './view.ts'
 import type { RollApplied, RolledMember, RollJournal, RollStep, RollWork } from './work.ts'
 
 /** How long to wait for the gates to open, because a single poll may miss a busy member. */

@@ -1,13 +1,14 @@
 /* Decides whether a new or resumed roll may begin: the state of the ensemble, then the preflight and the network paths. */
+
+import { allVotersAnswer } from '../../change/restart/gates.ts'
+import { lockRefusal } from '../../change/restart/lock.ts'
+import { ACCEPT_DOWNTIME, DOWNTIME, rolloutNotes, rolloutRefusal } from '../../change/restart/rollout.ts'
+import { downtimeNotes, type RollView, votersIn } from '../../change/restart/view.ts'
 import { type Answer, firstRefusal } from '../../ensemble/preflight/answer.ts'
 import type { RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
 import { makePlan, type Plan, type Refusal, withNotes } from '../../support/change.ts'
-import { allVotersAnswer } from './gates.ts'
-import { lockRefusal } from './lock.ts'
 import { checkPaths, type PathJudgement } from './paths.ts'
 import { preflightFindings, preflightNotes, rollPreflight, type Surveys } from './preflight.ts'
-import { ACCEPT_DOWNTIME, DOWNTIME, rolloutNotes, rolloutRefusal } from './rollout.ts'
-import { downtimeNotes, type RollView, votersIn } from './view.ts'
 import type { RollStep, Unplanned } from './work.ts'
 
 export interface RollJudgement extends PathJudgement {

@@ -9,6 +9,7 @@
  */
 
 import { resolve } from 'node:path'
+import type { RollMember } from '../../change/restart/view.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { requireReadable } from '../../config/files/read-member.ts'
@@ -30,7 +31,6 @@ import { findPendingDrafts } from './not-in-effect.ts'
 import { releaseFor } from './preflight.ts'
 import { digestLoginFindings, saslSwitchRefusal } from './quorum-sasl.ts'
 import { judgeReplacement } from './replaceable.ts'
-import type { RollMember } from './view.ts'
 import type { KindData, RollEnv, RollKindOf } from './work.ts'
 
 export interface ConfigOptions {

@@ -1,6 +1,7 @@
 /* Installs the members' new files, and compares each with the settings that the member reports after its restart. */
 
 import { join } from 'node:path'
+import type { RollMember } from '../../change/restart/view.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { displaySettingValue } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, releaseOf } from '../../config/release.ts'
@@ -10,7 +11,6 @@ import type { CodeName } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { DYNAMIC_FILE, isMovedByServer, keysOf, withCurrentMembership } from './file-membership.ts'
 import { readConfig, writeConfig } from './member-config.ts'
-import type { RollMember } from './view.ts'
 import type { RollEnv, RollPhase } from './work.ts'
 
 export interface MemberDraft {

@@ -1,16 +1,17 @@
 /* Handles a failed step: rolls the member back where that helps, and reports the next steps. */
 
 import type { OpenJournal } from '../../change/ensemble/journal.ts'
+import { compareWith, REGRESSION_CODES, regressionOf } from '../../change/restart/baseline.ts'
+import { restartAgain } from '../../change/restart/commands.ts'
+import { blockedBy, lostSince, UNREACHED } from '../../change/restart/gates.ts'
+import { DOWNTIME } from '../../change/restart/rollout.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, RECOVER_HINT, unreachedVoters } from '../../ensemble/outage.ts'
 import type { Check, Stopped } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
-import { compareWith, REGRESSION_CODES, regressionOf } from './baseline.ts'
-import { blockedBy, lostSince, UNREACHED } from './gates.ts'
 import { requirePreflight, surveyMembers } from './preflight.ts'
 import { restartKind } from './restart.ts'
-import { DOWNTIME } from './rollout.ts'
-import { type Attempt, restartAgain } from './step.ts'
-import type { RollMember, RollView } from './view.ts'
+import type { Attempt } from './step.ts'
 import type { Reversal, Rollback, RollWork } from './work.ts'
 
 const CLASS_HINT = " If they name a class, check the class path: that of Debian's package lacks parts of Netty."

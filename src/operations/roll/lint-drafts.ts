@@ -1,5 +1,6 @@
 /* Parses and lints the files of a roll for each member's release. Only findings that the change adds are reported. */
 
+import type { RollMember } from '../../change/restart/view.ts'
 import type { LoadedMember } from '../../config/files/load.ts'
 import { type Release, releaseOf } from '../../config/release.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
@@ -13,7 +14,6 @@ import { keysOf } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { loadDraft } from './load-draft.ts'
 import { releaseFor } from './preflight.ts'
-import type { RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 interface LintedDrafts extends Judgement {

@@ -1,5 +1,6 @@
 /* Loads a zoo.cfg as the member's server would see it, with the files and JVM flags of the member's host. */
 import { dirname, isAbsolute, join } from 'node:path'
+import type { RollMember } from '../../change/restart/view.ts'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { readLauncherEnv } from '../../config/files/launcher-env.ts'
 import { type LoadedMember, loadMember } from '../../config/files/load.ts'
@@ -12,7 +13,6 @@ import { PLACEHOLDER_ADDRESS } from '../../ensemble/preflight/next-start.ts'
 import type { MemberDraft } from './draft.ts'
 import { DYNAMIC_FILE, keysOf } from './file-membership.ts'
 import { configOf, hostOf } from './member-config.ts'
-import type { RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 const METRICS_CLASS = 'metricsProvider.className'

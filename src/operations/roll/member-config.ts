@@ -4,6 +4,7 @@
  */
 
 import { realpath, stat } from 'node:fs/promises'
+import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { isLocalHost, type MemberHost, memberHost, SUDO_EXEC } from '../../ensemble/member-host.ts'
 import { locateMember, whyUnknown } from '../../ensemble/survey/locate.ts'
 import { entersContainer } from '../../ensemble/verify-executors.ts'
@@ -14,7 +15,6 @@ import { LIMITS } from '../../support/limits.ts'
 import { readBounded } from '../../support/read-file.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { keysOf } from './file-membership.ts'
-import { actionMember, type RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 export interface MemberConfig {

@@ -8,9 +8,9 @@
 
 import { journalName, journalsOf } from '../../change/ensemble/find.ts'
 import { filterByKind } from '../../change/ensemble/journal.ts'
+import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
 import type { MemberDraft } from './draft.ts'
 import { readSavedDrafts } from './kept-files.ts'
-import { hasRestarted, type Trace, traceOf } from './trace.ts'
 import type { RollEnv, RollJournal } from './work.ts'
 
 interface IncompleteStep {

@@ -1,4 +1,6 @@
 /* The network paths that restarts will need. They are probed for the plan, and again before each restart. */
+
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { hostKind } from '../../config/topology.ts'
 import { networkMembers } from '../../ensemble/network/members.ts'
 import type { PeerAddress } from '../../ensemble/network/model.ts'
@@ -23,7 +25,6 @@ import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
 import { deployedList, type Surveys } from './preflight.ts'
-import type { RollMember, RollView } from './view.ts'
 import type { RollEnv, RollKind } from './work.ts'
 
 type Roll = RollEnv & { readonly kind: RollKind }

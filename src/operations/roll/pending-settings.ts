@@ -1,4 +1,6 @@
 /* The deployed settings that a restart will bring into effect, as far as the servers report their running values. */
+
+import type { RollMember } from '../../change/restart/view.ts'
 import { isPublicSetting } from '../../config/disclosure.ts'
 import type { Member } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
@@ -16,7 +18,6 @@ import { groupBy } from '../../support/group.ts'
 import { isMembershipKey } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { releaseFor, type Surveys } from './preflight.ts'
-import type { RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 interface PendingSetting {

@@ -1,5 +1,9 @@
 /* Runs the preflight for a roll: on all remaining restarts for the plan, and on the next one before each step. */
 
+import { rollAccess } from '../../change/restart/login.ts'
+import { knownServers, nextList, runningList, votesIn } from '../../change/restart/rollout.ts'
+import { surveyOf } from '../../change/restart/survey.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease, type Release } from '../../config/release.ts'
 import {
   type Answer,
@@ -24,10 +28,7 @@ import { groupBy } from '../../support/group.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
 import { withCurrentMembership } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
-import { rollAccess } from './login.ts'
-import { knownServers, nextList, runningList, votesIn } from './rollout.ts'
-import { executorOf, surveyOf } from './runtime.ts'
-import type { RollMember, RollView } from './view.ts'
+import { executorOf } from './runtime.ts'
 import type { RollEnv, RollKind, RollStep } from './work.ts'
 
 export type Surveys = ReadonlyMap<number, Survey | undefined>

@@ -7,8 +7,17 @@ import { journalName, unfinishedJournals } from '../../change/ensemble/find.ts'
 import { isInProgress, type Journal } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { unfinishedRefusal } from '../../change/ensemble/unfinished.ts'
+import { inRestartOrder, refusalOf } from '../../change/restart/gates.ts'
+import { DOWNTIME, isLeaving, rolloutObserver } from '../../change/restart/rollout.ts'
+import {
+  actionMember,
+  configText,
+  observerOf,
+  type RollMember,
+  type RollView,
+  votersIn,
+} from '../../change/restart/view.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
-import { memberActions } from '../../ensemble/member-actions.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError } from '../../ensemble/outage.ts'
 import type { Rollout, RolloutVerdict } from '../../ensemble/preflight/rollout.ts'
@@ -23,24 +32,17 @@ import {
 } from '../../support/change.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
-import { quoted } from '../../support/shell-words.ts'
 import { expectationsOf, healthView } from '../health/view.ts'
 import { applyRoll } from './apply.ts'
 import { checkedPlan, checkRoll, refusedRoll, rootCause } from './check.ts'
+import { defaultWaitMs, envOf } from './env.ts'
 import { rollFinding } from './findings.ts'
-import { inRestartOrder, refusalOf } from './gates.ts'
 import { pendingSettings } from './pending-settings.ts'
 import { pendingRollout, type Surveys, surveyMembers } from './preflight.ts'
-import { DOWNTIME, isLeaving, rolloutObserver } from './rollout.ts'
-import { actionMember, configText, observerOf, type RollMember, type RollView, votersIn } from './view.ts'
 import type { RollContext, RollEnv, RollKind, RollKindOf, RollOptions, RollStep, RollWork, Unplanned } from './work.ts'
 
-/** Added to the servers' own timeouts, because an election notification may take a minute. */
-const WAIT_MARGIN_MS = 60_000
 /** Added for a host that reboots, because the firmware of a physical server alone can take minutes. */
 const BOOT_MARGIN_MS = 600_000
-/** The lowest assumed rate at which a snapshot is transferred and loaded. */
-const LOAD_BYTES_PER_MS = 5000
 
 /**
  * Throws the errors of `findTarget`, `server.refused` if no member responds, and `usage` for an unknown member or a
@@ -56,7 +58,7 @@ export async function prepareRoll(options: RollOptions, context: RollContext, ki
     throw noAnswerError(targetName(found.target), view.overview, found.target.flags)
   }
   const limits = healthView(view.overview, expectationsOf(found.target), null)
-  const waitMs = options.waitMs ?? limits.initLimitMs() + loadMs(view) + WAIT_MARGIN_MS
+  const waitMs = options.waitMs ?? defaultWaitMs(view, found.target)
   const bootMs = options.waitMs ?? waitMs + BOOT_MARGIN_MS
   const settleMs = options.settleMs ?? 2 * limits.syncLimitMs()
   const members = selected(view, options.servers)
@@ -100,18 +102,6 @@ export function checkExecutors(
 ): Promise<Judgement> {
   const members = observer.first.members.map((member) => ({ ...actionMember(member), up: member.answer !== null }))
   return verifyExecutors({ actions, members, ids: selected.map(({ id }) => id), purpose: 'restart', accept, signal })
-}
-
-type BaseEnv = Omit<Unplanned, 'kind' | 'settleMs' | 'bootMs' | 'rollback'>
-
-export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags'>): Promise<BaseEnv> {
-  const { found, observer, waitMs: timeoutMs, accept, exec, to } = parts
-  const members = observer.first.members.map(actionMember)
-  const actions = await memberActions({ target: found.target, members, exec, to, timeoutMs })
-  // Accepted lint errors belong to one change of settings, so they are not repeated.
-  const risks = accept.filter((risk) => !risk.startsWith('config.')).map((risk) => ` --accept ${risk}`)
-  const flags = `${found.target.flags}${exec === undefined ? '' : ` --exec ${quoted(exec)}`}${risks.join('')}`
-  return { ...parts, actions, flags }
 }
 
 async function changeOf(
@@ -224,11 +214,6 @@ function selected({ members }: RollView, ids: readonly number[] | undefined): re
     const known = members.map((one) => one.id).join(', ')
     throw new ZkopsError('usage', `server ${id} is not a member`, { hint: `The members are ${known}.` })
   })
-}
-
-function loadMs({ members }: RollView): number {
-  const sizes = members.map(({ answer }) => answer?.metrics.get('approximate_data_size') ?? 0)
-  return Math.round(Math.max(0, ...sizes) / LOAD_BYTES_PER_MS)
 }
 
 /** A new roll replaces an abandoned roll, but any other unfinished change blocks it. */

@@ -1,4 +1,6 @@
 /* Checks that a member's zoo.cfg can be replaced, and that the replacement will survive the restart. */
+
+import { actionMember } from '../../change/restart/view.ts'
 import { factOf, factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import { readMyId } from '../../ensemble/member-host.ts'
 import { nameList } from '../../ensemble/network/text.ts'
@@ -8,7 +10,6 @@ import { type MemberDraft, memberOf, refusal } from './draft.ts'
 import { keysOf } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
 import { accessAdvice, hostOf } from './member-config.ts'
-import { actionMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 /** Test input for the `exec` command. It is a shell comment, so it is harmless if a shell reads it. */

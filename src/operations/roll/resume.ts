@@ -11,21 +11,29 @@ import { type JournalOptions, journalName, unfinishedChange } from '../../change
 import { type Journal, progressOf } from '../../change/ensemble/journal.ts'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { resumePlan, runningRefusal } from '../../change/ensemble/unfinished.ts'
+import { compareWith, regressionOf } from '../../change/restart/baseline.ts'
+import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from '../../change/restart/gates.ts'
+import { DOWNTIME } from '../../change/restart/rollout.ts'
+import { hasRestarted, type Trace, traceOf } from '../../change/restart/trace.ts'
+import {
+  configText,
+  type Observer,
+  observerOf,
+  type RollMember,
+  type RollView,
+  sameConfig,
+} from '../../change/restart/view.ts'
 import { isCutOff } from '../../ensemble/outage.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { applyRoll } from './apply.ts'
-import { compareWith, regressionOf } from './baseline.ts'
 import { checkedPlan, checkRoll, type RollEvidence, type RollJudgement, refusedRoll } from './check.ts'
-import { inRestartOrder, noLeaderHint, noLeaderText, refusalOf } from './gates.ts'
+import { envOf } from './env.ts'
 import { kindOf, type OtherKinds } from './kinds.ts'
 import { pendingRollout, surveyMembers } from './preflight.ts'
-import { checkExecutors, envOf, planStep, withRollout } from './prepare.ts'
-import { DOWNTIME } from './rollout.ts'
-import { hasRestarted, type Trace, traceOf } from './trace.ts'
-import { configText, type Observer, observerOf, type RollMember, type RollView, sameConfig } from './view.ts'
+import { checkExecutors, planStep, withRollout } from './prepare.ts'
 import type { KindName, RollContext, RollJournal, RollStep, RollWork, Unplanned } from './work.ts'
 
 export interface ResumeRollOptions extends JournalOptions {

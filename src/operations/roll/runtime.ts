@@ -4,20 +4,16 @@
  *   Java        the runtime that starts a sandbox; the AdminServer or envi; the release file of the running JVM
  *   properties  zoo.cfg, which overrides the rest at the next start; the AdminServer; the flags of the running JVM
  */
+import { nullIfUnavailable, surveyOf } from '../../change/restart/survey.ts'
+import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { accessOf } from '../../ensemble/access.ts'
-import { isLocalHost } from '../../ensemble/member-host.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
-import type { Survey } from '../../ensemble/survey/model.ts'
-import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { queryMember } from '../../net/observe/query.ts'
 import type { Executor } from '../../net/remote/command.ts'
-import { serverFiles } from '../../sandbox/files.ts'
 import { installedJavaMajor } from '../../sandbox/programs.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
 import { javaMajor } from '../../support/java-version.ts'
 import { keysOf } from './file-membership.ts'
-import { actionMember, type RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 export interface MemberRuntime {
@@ -36,28 +32,6 @@ export interface MemberRuntime {
 export function executorOf(member: RollMember, { actions }: Pick<RollEnv, 'actions'>): Executor | null {
   const { exec, values } = actions.executor(actionMember(member), 'restart')
   return exec === null ? null : { ...values, exec }
-}
-
-/** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */
-export async function surveyOf(
-  member: RollMember,
-  { actions, signal }: Pick<RollEnv, 'actions' | 'signal'>,
-  options: Pick<SurveyOptions, 'paths' | 'timeoutMs'> = {},
-): Promise<Survey | undefined> {
-  const reported = actionMember(member)
-  const { exec, values } = actions.executor(reported, 'restart')
-  if (exec === null && !isLocalHost(member.address.host)) return undefined
-  const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const sandbox = spec && serverFiles(actions.sandbox!, spec)
-  const config = values.config ?? sandbox?.config ?? null
-  const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
-  const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
-  return surveyOrFailure(
-    await surveyHost(
-      { ...values, exec, config },
-      { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
-    ),
-  )
 }
 
 export async function runtimesOf(members: readonly RollMember[], env: RollEnv): Promise<readonly MemberRuntime[]> {
@@ -93,9 +67,4 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
     return { member, java: java ?? null, properties, propertiesSeen, compresses }
   }
   return Promise.all(members.map(runtimeOf))
-}
-
-export function nullIfUnavailable(error: unknown): null {
-  if (!(error instanceof ZkopsError) || isCode(error, 'interrupted')) throw error
-  return null
 }

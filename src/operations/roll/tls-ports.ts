@@ -3,9 +3,9 @@
  * TLS, because a plaintext port would read the handshake as a server id.
  */
 
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { type ElectionPort, probeElectionPort } from '../../ensemble/network/election-port.ts'
 import type { ReachOptions } from '../../net/reach.ts'
-import type { RollMember, RollView } from './view.ts'
 
 export interface MemberPort extends ElectionPort {
   readonly member: RollMember

@@ -4,6 +4,8 @@
  */
 import type { X509Certificate } from 'node:crypto'
 import { lookup, lookupService } from 'node:dns/promises'
+import { surveyOf } from '../../change/restart/survey.ts'
+import type { RollMember } from '../../change/restart/view.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { matchesHost } from '../../config/files/member-store.ts'
 import { isOn, type Member, settingOf } from '../../config/member.ts'
@@ -20,8 +22,7 @@ import { judgeCertificates } from '../health/certs/judge.ts'
 import { type MemberDraft, refusal } from './draft.ts'
 import { configOf } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
-import { executorOf, surveyOf } from './runtime.ts'
-import type { RollMember } from './view.ts'
+import { executorOf } from './runtime.ts'
 import type { RollEnv } from './work.ts'
 
 /** Each of these findings makes members reject each other. */

@@ -13,6 +13,7 @@
  *    restart.
  */
 
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import { isSince, releaseOf } from '../../config/release.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
@@ -40,7 +41,6 @@ import {
   targetStage,
 } from './tls-stages.ts'
 import { judgeStores } from './tls-stores.ts'
-import type { RollMember, RollView } from './view.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf, RollPhase } from './work.ts'
 
 export interface TlsOptions {

@@ -1,5 +1,6 @@
 /* Checks whether the target release of `roll upgrade` would start on the members' data directories. */
 
+import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
 import { nameList } from '../../ensemble/network/text.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -9,7 +10,6 @@ import { groupBy } from '../../support/group.ts'
 import type { Progress } from '../../support/progress.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { rollFinding } from './findings.ts'
-import { actionMember, type RollMember } from './view.ts'
 import type { RollEnv } from './work.ts'
 
 /** Uses the doctor to predict whether the new release starts on each local data directory. */

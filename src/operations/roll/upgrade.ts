@@ -9,6 +9,7 @@
  *    command (--exec, in which {to} is the release). For a sandbox, zkops installs it once the plan is confirmed.
  */
 
+import { actionMember, type RollMember, votersIn } from '../../change/restart/view.ts'
 import { isNewerLine, NEWEST_RELEASE_LINE, nearestRelease, type Release, releaseOf } from '../../config/release.ts'
 import { type MemberAction, memberActions } from '../../ensemble/member-actions.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
@@ -27,7 +28,6 @@ import { checkRequirements, hasRequirements } from './requirements.ts'
 import { runtimesOf } from './runtime.ts'
 import { trapsBetween } from './traps.ts'
 import { checkDirectories } from './upgrade-data.ts'
-import { actionMember, type RollMember, votersIn } from './view.ts'
 import type { KindData, Reversal, RollEnv, RollKindOf, RollWork } from './work.ts'
 
 /** `to` is a release or a release line. A resumed roll passes the `from` of its journal. Throws `usage`. */

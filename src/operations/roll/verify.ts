@@ -1,13 +1,14 @@
 /* The checks after a roll. */
+
+import { syncCountProblem, UNREACHED } from '../../change/restart/gates.ts'
+import { isLeaving, rolloutCheck } from '../../change/restart/rollout.ts'
+import { listsDiffer, sameConfig, votersIn } from '../../change/restart/view.ts'
 import { CUT_OFF, isCutOff } from '../../ensemble/outage.ts'
 import { listChange } from '../../ensemble/preflight/server-lists.ts'
 import type { Check } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
-import { syncCountProblem, UNREACHED } from './gates.ts'
-import { isLeaving, rolloutCheck } from './rollout.ts'
-import { listsDiffer, sameConfig, votersIn } from './view.ts'
 import type { RolledMember, RollWork } from './work.ts'
 
 export async function verifyRoll(work: RollWork, rolled: readonly RolledMember[]): Promise<readonly Check[]> {

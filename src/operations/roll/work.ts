@@ -1,16 +1,17 @@
 /* The types that describe a roll: its members, its steps, and what each kind of roll adds to a restart. */
 
 import type { Journal } from '../../change/ensemble/journal.ts'
+import type { RestartEnv, RestartWork } from '../../change/restart/env.ts'
+import type { RollMember, RollView } from '../../change/restart/view.ts'
 import type { Release } from '../../config/release.ts'
-import type { FoundTarget, LiveOptions } from '../../ensemble/inventory/target.ts'
-import type { MemberAction, MemberActions } from '../../ensemble/member-actions.ts'
+import type { LiveOptions } from '../../ensemble/inventory/target.ts'
+import type { MemberAction } from '../../ensemble/member-actions.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import type { Applied, Check, Plan, PlanBase, Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { Count, NonNegative } from '../../support/json-types.ts'
 import type { Progress } from '../../support/progress.ts'
 import type { Stage } from './tls-stages.ts'
-import type { Observer, RollMember, RollView } from './view.ts'
 
 export interface RollOptions {
   readonly live: LiveOptions
@@ -38,16 +39,10 @@ export interface RollContext {
 }
 
 /** The context from which a kind of roll is built. */
-export interface RollEnv {
-  readonly found: FoundTarget
-  readonly observer: Observer
+export interface RollEnv extends RestartEnv {
   readonly members: readonly RollMember[]
-  readonly actions: MemberActions
-  readonly waitMs: number
   /** The flags that repeat this roll's ensemble and options in suggested commands. */
   readonly flags: string
-  readonly accept: readonly string[]
-  readonly signal: AbortSignal
 }
 
 /** What each kind of roll stores in its journal for a resume. `folder` holds the old and the new files. */
@@ -165,21 +160,17 @@ export type RollJournal = Journal<'roll', RollBase, RollData>
 
 export type RollKindOf<K extends KindName = KindName> = (env: RollEnv) => Promise<RollKind<K>>
 
-export interface RollWork extends RollEnv, RollContext {
+export interface RollWork extends RollEnv, RestartWork {
   readonly kind: RollKind
   readonly plan: Plan<RollBase>
   readonly steps: readonly RollStep[]
   /** The numbers of the completed steps. */
   readonly done: ReadonlySet<number>
   readonly settleMs: number
-  /** Replaces `waitMs` for a member whose host reboots. */
-  readonly bootMs: number
   readonly exec: string | undefined
   readonly to: string | undefined
   readonly rollback: boolean
   readonly resumed: RollJournal | null
-  /** Restarted members may be unable to rejoin until a quorum of them has been restarted. */
-  readonly outage: boolean
   /** The baselines that earlier attempts recorded, by step number. */
   readonly baselines?: ReadonlyMap<number, Baseline>
 }

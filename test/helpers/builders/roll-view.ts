@@ -1,7 +1,7 @@
+import { type RollView, viewOf } from '../../../src/change/restart/view.ts'
 import { overviewOf } from '../../../src/ensemble/overview.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import type { MemberResponse, MemberState, ObservedMember } from '../../../src/net/observe/model.ts'
-import { type RollView, viewOf } from '../../../src/operations/roll/view.ts'
 
 export interface Spec {
   /**

@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import type { RollMember } from '../../../src/change/restart/view.ts'
 import { SUPER_DIGEST_KEY, superDigest } from '../../../src/config/super-digest.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
 import { listExplanations } from '../../../src/operations/meta/explain.ts'
 import { type EditOptions, planEdits, undoOf } from '../../../src/operations/reconfig/enable/edits.ts'
 import type { MemberSurvey } from '../../../src/operations/reconfig/enable/survey.ts'
-import type { RollMember } from '../../../src/operations/roll/view.ts'
 import { ROOT } from '../../helpers/cli/run.ts'
 
 const DIGEST = superDigest('super', 'secret')

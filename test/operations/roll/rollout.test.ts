@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { inRestartOrder, refusalOf } from '../../../src/change/restart/gates.ts'
+import { rolloutObserver, rolloutRefusal } from '../../../src/change/restart/rollout.ts'
 import { judgeRollout } from '../../../src/ensemble/preflight/rollout.ts'
 import { membershipOf } from '../../../src/net/observe/membership.ts'
-import { inRestartOrder, refusalOf } from '../../../src/operations/roll/gates.ts'
-import { rolloutObserver, rolloutRefusal } from '../../../src/operations/roll/rollout.ts'
 import { rollView } from '../../helpers/builders/roll-view.ts'
 
 const list = (size) =>

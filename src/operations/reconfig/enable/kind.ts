@@ -1,4 +1,6 @@
 /* `reconfig enable` as a rolling configuration change, which supplies the lint, the journal and the rollback. */
+
+import { downtimeNotes, type RollMember, type RollView } from '../../../change/restart/view.ts'
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
 import { hostKind } from '../../../config/topology.ts'
@@ -6,7 +8,6 @@ import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { downtimeNotes, type RollMember, type RollView } from '../../roll/view.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
 import { linesOf } from '../current-state.ts'
 import { reconfigFinding } from '../findings.ts'

@@ -1,10 +1,11 @@
 /* Lists the manual edits and the restart order, for when zkops cannot edit the files or restart the members. */
+
+import { inRestartOrder } from '../../../change/restart/gates.ts'
 import { formatEntry } from '../../../config/java/properties.ts'
 import { SUPER_DIGEST_KEY } from '../../../config/super-digest.ts'
 import type { Target } from '../../../ensemble/inventory/target.ts'
 import type { Refusal } from '../../../support/change.ts'
 import type { Int } from '../../../support/json-types.ts'
-import { inRestartOrder } from '../../roll/gates.ts'
 import type { Restart } from './edits.ts'
 
 export interface ManualStep {

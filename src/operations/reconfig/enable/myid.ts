@@ -1,8 +1,9 @@
 /* A standalone server needs a myid file before it can start as an ensemble of one. */
+
+import type { RollMember } from '../../../change/restart/view.ts'
 import type { Refusal } from '../../../support/change.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { runOnMember } from '../../roll/member-config.ts'
-import type { RollMember } from '../../roll/view.ts'
 import type { RollEnv } from '../../roll/work.ts'
 import type { MemberSurvey } from './survey.ts'
 

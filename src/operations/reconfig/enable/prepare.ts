@@ -1,6 +1,9 @@
 /* `reconfig enable`: surveys the members, then plans one rolling restart or, without an executor, the manual steps. */
 
 import { findTargetToChange } from '../../../change/ensemble/maintenance.ts'
+import { refusalOf } from '../../../change/restart/gates.ts'
+import { DOWNTIME } from '../../../change/restart/rollout.ts'
+import { actionMember, observerOf, type RollView, votersIn } from '../../../change/restart/view.ts'
 import { isSince, releaseOf } from '../../../config/release.ts'
 import type { FoundTarget, SecretPrompt, Target } from '../../../ensemble/inventory/target.ts'
 import { memberActions } from '../../../ensemble/member-actions.ts'
@@ -11,10 +14,7 @@ import { type Change, emptyPlan, idleChange, type Refusal, refusedChange } from 
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
-import { refusalOf } from '../../roll/gates.ts'
 import { prepareRoll } from '../../roll/prepare.ts'
-import { DOWNTIME } from '../../roll/rollout.ts'
-import { actionMember, observerOf, type RollView, votersIn } from '../../roll/view.ts'
 import type { RollContext, RollEnv, RollOptions } from '../../roll/work.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'

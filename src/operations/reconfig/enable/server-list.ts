@@ -2,13 +2,14 @@
  * The first leader with reconfigEnabled sends its own server list to all members, which store it in place of theirs.
  * The lists must therefore be equal, and no entry may have a host that is valid on only one machine.
  */
+
+import type { RollMember } from '../../../change/restart/view.ts'
 import { canonicalServer, type Ensemble, peerAddress } from '../../../config/ensemble.ts'
 import { DEFAULT_PORTS, type InventoryServer } from '../../../config/inventory/inventory.ts'
 import { wildcardEntries, withPeerHosts } from '../../../config/peer-hosts.ts'
 import { isSince, releaseOf } from '../../../config/release.ts'
 import type { Refusal } from '../../../support/change.ts'
 import { DYNAMIC_FILE } from '../../roll/file-membership.ts'
-import type { RollMember } from '../../roll/view.ts'
 import type { MemberSurvey, Survey } from './survey.ts'
 
 interface ServerListPlan {

@@ -1,13 +1,13 @@
 /* Collects each member's reconfig-related settings from its files, its process and its ports. */
 
+import { surveyOf } from '../../../change/restart/survey.ts'
+import type { RollMember } from '../../../change/restart/view.ts'
 import type { Access } from '../../../ensemble/access.ts'
 import { queryAdmin } from '../../../net/admin/admin-access.ts'
 import { type Membership, membershipOf } from '../../../net/observe/membership.ts'
 import type { ObservedMember } from '../../../net/observe/model.ts'
 import { keysOf } from '../../roll/file-membership.ts'
 import { readConfig } from '../../roll/member-config.ts'
-import { surveyOf } from '../../roll/runtime.ts'
-import type { RollMember } from '../../roll/view.ts'
 import type { RollEnv } from '../../roll/work.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess } from '../access-probes.ts'
 import { readCommittedConfig } from '../observe.ts'

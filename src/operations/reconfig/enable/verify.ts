@@ -1,9 +1,10 @@
 /* Verifies after the restarts that a membership change would be accepted and stored. */
+
+import type { RollMember } from '../../../change/restart/view.ts'
 import type { Check } from '../../../support/change.ts'
 import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
 import { DYNAMIC_FILE, keysOf } from '../../roll/file-membership.ts'
 import { readConfig } from '../../roll/member-config.ts'
-import type { RollMember } from '../../roll/view.ts'
 import type { RollEnv } from '../../roll/work.ts'
 import { inconclusive, probeWriteAccess } from '../access-probes.ts'
 import type { Sessions } from '../sessions.ts'

@@ -1,10 +1,9 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { clock } from '../../support/clock.ts'
-import type { DiagnosisFinding } from '../diagnose/result.ts'
-import { nullIfUnavailable, surveyOf } from './runtime.ts'
+import type { LoggedCause, RestartEnv } from './env.ts'
+import { nullIfUnavailable, surveyOf } from './survey.ts'
 import type { RollMember } from './view.ts'
-import type { RollEnv } from './work.ts'
 
 export interface StartWatch {
   /** True if the member's process started after the restart began, and otherwise undefined. */
@@ -15,7 +14,7 @@ export interface StartWatch {
    */
   hasExited(reboots?: boolean): Promise<boolean>
   /** The likely cause of the failure, based on the member's log since the restart. */
-  cause(): Promise<DiagnosisFinding | undefined>
+  cause(): Promise<LoggedCause | undefined>
 }
 
 interface StartEvidence {
@@ -31,7 +30,7 @@ const SURVEY_TIMEOUT_MS = 10_000
 const START_TIME_ERROR_MS = 1000
 
 /** Call it before the restart command runs. `oldPid` is the process that the preflight found. */
-export function watchStart(member: RollMember, oldPid: number | undefined, env: RollEnv): StartWatch {
+export function watchStart(member: RollMember, oldPid: number | undefined, env: RestartEnv): StartWatch {
   const sinceMs = Date.now()
   const server = env.found.target.servers.find(({ id }) => id === member.id)
   return startWatch(oldPid, {
@@ -39,8 +38,7 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
       (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullIfUnavailable)) ?? undefined,
     async cause() {
       if (server === undefined) return undefined
-      const { loggedCause } = await import('../diagnose/collect/since-restart.ts')
-      return (await loggedCause(server, sinceMs, env.signal).catch(nullIfUnavailable)) ?? undefined
+      return (await env.loggedCause(server, sinceMs, env.signal).catch(nullIfUnavailable)) ?? undefined
     },
   })
 }
@@ -88,7 +86,7 @@ function restartDelayMs({ launchers }: Survey): number {
 }
 
 /** Formats the logged cause and its remedy as a hint. */
-export function causeText({ code, message, excerpt, file, remedy }: DiagnosisFinding): string {
+export function causeText({ code, message, excerpt, file, remedy }: LoggedCause): string {
   const quote = excerpt === undefined || message.includes(excerpt) ? '' : `: "${excerpt}"`
   return `Likely cause: ${message} (${code}), in ${file}${quote}. ${remedy}`
 }

@@ -13,17 +13,17 @@ import {
   unknown,
 } from '../../ensemble/restart/compare.ts'
 import { dataSample, keepsPort, readParents } from '../../ensemble/restart/sample.ts'
+import { mustAvoidWrites } from '../../ensemble/stop/write-guard.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import type { Check } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { groupBy } from '../../support/group.ts'
-import { mustAvoidWrites } from '../ensemble/preflight.ts'
+import type { RestartEnv } from './env.ts'
 import { loginFailure, withMemberSession } from './login.ts'
-import { surveyOf } from './runtime.ts'
+import { surveyOf } from './survey.ts'
 import { type RollMember, type RollView, votersIn } from './view.ts'
-import type { RollEnv } from './work.ts'
 
 /** `risk` is the value of --accept that lets the roll continue despite a difference. */
 const ASPECTS = [
@@ -67,7 +67,7 @@ export async function takeBaseline(
   member: RollMember,
   view: RollView,
   { survey, newConfig }: { readonly survey: Survey | undefined; readonly newConfig: Uint8Array | undefined },
-  env: RollEnv,
+  env: RestartEnv,
 ): Promise<Baseline> {
   const { id } = member
   const [current, next] = [nextStartFor({ id, survey }), nextStartFor({ id, survey, newConfig })]
@@ -95,7 +95,7 @@ export async function compareWith(
   before: Baseline,
   member: RollMember,
   view: RollView,
-  env: RollEnv,
+  env: RestartEnv,
 ): Promise<Comparisons> {
   // A session is a transaction, so the data is compared first.
   const data = before.data && (await dataComparison(before.data, member, view, env))
@@ -117,7 +117,7 @@ async function dataComparison(
   before: DataSample,
   member: RollMember,
   view: RollView,
-  env: RollEnv,
+  env: RestartEnv,
 ): Promise<Comparison> {
   const samples = await sampleData(env)
   const own = samples.get(member.id)
@@ -132,13 +132,17 @@ async function dataComparison(
   )
 }
 
-async function sampleData({ observer }: RollEnv): Promise<ReadonlyMap<number, DataSample | undefined>> {
+async function sampleData({ observer }: RestartEnv): Promise<ReadonlyMap<number, DataSample | undefined>> {
   const first = new Map((await observer.poll()).members.map(({ id, answer }) => [id, answer]))
   const serving = (await observer.poll()).members.filter(({ ready }) => ready)
   return new Map(serving.map(({ id, answer }) => [id, dataSample(first.get(id), answer)]))
 }
 
-async function parentsOf(member: RollMember, env: RollEnv, paths?: readonly string[]): Promise<DataSample['parents']> {
+async function parentsOf(
+  member: RollMember,
+  env: RestartEnv,
+  paths?: readonly string[],
+): Promise<DataSample['parents']> {
   return (
     (await withMemberSession(member, env, (session) => readParents(session, paths)).catch(nullOnFailure)) ?? undefined
   )
@@ -148,7 +152,7 @@ function portsOf(
   { address }: RollMember,
   { overview, membership }: RollView,
   survey: Survey | undefined,
-  { found, signal }: RollEnv,
+  { found, signal }: RestartEnv,
 ): Promise<readonly PortAnswer[]> {
   const observed = overview.members.find((one) => one.address === address)!
   return checkClientPorts(observed, found.target, { survey, membership, signal })

@@ -5,11 +5,11 @@ import { type Session, withSession } from '../../net/client/session.ts'
 import { noClientPort, sessionEndpoint } from '../../net/observe/source.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
+import type { RestartEnv } from './env.ts'
 import type { RollMember } from './view.ts'
-import type { RollEnv } from './work.ts'
 
 /** The credentials of the target. A roll does not prompt for a password. */
-export async function rollAccess({ found: { target } }: Pick<RollEnv, 'found'>): Promise<SessionAccess> {
+export async function rollAccess({ found: { target } }: Pick<RestartEnv, 'found'>): Promise<SessionAccess> {
   const { timeoutMs, tls, sasl, routes } = await accessOf(target)
   const auth = await authOf(target, () => Promise.reject(new ZkopsError('usage', 'no prompt'))).catch(() => null)
   return { timeoutMs, tls, sasl, routes, auth }
@@ -17,7 +17,7 @@ export async function rollAccess({ found: { target } }: Pick<RollEnv, 'found'>):
 
 export async function withMemberSession<T>(
   member: RollMember,
-  env: RollEnv,
+  env: RestartEnv,
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const access = await rollAccess(env)
@@ -27,7 +27,7 @@ export async function withMemberSession<T>(
   return withSession({ connect, ...access, signal: env.signal }, work)
 }
 
-export async function loginFailure(member: RollMember, env: RollEnv): Promise<ZkopsError | undefined> {
+export async function loginFailure(member: RollMember, env: RestartEnv): Promise<ZkopsError | undefined> {
   try {
     // A server that requires a login grants the session, and closes it at the first request.
     await withMemberSession(member, env, (session) => session.exists('/'))

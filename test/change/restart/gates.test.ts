@@ -1,15 +1,15 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { membershipOf } from '../../../src/net/observe/membership.ts'
 import {
   blockedBy,
   inRestartOrder,
   nextToRestart,
   refusalOf,
   rejoinBlocker,
-} from '../../../src/operations/roll/gates.ts'
-import { hasRestarted, type Trace } from '../../../src/operations/roll/trace.ts'
-import { configText, sameConfig, viewOf } from '../../../src/operations/roll/view.ts'
+} from '../../../src/change/restart/gates.ts'
+import { hasRestarted, type Trace } from '../../../src/change/restart/trace.ts'
+import { configText, sameConfig, viewOf } from '../../../src/change/restart/view.ts'
+import { membershipOf } from '../../../src/net/observe/membership.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { membersOf, quorumSystem, universeOf } from '../../../src/quorum/quorum.ts'
 import { rollView, type Spec } from '../../helpers/builders/roll-view.ts'

@@ -3,14 +3,14 @@
  * If no session can be opened, the roll proceeds without the lock and reports that.
  */
 
-import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../../change/ensemble/lock-znode.ts'
 import { answeringAddresses } from '../../ensemble/client-address.ts'
 import { type HeldSession, holdSession } from '../../ensemble/held-session.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { type HeldLock, holderText, isStaleHolder, LOCK_PATH, lockHolder } from '../ensemble/lock-znode.ts'
+import type { RestartEnv } from './env.ts'
 import { rollAccess } from './login.ts'
-import type { RollEnv } from './work.ts'
 
 /** Long enough for an election, and for the restart of the member that the session is connected to. */
 const SESSION_MS = 30_000
@@ -24,7 +24,7 @@ export function lockCheck({ problem }: HeldLock): Check {
  * Opens no session if the lock cannot be created. A session is itself a transaction, and 3.5 does not start on a log
  * that has transactions but no snapshot.
  */
-export async function lockSession(env: RollEnv): Promise<HeldSession> {
+export async function lockSession(env: RestartEnv): Promise<HeldSession> {
   const { members } = env.observer.first
   if (members.some(({ version }) => version?.startsWith('3.4.'))) {
     throw new ZkopsError('server.unimplemented', `${LOCK_PATH} requires container znodes, which 3.4 lacks`)
@@ -36,7 +36,7 @@ export async function lockSession(env: RollEnv): Promise<HeldSession> {
 }
 
 /** Returns a refusal if another change holds the lock. That change may be the reason why other checks failed. */
-export async function lockRefusal(env: RollEnv): Promise<Refusal | null> {
+export async function lockRefusal(env: RestartEnv): Promise<Refusal | null> {
   if (env.observer.first.leaders.length !== 1) return null
   try {
     const held = await lockSession(env)

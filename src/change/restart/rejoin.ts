@@ -4,10 +4,10 @@ import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { clock } from '../../support/clock.ts'
 import { AFTER_STANDALONE } from '../../support/codes/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import type { RestartWork } from './env.ts'
 import { causeText, type StartWatch } from './failed-start.ts'
 import { lostSince, rejoinBlocker, UNREACHED } from './gates.ts'
 import { actionMember, type RollMember, type RollView } from './view.ts'
-import type { RollWork } from './work.ts'
 
 const POLL_MS = 200
 /** A newly started process is visible within this time. */
@@ -30,7 +30,7 @@ interface Commanded {
 export async function waitForRejoin(
   { id, name }: RollMember,
   before: RollView,
-  work: RollWork,
+  work: RestartWork,
   start: StartWatch,
   { cutShort, actions: commands }: Commanded,
   last: boolean,
@@ -96,14 +96,14 @@ const namesOf = (members: readonly RollMember[]): string => members.map(({ name 
 
 const isDown = ({ answer, unreached }: RollMember): boolean => answer === null && !unreached
 
-const networkCheck = ({ found }: RollWork): string => `the network (zkops health network${found.target.flags})`
+const networkCheck = ({ found }: RestartWork): string => `the network (zkops health network${found.target.flags})`
 
 /** The hint suggests starting a member only if it is known to be down. */
 function otherMembersLostError(
   name: string,
   lost: readonly RollMember[],
   restarted: boolean,
-  work: RollWork,
+  work: RestartWork,
 ): ZkopsError {
   const [down, others] = [lost.filter(isDown), lost.filter((member) => !isDown(member))]
   const what = lost.every(({ unreached }) => unreached)
@@ -119,7 +119,7 @@ function otherMembersLostError(
 }
 
 /** Reported immediately, because waiting would give clients more time to write to the standalone server. */
-function standaloneError(member: RollMember, { actions }: RollWork): ZkopsError {
+function standaloneError(member: RollMember, { actions }: RestartWork): ZkopsError {
   const [stop] = actions.restart(actionMember(member)).filter(({ verb }) => verb === 'stop')
   const message = `${member.name} came back as a standalone server, and accepts writes that the ensemble does not see`
   return new ZkopsError('stopped.standalone', message, {

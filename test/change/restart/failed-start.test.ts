@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { startWatch } from '../../../src/operations/roll/failed-start.ts'
+import { startWatch } from '../../../src/change/restart/failed-start.ts'
 import { clock } from '../../../src/support/clock.ts'
 import { useTestClock } from '../../helpers/runner/test-clock.ts'
 

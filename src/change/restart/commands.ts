@@ -1,0 +1,98 @@
+/* Runs the commands that stop and start a member, and waits for their effect. */
+import { CutShortError, type MemberAction } from '../../ensemble/member-actions.ts'
+import { routesOf } from '../../ensemble/routes.ts'
+import { isListening } from '../../net/listening.ts'
+import { clock } from '../../support/clock.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
+import { isRunning } from '../../support/process-identity.ts'
+import type { RestartWork } from './env.ts'
+import { watchStart } from './failed-start.ts'
+import { waitForRejoin } from './rejoin.ts'
+import { hasRestarted, type Trace, traceOf } from './trace.ts'
+import { actionMember, type RollMember, type RollView } from './view.ts'
+
+const PORT_MS = 100
+
+/** Returns the error of a restart that only the member can judge. A stop may fail for a server that is already down. */
+export async function runAction(
+  action: MemberAction,
+  down: boolean,
+  signal: AbortSignal,
+): Promise<ZkopsError | undefined> {
+  try {
+    await action.run(signal)
+  } catch (error) {
+    if (action.verb === 'restart' && (error instanceof CutShortError || isCode(error, 'server.timeout'))) return error
+    if (!(down && action.verb === 'stop' && isCode(error, 'stopped.command'))) throw error
+  }
+  return undefined
+}
+
+/** Runs `commands`, or else the restart, and waits until the member serves. Throws `stopped.*` and `server.*`. */
+export async function restartAgain(
+  member: RollMember,
+  before: RollView,
+  work: RestartWork,
+  commands?: readonly MemberAction[],
+): Promise<RollView> {
+  const { actions, signal } = work
+  const target = actionMember(member)
+  const trace = await traceOf(member)
+  const watch = watchStart(member, undefined, work)
+  const steps = commands ?? actions.restart(target)
+  const port = watchPort(member, trace, work)
+  let cutShort: ZkopsError | undefined
+  try {
+    for (const action of steps) {
+      cutShort = await runAction(action, true, signal).catch(async (error) => {
+        const mayNeedStart = commands === undefined && action.verb === 'restart' && isCode(error, 'stopped.command')
+        const start = mayNeedStart ? actions.start(target) : null
+        if (start === null) throw error
+        return void (await start.run(signal))
+      })
+      if (action.verb === 'stop') await waitForExit(member, trace, work)
+    }
+    return await waitForRejoin(member, before, work, watch, { cutShort, actions: steps }, false, async (now) => {
+      const isNew =
+        !member.ready || (hasRestarted(trace, await traceOf(now), now, port.seenAway) ?? (await watch.isNew()))
+      return isNew ? undefined : 'there is no evidence of a restart'
+    })
+  } finally {
+    port.over = true
+  }
+}
+
+/** Polls the client port, for a member whose restart cannot be detected from its process. */
+export function watchPort({ address, answer }: RollMember, trace: Trace, { found }: RestartWork) {
+  const routes = routesOf(found.target)
+  const port = address.clientPort ?? address.securePort
+  const watch = { seenAway: false, over: port === null || answer === null || trace.process !== null }
+  void clock.repeat(PORT_MS, async () => {
+    if (!watch.over) watch.seenAway = (await isListening(address.host, port!, PORT_MS * 10, routes)) === false
+    return !watch.over && !watch.seenAway
+  })
+  return watch
+}
+
+export async function waitForExit(
+  member: RollMember,
+  trace: Trace,
+  { waitMs, signal, found }: RestartWork,
+): Promise<void> {
+  const routes = routesOf(found.target)
+  const deadline = clock.now() + waitMs
+  const port = member.address.clientPort ?? member.address.securePort
+  const [pid, ...startedAt] = trace.process?.split(' ') ?? []
+  const hasExited = async () => {
+    if (pid !== undefined) return !isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
+    return port === null || (await isListening(member.address.host, port, PORT_MS * 10, routes)) !== true
+  }
+  while (!(await hasExited())) {
+    if (clock.now() > deadline) {
+      throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
+        hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',
+      })
+    }
+    await clock.sleep(PORT_MS, signal)
+  }
+}

@@ -1,0 +1,35 @@
+/* Surveys the host of a member that a change restarts. */
+import { isLocalHost } from '../../ensemble/member-host.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
+import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
+import { serverFiles } from '../../sandbox/files.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
+import type { RestartEnv } from './env.ts'
+import { actionMember, type RollMember } from './view.ts'
+
+/** Returns undefined if the member's host is inaccessible. If the survey fails partway, the result is partial. */
+export async function surveyOf(
+  member: RollMember,
+  { actions, signal }: Pick<RestartEnv, 'actions' | 'signal'>,
+  options: Pick<SurveyOptions, 'paths' | 'timeoutMs'> = {},
+): Promise<Survey | undefined> {
+  const reported = actionMember(member)
+  const { exec, values } = actions.executor(reported, 'restart')
+  if (exec === null && !isLocalHost(member.address.host)) return undefined
+  const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
+  const sandbox = spec && serverFiles(actions.sandbox!, spec)
+  const config = values.config ?? sandbox?.config ?? null
+  const dataDir = values.dataDir ?? sandbox?.dataDir ?? reported.dataDir ?? null
+  const dataLogDir = values.dataLogDir ?? sandbox?.logDir ?? reported.dataLogDir ?? null
+  return surveyOrFailure(
+    await surveyHost(
+      { ...values, exec, config },
+      { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
+    ),
+  )
+}
+
+export function nullIfUnavailable(error: unknown): null {
+  if (!(error instanceof ZkopsError) || isCode(error, 'interrupted')) throw error
+  return null
+}

@@ -1,0 +1,33 @@
+/* Builds the context in which a change stops and starts members. */
+import { actionMember, type RollView } from '../../change/restart/view.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import { memberActions } from '../../ensemble/member-actions.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { expectationsOf, healthView } from '../health/view.ts'
+import type { Unplanned } from './work.ts'
+
+/** Added to the servers' own timeouts, because an election notification may take a minute. */
+const WAIT_MARGIN_MS = 60_000
+/** The lowest assumed rate at which a snapshot is transferred and loaded. */
+const LOAD_BYTES_PER_MS = 5000
+
+type BaseEnv = Omit<Unplanned, 'kind' | 'settleMs' | 'bootMs' | 'rollback'>
+
+export async function envOf(parts: Omit<BaseEnv, 'actions' | 'flags' | 'loggedCause'>): Promise<BaseEnv> {
+  const { found, observer, waitMs: timeoutMs, accept, exec, to } = parts
+  const members = observer.first.members.map(actionMember)
+  const actions = await memberActions({ target: found.target, members, exec, to, timeoutMs })
+  // Accepted lint errors belong to one change of settings, so they are not repeated.
+  const risks = accept.filter((risk) => !risk.startsWith('config.')).map((risk) => ` --accept ${risk}`)
+  const flags = `${found.target.flags}${exec === undefined ? '' : ` --exec ${quoted(exec)}`}${risks.join('')}`
+  const loggedCause: BaseEnv['loggedCause'] = async (...args) =>
+    (await import('../diagnose/collect/since-restart.ts')).loggedCause(...args)
+  return { ...parts, actions, flags, loggedCause }
+}
+
+/** `bytes` is the size of the files that a member has to load, if that is known. */
+export function defaultWaitMs({ members, overview }: RollView, target: Target, bytes: number = 0): number {
+  const sizes = members.map(({ answer }) => answer?.metrics.get('approximate_data_size') ?? 0)
+  const loadMs = Math.round(Math.max(bytes, ...sizes) / LOAD_BYTES_PER_MS)
+  return healthView(overview, expectationsOf(target), null).initLimitMs() + loadMs + WAIT_MARGIN_MS
+}
