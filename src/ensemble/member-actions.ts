@@ -16,6 +16,7 @@ import { ZkopsError } from '../support/errors.ts'
 import { ownNames } from '../support/own-names.ts'
 import { PLAIN_WORD } from '../support/shell-words.ts'
 import type { Target } from './inventory/target.ts'
+import { stopAndStartCommands } from './stop-and-start.ts'
 import { resetFailedCommand } from './systemctl.ts'
 
 export interface ActionMember {
@@ -56,6 +57,8 @@ export interface MemberActions {
   disable(member: ActionMember): MemberAction | null
   /** Null if the inventory has no start command. */
   start(member: ActionMember): MemberAction | null
+  /** Undefined unless both are configured or can be derived. Throws `usage` if one contains a secret. */
+  stopAndStart(member: ActionMember): { readonly stop: MemberAction; readonly start: MemberAction } | undefined
   /** Throws `usage` if a command contains a secret. */
   executor(member: ActionMember, purpose: 'restart' | 'stop'): Executor
   /** Whether the member runs on this machine, so that its files can be read without `exec`. */
@@ -110,6 +113,14 @@ export async function memberActions(options: ActionOptions): Promise<MemberActio
     start(member) {
       const { start = null } = inventoryServer(member) ?? {}
       return start === null || exec !== undefined ? null : actionFor('start', member, start)
+    },
+    stopAndStart(member) {
+      const server = inventoryServer(member)
+      const commands = server && stopAndStartCommands({ ...server, ...valuesOf(member, options) })
+      if (commands !== undefined)
+        return { stop: actionFor('stop', member, commands.stop), start: actionFor('start', member, commands.start) }
+      if (sandbox === null) return undefined
+      return { stop: sandboxStopAction(sandbox, member.id), start: sandboxStartAction(sandbox, member.id) }
     },
     executor(member, purpose) {
       const server = inventoryServer(member)

@@ -40,6 +40,7 @@ export function directoriesOf(sections: readonly Section[], permissions: Permiss
               listable: permissions.check(versioned, READ),
             },
       disk: diskOf(part('disk'), permissions.user?.uid),
+      realPath: realStore ?? realPath,
       mountRoot: mount?.root,
       isReadOnlyView: mount?.isView,
       myid: myid === undefined ? undefined : Number(myid),

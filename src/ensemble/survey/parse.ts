@@ -5,6 +5,7 @@
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
  *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, cgroup, open
+ *   inherited                                    the JVM flags in the environment of a container without a server
  *   logs DIRECTORY                               where the process has a transaction log open
  *   namespace shared                             the process has the mounts of the script
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
@@ -46,7 +47,7 @@ export function parseSurvey(
   const launchers = all('launcher').map(fileOf)
   const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
-  const launcherFlags = flagsIn(launcherText, variables)
+  const launcherFlags = flagsIn(`${text('inherited')}\n${launcherText}`, variables)
   const process = processOf(detail, text)
   const ownFlags = process === undefined ? launcherFlags : flagsOfCommand(lines('process'))
   const paths = text('paths').split('\n')

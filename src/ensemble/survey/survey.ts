@@ -1,8 +1,9 @@
 /* Surveys a member's host in one round trip, for every command that needs its process, files or disks. */
+import { containerOf } from '../../net/platform/container.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { Section } from '../../net/remote/frame.ts'
 import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
-import type { ZkopsError } from '../../support/errors.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Survey } from './model.ts'
 import { parseSurvey } from './parse.ts'
 
@@ -28,16 +29,31 @@ export interface SurveyResult {
 
 /** The executor's `id`, `config` and directories select the server on a shared host. Throws `usage`, `interrupted`. */
 export async function surveyHost(executor: Executor, options: SurveyOptions): Promise<SurveyResult> {
+  if (!executor.reachesStopped || containerOf(executor) === undefined) return runSurvey(executor, options)
+  const { surveyContainer } = await import('./container.ts')
+  return surveyContainer(executor, options.signal, (prelude, temporary) =>
+    runSurvey({ ...executor, reachesStopped: false }, { ...options, temporary }, prelude),
+  )
+}
+
+async function runSurvey(
+  executor: Executor,
+  options: SurveyOptions & ScriptOptions,
+  prelude = '',
+): Promise<SurveyResult> {
   const { id, config } = executor
   const { dataDir = executor.dataDir, dataLogDir = executor.dataLogDir, port, diagnosis, paths = [] } = options
   const directories = [dataDir, dataLogDir].map(withoutVersion)
   const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '', ...paths]
-  const result = await runScript(executor, packagedScript('survey'), { ...options, args })
+  const script = `in_container=${containerOf(executor) ? 'yes' : ''}\n${prelude}\n${packagedScript('survey')}`
+  const result = await runScript(executor, script, { ...options, args })
   const { failure, startedMs } = result
   const sections = failure === undefined ? result.sections : diagnosis ? completeGroups(result.sections) : []
   const hasHost = sections.some(({ kind }) => kind === 'host')
   const survey = hasHost ? parseSurvey({ sections, startedMs }, options.assumesUser ?? diagnosis) : undefined
-  return { survey, failure }
+  if (survey !== undefined || failure !== undefined || prelude === '') return { survey, failure }
+  const message = `cannot copy the configuration of server ${id} into a temporary container: ${result.stderr}`
+  return { survey, failure: new ZkopsError('stopped.command', message, { hint: 'Add "--user root" to exec.' }) }
 }
 
 /** The sections of the process and its configuration count only together: a zoo.cfg without its dynamic file lists no servers. */

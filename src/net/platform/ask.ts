@@ -9,13 +9,13 @@ import { isRecord } from '../../support/is-record.ts'
 import { capture, type Limits, type Output } from '../remote/capture.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
 import { type Container, containerOf } from './container.ts'
-import { judgeContainer, judgeMissingContainer } from './container-state.ts'
+import { type InspectedContainer, judgeContainer, judgeMissingContainer } from './container-state.ts'
 import type { PlatformState } from './model.ts'
 import { judgeForbidden, judgeMissingPod, judgePod, podText } from './pod-state.ts'
 
 /** The state, or the error of the query. */
 type Reply = PlatformState | string
-type Run = (command: MemberCommand) => Promise<Output>
+export type Run = (command: MemberCommand) => Promise<Output>
 
 /** A rolling restart polls a member five times a second. */
 const CACHE_MS = 3000
@@ -23,6 +23,11 @@ const MAX_BYTES = 4 << 20
 const UNREADABLE = 'the output is not a JSON object'
 
 const replies = new Map<string, Promise<Reply>>()
+
+export const runWithin =
+  (limits: Limits): Run =>
+  (command) =>
+    capture(command, limits, MAX_BYTES)
 
 /**
  * `execError` is undefined if `exec` has not failed. Returns undefined if `exec` is invalid or enters no container.
@@ -37,10 +42,9 @@ export async function askPlatform(
   if (container === undefined) return undefined
   const key = JSON.stringify([container.command(container.name), container.options, execError === undefined])
   if (!replies.has(key)) {
-    const run: Run = (command) => capture(command, limits, MAX_BYTES)
     const query = container.platform === 'kubernetes' ? queryPod : queryContainer
     const forget = (): unknown => setTimeout(() => replies.delete(key), CACHE_MS).unref()
-    replies.set(key, query(container, run).catch(String).finally(forget))
+    replies.set(key, query(container, runWithin(limits)).catch(String).finally(forget))
   }
   const reply = await replies.get(key)!
   limits.signal.throwIfAborted()
@@ -81,25 +85,35 @@ async function queryPod(container: Container, run: Run): Promise<Reply> {
 }
 
 async function queryContainer(container: Container, run: Run): Promise<Reply> {
+  const found = await inspectContainer(container, run)
+  if (found === undefined) return judgeMissingContainer(container)
+  return typeof found === 'string' ? found : judgeContainer(found, container)
+}
+
+/** Returns the error of a query that has failed, and undefined if the container does not exist. */
+export async function inspectContainer(
+  container: Container,
+  run: Run,
+): Promise<InspectedContainer | string | undefined> {
   let id = container.name
   if (container.platform === 'compose') {
     const { text, problem } = await run(container.command('ps', '-a', '-q', id))
     if (problem !== undefined) return problem
     const ids = text.match(/^[0-9a-f]{12,64}(?=\r?$)/gm) ?? []
     if (ids.length > 1) return `service ${id} has several containers`
-    if (ids[0] === undefined) return judgeMissingContainer(container)
+    if (ids[0] === undefined) return undefined
     id = ids[0]
   }
   const output = await run(container.engineCommand('container', 'inspect', id))
   const object = objectIn(output)
-  if (object !== undefined) return judgeContainer(object, container)
+  if (object !== undefined) return object
   const { problem = UNREADABLE } = output
   const isMissing = id === container.name && /no such (?:container|object)/i.test(problem)
-  return isMissing ? judgeMissingContainer(container) : problem
+  return isMissing ? undefined : problem
 }
 
 /** The printed object, or the first of a list. A login banner may surround it. */
-function objectIn({ text, problem }: Output): object | undefined {
+export function objectIn({ text, problem }: Output): object | undefined {
   const json = /^(?:\[\s*)?\{.*[\]}](?=\r?$)/ms.exec(text)?.[0]
   if (problem !== undefined || json === undefined) return undefined
   return attempt(() => [JSON.parse(Buffer.from(json, 'latin1').toString())].flat().find(isRecord))

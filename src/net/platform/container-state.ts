@@ -5,9 +5,23 @@ import { logsCommand } from './logs.ts'
 import { detailsText, type PlatformState } from './model.ts'
 
 export interface InspectedContainer {
+  readonly Id?: string
+  readonly Image?: string
+  readonly Args?: readonly string[]
+  readonly Mounts?: readonly { readonly Type?: string; readonly Destination: string }[]
+  readonly Config?: Readonly<Partial<Record<'User' | 'Hostname' | 'WorkingDir', string>>> & {
+    readonly Env?: readonly string[] | null
+    readonly Labels?: Readonly<Record<string, string>> | null
+  }
+  readonly HostConfig?: {
+    readonly AutoRemove?: boolean
+    readonly GroupAdd?: readonly string[] | null
+    readonly UsernsMode?: string
+  }
   readonly RestartCount?: number
   readonly State?: {
     readonly Status?: string
+    readonly StartedAt?: string
     readonly OOMKilled?: boolean
     readonly ExitCode?: number
     readonly Error?: string

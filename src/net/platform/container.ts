@@ -12,14 +12,18 @@ export interface Container {
   readonly tool: string
   /** The pod, container or Compose service. A workload keeps its kind, as in `deploy/zk1`. */
   readonly name: string
-  /** The options of kubectl, by their long names. */
-  readonly options: Readonly<Partial<Record<'container' | 'namespace', string>>>
-  /** Replaces the verb `exec` and its arguments. A second shell may split `args`, so they must need no quoting. */
+  /** The options of `exec`, by their long names. */
+  readonly options: Readonly<Partial<Record<'container' | 'namespace' | 'context' | 'user', string>>>
+  /** Replaces the verb `exec` and its arguments. */
   command(...args: readonly string[]): MemberCommand
   /** The same, but runs the container engine in place of Compose. */
   engineCommand(...args: readonly string[]): MemberCommand
+  /** Runs a shell command with standard input: through `exec`, or through the engine with `args` in place of `exec NAME`. */
+  enter(shell: string, args?: readonly string[]): Omit<MemberCommand, 'text'>
 }
 
+/** Stands for the shell command while `exec` is parsed. */
+const SLOT = '\0'
 const TOOL = /(?:^|[/.])(kubectl|oc|(?:docker|podman|nerdctl)(?:-compose)?)$/
 /** The words of a script, with their quotes. */
 const RAW_WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g
@@ -31,16 +35,18 @@ const LONG_NAMES: Readonly<Record<string, string>> = { '-c': '--container', '-n'
 /** Undefined if `exec` is not kubectl, oc, docker, podman, nerdctl or Compose. Throws `usage` for an invalid `exec`. */
 export function containerOf(executor: Executor): Container | undefined {
   if (executor.exec === null) return undefined
-  const { program, args } = throughExec('', executor.exec, executor)
+  const { program, args } = throughExec(SLOT, executor.exec, executor)
   const words = [program, ...args]
   const inScript = (script: string, at: number): Container | undefined =>
-    parse(script.match(RAW_WORD) ?? [], (inner) => [...words.slice(0, at), inner.join(' ')])
+    parse(script.match(RAW_WORD) ?? [], (inner) => [...words.slice(0, at), inner.join(' ')], words.slice(at + 1))
   return parse(words, (same) => same) ?? words.map(inScript).find((one) => one !== undefined)
 }
 
+/** `scriptArgs` is given if `words` are those of a script, and has the arguments after that script. */
 function parse(
   words: readonly string[],
   build: (words: readonly string[]) => readonly string[],
+  scriptArgs?: readonly string[],
 ): Container | undefined {
   // A container from which exec goes on to another container or host is a wrapper, and says nothing about the member.
   const verb = words.findLastIndex((word) => word === 'exec' || word === 'rsh')
@@ -50,10 +56,20 @@ function parse(
   const tool = TOOL.exec(words[at] ?? '')?.[1]
   if (tool === undefined) return undefined
   const [wrapper, before, after] = [words.slice(0, at + 1), words.slice(at + 1, verb), words.slice(verb + 1)]
+  const isSplitAgain = scriptArgs !== undefined || after.includes(quoted(SLOT))
+  const protect = (args: readonly string[]): readonly string[] => (isSplitAgain ? args.map(quoted) : args)
+  const hasInput = words[verb] === 'rsh' || after.some((word) => /^(?:-[tq]*i|--stdin|--interactive)/.test(word))
+  const withInput = hasInput ? words : words.toSpliced(verb + 1, 0, '-i')
+  const fill = (inner: readonly string[], shell: string): Omit<MemberCommand, 'text'> => {
+    const [program, ...args] = [...build(inner), ...(scriptArgs ?? [])].map((word) =>
+      word === SLOT ? shell : word.split(quoted(SLOT)).join(quoted(shell)),
+    )
+    return { program: program!, args }
+  }
   const commandOf =
     (head: readonly string[], tail: readonly string[] = []): Container['command'] =>
     (...args) => {
-      const all = build([...head, ...args, ...tail])
+      const all = build([...head, ...protect(args), ...tail])
       const text = all.map(quoted).join(' ')
       const shown = findLiteralSecret(text) === undefined ? text : [tool, ...args].map(quoted).join(' ')
       return { program: all[0]!, args: all.slice(1), text: shown }
@@ -63,10 +79,12 @@ function parse(
     const command = commandOf([...wrapper, ...global.kept], own.kept)
     const name = own.operand?.replace(/^(?:po|pods?)\//, '')
     const options = { ...global.options, ...own.options }
-    return name ? { platform: 'kubernetes', tool, name, options, command, engineCommand: command } : undefined
+    const enter: Container['enter'] = (shell) => fill(withInput, shell)
+    return name ? { platform: 'kubernetes', tool, name, options, command, engineCommand: command, enter } : undefined
   }
-  const name = after.find((word, i) => !word.startsWith('-') && !DOCKER_FLAG_WITH_VALUE.test(after[i - 1] ?? ''))
-  if (!name) return undefined
+  const nameAt = after.findIndex((word, i) => !word.startsWith('-') && !DOCKER_FLAG_WITH_VALUE.test(after[i - 1] ?? ''))
+  const name = after[nameAt]
+  if (!name || name === SLOT) return undefined
   const group = before.at(-1) === 'container' ? -1 : before.length
   const command = commandOf([...wrapper, ...before.slice(0, group)])
   const isStandalone = tool.endsWith('-compose')
@@ -74,7 +92,12 @@ function parse(
     ? [...wrapper.slice(0, -1), tool.replace('-compose', '')]
     : [...wrapper, ...before.slice(0, before.includes('compose') ? before.indexOf('compose') : group)]
   const platform = isStandalone || before.includes('compose') ? 'compose' : 'docker'
-  return { platform, tool, name, options: {}, command, engineCommand: commandOf(engine) }
+  const user = /(?:^| )(?:-[itdT]*u|--user)[ =]?['"]?([^\s'"]+)/.exec(after.slice(0, nameAt).join(' '))?.[1]
+  // Compose forwards standard input by default, and its first version has no -i.
+  const own = platform === 'compose' ? words : withInput
+  const enter: Container['enter'] = (shell, args) =>
+    fill(args === undefined ? own : [...engine, ...protect(args), ...after.slice(nameAt + 1)], shell)
+  return { platform, tool, name, options: user ? { user } : {}, command, engineCommand: commandOf(engine), enter }
 }
 
 const isTool = (word: string): boolean => TOOL.test(word) && !/\s/.test(word)
@@ -95,12 +118,12 @@ function kubectlArguments(words: readonly string[], isAfterVerb: boolean): Kubec
     if (isAfterVerb && (word === '--' || (operand !== undefined && !word.startsWith('-')))) break
     const [, flag, attached] = /^(--[^=]*|-.)=?(.+)?/.exec(word) ?? []
     if (flag === undefined) {
-      operand = word
+      operand = word.replace(SLOT, '')
       continue
     }
     const separate = attached === undefined && !KUBECTL_SWITCH.test(flag) ? [words[++i] ?? ''] : []
     const name = (LONG_NAMES[flag] ?? flag).slice(2)
-    if (name === 'container' || name === 'namespace') options[name] = attached ?? separate[0]!
+    if (name === 'container' || name === 'namespace' || name === 'context') options[name] = attached ?? separate[0]!
     if (name !== 'container' && name !== 'pod-running-timeout') kept.push(word, ...separate)
   }
   return { kept, options, operand }

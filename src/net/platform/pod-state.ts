@@ -19,9 +19,20 @@ interface ContainerStatus {
   readonly lastState?: { readonly terminated?: Termination }
 }
 
+interface Metadata {
+  readonly name?: string
+  readonly namespace?: string
+  readonly deletionTimestamp?: string
+  readonly annotations?: Readonly<Record<string, string>>
+  readonly ownerReferences?: readonly { readonly kind: string; readonly name: string }[]
+}
+
 export interface Pod {
-  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> }
-  readonly spec?: { readonly nodeName?: string; readonly containers?: readonly { readonly name: string }[] }
+  readonly metadata?: Metadata
+  readonly spec?: {
+    readonly nodeName?: string
+    readonly containers?: readonly { readonly name: string; readonly command?: readonly string[] }[]
+  }
   readonly status?: Cause & {
     readonly phase?: string
     readonly conditions?: readonly (Cause & { readonly type: string; readonly status: string })[]
@@ -31,8 +42,8 @@ export interface Pod {
 }
 
 export interface StatefulSet {
-  readonly metadata?: { readonly name?: string }
-  readonly spec?: { readonly replicas?: number }
+  readonly metadata?: Metadata
+  readonly spec?: { readonly replicas?: number; readonly updateStrategy?: object; readonly template?: Pod }
 }
 
 /** The output of `kubectl config view --minify`. */
@@ -47,8 +58,16 @@ export function podText({ name, options }: Container, config: KubeConfig | undef
   return `pod ${name}${detailsText(namespace && `namespace ${namespace}`, current?.name && `context ${current.name}`)}`
 }
 
+/** The container of the pod that `exec` enters. */
+export function containerName({ metadata, spec }: Pod, { options }: Container): string | undefined {
+  const names = spec?.containers?.map(({ name }) => name) ?? []
+  const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
+  return options.container ?? names.find((one) => one === preferred) ?? names[0]
+}
+
 /** `subject` is the result of `podText`. */
-export function judgePod({ metadata, spec, status = {} }: Pod, container: Container, subject: string): PlatformState {
+export function judgePod(pod: Pod, container: Container, subject: string): PlatformState {
+  const { spec, status = {} } = pod
   const { phase, conditions = [], containerStatuses = [], initContainerStatuses = [] } = status
   const describe = container.command('describe', 'pod', container.name).text
   const result = (state: PlatformState['state'], what: string, remedy?: string): PlatformState => ({
@@ -56,10 +75,8 @@ export function judgePod({ metadata, spec, status = {} }: Pod, container: Contai
     reason: `${subject} ${what}`,
     remedy: remedy ?? `For the events of the pod, run: ${describe}`,
   })
-  const names = spec?.containers?.map(({ name }) => name) ?? []
-  const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container']
-  const name = container.options.container ?? names.find((one) => one === preferred) ?? names[0]
-  if (name === undefined || !names.includes(name)) {
+  const name = containerName(pod, container)
+  if (!spec?.containers?.some((one) => one.name === name)) {
     return result('unknown', `has no container ${name ?? ''}`, `Correct -c in exec. For the names, run: ${describe}`)
   }
   // The containers of a node that has lost the API server keep running.

@@ -8,6 +8,7 @@
  * 4. One of zkops's own scripts is finished when its output is complete, and is ended as supervise.ts describes.
  */
 import type { ChildProcess } from 'node:child_process'
+import type { Readable } from 'node:stream'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { withoutInheritedDescriptors } from '../../support/inherited-descriptors.ts'
@@ -22,7 +23,8 @@ import { supervise } from './supervise.ts'
 export interface RunOptions {
   readonly timeoutMs: number
   readonly signal: AbortSignal
-  readonly input?: string | Uint8Array | undefined
+  /** If the stream fails, the command is aborted with that error. */
+  readonly input?: string | Uint8Array | (() => Readable) | undefined
   /** How long to wait for standard output to close after the process has exited. */
   readonly outputWaitMs?: number
   /** Receives all of standard output as it arrives. If it throws, the command is aborted with that error. */
@@ -64,7 +66,7 @@ export async function runCommand({ program, args, text }: MemberCommand, options
         env: { RES_OPTIONS },
         // The types of execa do not allow numeric descriptors after the third entry.
         stdio: stdio as readonly unknown[] as ['pipe', 'pipe', 'pipe'],
-        ...(input === undefined ? {} : { input }),
+        ...(input === undefined || typeof input === 'function' ? {} : { input }),
       }),
     options.isComplete !== undefined,
   )
@@ -112,7 +114,11 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   const timer = setTimeout(() => end(timeoutError), timeoutMs)
   const abort = () => end(signal.reason)
   onAbort(signal, abort)
+  let source: Readable | undefined
   try {
+    if (typeof input === 'function') source = input().on('error', end)
+    // A command may exit without reading all of its input.
+    source?.pipe(child.stdin!).on('error', () => {})
     const exitCode = await Promise.race([ended, completion.then(() => ended), abandoned])
     await Promise.race([completion, sleep(DRAIN_MS)])
     if (why !== undefined) throw why
@@ -125,6 +131,7 @@ export async function runCommand({ program, args, text }: MemberCommand, options
   } finally {
     clearTimeout(timer)
     clearTimeout(linger)
+    source?.destroy()
     kill?.unref()
     script?.stop()
     signal.removeEventListener('abort', abort)

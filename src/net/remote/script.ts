@@ -13,9 +13,10 @@ import { isCode, ZkopsError } from '../../support/errors.ts'
 import { packageRoot } from '../../support/package-root.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { exactSizeText } from '../../support/size.ts'
+import { containerOf } from '../platform/container.ts'
 import { type Executor, SUDO_EXEC, throughExec } from './command.ts'
 import { type Frame, FrameReader, wrapInFrame } from './frame.ts'
-import { lastLines, runCommand } from './run.ts'
+import { lastLines, type RunOptions, runCommand } from './run.ts'
 import { execTimeoutMs, scriptTimeoutMs } from './time-limit.ts'
 
 export interface ScriptOptions {
@@ -23,7 +24,9 @@ export interface ScriptOptions {
   readonly timeoutMs?: number | undefined
   /** The positional parameters of the script. */
   readonly args?: readonly string[]
-  readonly input?: string | Uint8Array | undefined
+  readonly input?: RunOptions['input']
+  /** The arguments of the container engine that start a temporary container for the script. */
+  readonly temporary?: readonly string[] | undefined
   /** The script is terminated if its output exceeds this size. */
   readonly maxBytes?: number
   /** Receives the script's output as it arrives, without a size limit. The result then holds only its tail. */
@@ -55,19 +58,24 @@ const NOT_FOUND = 127
 const fallbacks = new Map<string, Transport>()
 
 /** Returns a script of templates/exec without its comments and indentation. */
-export function packagedScript(name: 'survey' | 'logs' | 'relay' | 'files'): string {
+export function packagedScript(name: 'survey' | 'logs' | 'relay' | 'files' | 'put'): string {
   return readFileSync(join(packageRoot(), `templates/exec/${name}.sh`), 'utf8').replace(/^ *(?:#.*\n|\n)?/gm, '')
 }
 
 /** Throws `usage` for an invalid `exec`, `interrupted`, and whatever `onOutput` throws. */
 export async function runScript(executor: Executor, script: string, options: ScriptOptions): Promise<ScriptResult> {
+  if (executor.reachesStopped && containerOf(executor) !== undefined) {
+    const { temporaryFor } = await import('../platform/stopped.ts')
+    const temporary = await temporaryFor(executor, options.signal)
+    return runScript({ ...executor, reachesStopped: false }, script, { ...options, temporary })
+  }
   const { args = [], input } = options
   const program = args.length === 0 ? script : `set -- ${args.map(quoted).join(' ')}\n${script}`
   const encoded = new URLSearchParams({ command: quoted(wrapInFrame(program, '')) }).toString()
   if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES)
     return send(executor, program, 'argument', options)
   const key = throughExec('', executor.exec, executor).text
-  const result = await send(executor, program, fallbacks.get(key) ?? 'stdin', options)
+  const result = await send(executor, program, (options.temporary ? undefined : fallbacks.get(key)) ?? 'stdin', options)
   const resend = result.sections.find(({ kind }) => kind === 'resend')
   if (resend === undefined) return result
   const transport = resend.detail === 'compressed' ? 'compressed' : 'argument'
@@ -105,7 +113,10 @@ async function send(
   const { name = `the exec command of server ${executor.id}` } = options
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
-  const command = { ...throughExec(`sh -c ${quoted(wrapInFrame(code, mark))}`, executor.exec, executor), text: name }
+  const shell = `sh -c ${quoted(wrapInFrame(code, mark))}`
+  const container = (options.temporary ?? options.input) === undefined ? undefined : containerOf(executor)
+  const invocation = container?.enter(shell, options.temporary) ?? throughExec(shell, executor.exec, executor)
+  const command = { ...invocation, text: name }
   const reader = new FrameReader(mark, options.onOutput)
   const tooLong = new ZkopsError('input.too-long', `the output exceeds ${exactSizeText(maxBytes)}`)
   const onOutput = (piece: Buffer): void => {
@@ -134,6 +145,10 @@ async function send(
     // The output of the script itself is never shown, because it may contain secrets.
     const printed = lastLines(outcome.stderr) || (reader.isOpen ? '' : lastLines(reader.text()))
     const why = printed || `exit code ${outcome.exitCode}`
+    if (options.temporary !== undefined)
+      return result(
+        new ZkopsError('stopped.command', `the temporary container of server ${executor.id} failed: ${why}`),
+      )
     const { askPlatform } = await import('../platform/ask.ts')
     const platform = await askPlatform(executor, why, { timeoutMs: execTimeoutMs(0), signal })
     const message = `${name} failed: ${platform?.reason ?? why}`

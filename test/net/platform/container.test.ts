@@ -46,7 +46,11 @@ const WRAPPERS = [
 describe.each(WRAPPERS)('the wrapper "%s" is kept', (wrapper) => {
   test.each([
     ['kubectl exec -i {pod} -- sh -c', 'kubectl get', {}],
-    ['kubectl --context=eu -ndb exec -i pod/{pod} -- sh -c', 'kubectl --context=eu -ndb get', { namespace: 'db' }],
+    [
+      'kubectl --context=eu -ndb exec -i pod/{pod} -- sh -c',
+      'kubectl --context=eu -ndb get',
+      { context: 'eu', namespace: 'db' },
+    ],
     [
       'kubectl exec --stdin --namespace db {pod} -c=zk -- sh -c',
       'kubectl get --namespace db',
@@ -62,8 +66,12 @@ describe.each(WRAPPERS)('the wrapper "%s" is kept', (wrapper) => {
       'kubectl get --insecure-skip-tls-verify',
       { container: 'zk' },
     ],
-    ['kubectl exec --pod-running-timeout 5s {pod} --context docker -- sh -c', 'kubectl get --context docker', {}],
-    ['kubectl --context docker exec {pod} -- sh -c', 'kubectl --context docker get', {}],
+    [
+      'kubectl exec --pod-running-timeout 5s {pod} --context docker -- sh -c',
+      'kubectl get --context docker',
+      { context: 'docker' },
+    ],
+    ['kubectl --context docker exec {pod} -- sh -c', 'kubectl --context docker get', { context: 'docker' }],
     ['minikube kubectl -- exec -i {pod} -- sh -c', 'minikube kubectl -- get', {}],
     ['microk8s.kubectl exec -i {pod} -- sh -c', 'microk8s.kubectl get', {}],
     ['oc rsh -T -n db {pod} sh -c', 'oc get -n db', { namespace: 'db' }],

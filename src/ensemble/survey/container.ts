@@ -1,0 +1,98 @@
+/*
+ * Surveys a container that may not be running. A temporary container has only its image and volumes, so the survey first
+ * restores the variables and the configuration files that its entry point has written.
+ */
+import { posix } from 'node:path'
+import {
+  type Inspection,
+  inspect,
+  isDisposable,
+  needsTemporary,
+  runArguments,
+  volumeRefusal,
+} from '../../net/platform/stopped.ts'
+import type { Executor } from '../../net/remote/command.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { printfFormat, quoted } from '../../support/shell-words.ts'
+import type { Survey } from './model.ts'
+import type { SurveyResult } from './survey.ts'
+
+const VARIABLE = /^(?:TZ|ZOOCFGDIR|ZOO_\w+_DIR|\w*JVMFLAGS|KAFKA_OPTS|\w*JAVA\w*_OPTIONS)=/
+const CONFIGURATION =
+  /(?:\.cfg(?:\.dynamic(?:\.\w+)?)?|\/zookeeper\.(?:properties|conf)|\/java\.env|\/zookeeper-env\.sh)$/
+const TAR_BLOCK = 512
+const TAR_SIZE_OFFSET = 124
+
+export async function surveyContainer(
+  executor: Executor,
+  signal: AbortSignal,
+  survey: (prelude?: string, temporary?: readonly string[]) => Promise<SurveyResult>,
+): Promise<SurveyResult> {
+  // Only exec can see a server process, so it comes first even if the container keeps exiting.
+  let result = await survey()
+  const found = await inspect(executor, signal)
+  if (found === undefined || !needsTemporary(found.inspected, Date.now())) return result
+  if (result.failure !== undefined) {
+    const prelude = await preludeOf(found, executor.config)
+    if (prelude instanceof ZkopsError) return { survey: undefined, failure: prelude }
+    const copy = await survey(prelude, runArguments(found))
+    // A file that the temporary container lacks may be in the stopped container's own layer.
+    result = { ...copy, survey: copy.survey && { ...copy.survey, absent: [] } }
+  }
+  const failure = result.survey && volumeRefusal(found, dataPaths(result.survey))
+  return failure === undefined ? result : { survey: undefined, failure }
+}
+
+/** Throws `refused.executor` if the member is a container whose data could not be reached after a stop. */
+export async function requireReachableAfterStop(
+  executor: Executor,
+  survey: Survey,
+  signal: AbortSignal,
+): Promise<void> {
+  const found = await inspect(executor, signal)
+  if (found === undefined) return
+  const { container, inspected } = found
+  if (inspected.Id === undefined || isDisposable(inspected)) {
+    const why =
+      inspected.Id === undefined ? 'it cannot be inspected' : 'it would be deleted or replaced (--rm or Swarm)'
+    const hint =
+      'In zkops.yaml, set exec to the host of the container, and dataDir and dataLogDir to its volumes there.'
+    throw new ZkopsError('refused.executor', `cannot stop container ${container.name}: ${why}`, { hint })
+  }
+  const refusal = volumeRefusal(found, dataPaths(survey))
+  if (refusal !== undefined) throw refusal
+}
+
+const dataPaths = ({ dataDir, dataLogDir }: Survey): readonly string[] =>
+  [dataDir, dataLogDir].flatMap((directory) => directory?.realPath ?? directory?.path ?? [])
+
+async function preludeOf(
+  { container, inspected, run }: Inspection,
+  config: string | null,
+): Promise<string | ZkopsError> {
+  const { Id = '', Config, Args = [] } = inspected
+  const changes = await run(container.engineCommand('container', 'diff', Id))
+  const paths = (changes.text.match(/(?<=^[AC] )\/.*/gm) ?? [])
+    .filter((path) => path === config || CONFIGURATION.test(path))
+    // The point at which a file is mounted counts as a change, but that file must not be written.
+    .filter((path) => volumeRefusal({ container, inspected }, [path]) !== undefined)
+  const copies = await Promise.all(paths.map((path) => run(container.engineCommand('cp', `${Id}:${path}`, '-'))))
+  const problem = [changes, ...copies].find((output) => output.problem !== undefined)?.problem
+  if (problem !== undefined) return new ZkopsError('stopped.command', problem)
+  const writes = paths.flatMap((path, i) => {
+    const [content, file] = [fileInTar(copies[i]!.text), quoted(path)]
+    // In the image, the path may be a link into a volume.
+    const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
+    return content === undefined ? [] : [`${prepare} && printf '${printfFormat(content)}' >${file} || exit`]
+  })
+  const variables = [...(Config?.Env ?? []).filter((one) => VARIABLE.test(one)), `container_args=${Args.join('\n')}`]
+  return [`export ${variables.map(quoted).join(' ')}`, ...writes].join('\n')
+}
+
+/** The content of the first entry, if that is a regular file. A login banner and extended headers may precede it. */
+function fileInTar(archive: string): Buffer | undefined {
+  const header = /([0-7]{11})[\0 ].{20}([0-7]).{100}ustar/s.exec(archive)
+  if (header?.[2] !== '0') return undefined
+  const start = header.index - TAR_SIZE_OFFSET + TAR_BLOCK
+  return Buffer.from(archive.slice(start, start + Number.parseInt(header[1]!, 8)), 'latin1')
+}

@@ -1,0 +1,85 @@
+/* Reaches the volumes of a Docker or Podman container that does not run, through a temporary container of its image. */
+import { ZkopsError } from '../../support/errors.ts'
+import type { Executor } from '../remote/command.ts'
+import { scriptTimeoutMs } from '../remote/time-limit.ts'
+import { inspectContainer, type Run, runWithin } from './ask.ts'
+import { type Container, containerOf } from './container.ts'
+import type { InspectedContainer } from './container-state.ts'
+
+export interface Inspection {
+  readonly container: Container
+  /** Empty if the container does not exist, or if the engine does not respond. */
+  readonly inspected: InspectedContainer
+  readonly run: Run
+}
+
+/** An engine that will restart a container reports it as `restarting` (Docker) or `stopped` (Podman). */
+const AT_REST = /^(?:exited|created|configured)$/
+/** A container that its engine has restarted within this time is likely to exit again during a transfer. */
+const SETTLED_MS = 60_000
+
+/** Undefined unless `exec` enters a container of Docker or Podman. The result is never cached. */
+export async function inspect(executor: Executor, signal: AbortSignal): Promise<Inspection | undefined> {
+  const container = containerOf(executor)
+  if (container === undefined || !/^(?:docker|podman)/.test(container.tool)) return undefined
+  const run = runWithin({ timeoutMs: scriptTimeoutMs(), signal })
+  const found = await inspectContainer(container, run)
+  return { container, inspected: typeof found === 'object' ? found : {}, run }
+}
+
+/** True only if the engine reports that the container is stopped and stays so. Undefined for any other kind of `exec`. */
+export async function isStopped(executor: Executor, signal: AbortSignal): Promise<boolean | undefined> {
+  const found = await inspect(executor, signal)
+  return found && AT_REST.test(found.inspected.State?.Status ?? '') && !isDisposable(found.inspected)
+}
+
+/** Such a container is deleted or replaced when it stops. */
+export const isDisposable = ({ HostConfig, Config }: InspectedContainer): boolean =>
+  HostConfig?.AutoRemove === true || Config?.Labels?.['com.docker.swarm.task.id'] !== undefined
+
+export function needsTemporary({ State = {}, RestartCount = 0 }: InspectedContainer, nowMs: number): boolean {
+  const { Status = '', StartedAt = '' } = State
+  if (Status === 'running') return RestartCount > 0 && nowMs - Date.parse(StartedAt) < SETTLED_MS
+  return AT_REST.test(Status) || Status === 'restarting' || Status === 'stopped'
+}
+
+/** Undefined if a script must go through `exec` itself. The root is read-only, so only a volume can take a change. */
+export async function temporaryFor(executor: Executor, signal: AbortSignal): Promise<readonly string[] | undefined> {
+  const found = await inspect(executor, signal)
+  return found && needsTemporary(found.inspected, Date.now()) ? runArguments(found, '--read-only') : undefined
+}
+
+export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, ...flags: string[]): readonly string[] {
+  const { Id, Image = '', Config, HostConfig } = inspected
+  const values = [
+    ['volumes-from', Id],
+    ['user', container.options.user ?? Config?.User],
+    ['hostname', Config?.Hostname],
+    ['workdir', Config?.WorkingDir],
+    ['userns', HostConfig?.UsernsMode === 'host' && 'host'],
+    ...(HostConfig?.GroupAdd ?? []).map((group) => ['group-add', group]),
+  ].flatMap(([name, value]) => (value ? [`--${name}=${value}`] : []))
+  // A log driver would store or forward the data files that a script prints.
+  const isolation = ['--network=none', '--log-driver=none', '--no-healthcheck', '--entrypoint=']
+  return ['run', '--rm', '-i', ...isolation, ...values, ...flags, Image]
+}
+
+/** Undefined if all paths are on volumes, which are all that a temporary container shares. */
+export function volumeRefusal(
+  { container, inspected }: Omit<Inspection, 'run'>,
+  paths: readonly string[],
+): ZkopsError | undefined {
+  const mounts = (inspected.Mounts ?? []).filter(({ Type }) => Type !== 'tmpfs')
+  const path = paths.find(
+    (one) => !mounts.some(({ Destination }) => `${one}/`.startsWith(Destination.replace(/\/*$/, '/'))),
+  )
+  if (path === undefined) return undefined
+  const copy = container.command('cp', `${container.name}:${path}`, '.').text
+  return new ZkopsError(
+    'refused.executor',
+    `cannot reach ${path} while ${container.name} is stopped: it is not on a volume`,
+    {
+      hint: `Do not remove the container. Copy its data, repair the copy, and mount that in a new container: ${copy}`,
+    },
+  )
+}
