@@ -13,7 +13,7 @@ const TIMEOUT = / +(?:-t|--time|--timeout)[ =]?\d+/
 /** Each has the text before the verb and after it, and acts on exactly one server. */
 const RESTARTS: readonly RegExp[] = [
   [`systemctl${OPTIONS}`, `(?: +--user)?${NAME}`],
-  [`service${NAME}`, ''],
+  [String.raw`(?:service${NAME}|/etc/init\.d/\S+)`, ''],
   [String.raw`zkServer\.sh${OPTIONS}`, String.raw`(?: +[\w./{}-]+)?`],
   [ENGINE, `(?:${TIMEOUT.source})?${NAME}`],
 ].map(([before, after]) => new RegExp(`^((?:.*[ /'"])?${before} +)restart(${after}['"]*)$`))

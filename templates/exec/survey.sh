@@ -2,7 +2,6 @@
 # Describes one member's host: survey.sh ID PORT CONFIG DATADIR DATALOGDIR DIAGNOSIS [PATH...]
 # Any argument may be empty. DIAGNOSIS adds what is needed to find and date the logs. The script only reads.
 # Each PATH is a further file that the server would open.
-# The caller sets "in_container" if exec enters one, and "container_args" to the arguments of a stopped one.
 # "section" and "try" come from src/net/remote/frame.ts, and src/ensemble/survey/parse.ts describes the output.
 # shellcheck disable=SC2010,SC2012,SC2013,SC2046,SC2086,SC3013 # Process directories have plain names, and every shell has -ef.
 id=$1 port=$2 config=$3 given_data=$4 given_logs=$5 diagnosis=$6
@@ -93,13 +92,12 @@ base_of() {
 }
 candidates() {
   printf "%s\n" "$servers" | cut -d " " -f 2-
-  printf "%s\n" "${container_args:-}" | grep -E "^/.*[.](cfg|properties)\$"
   # Any path in a unit may be the configuration, its directory, or the start script.
   [ -z "$units" ] || unit_text | tr " =\"\047" "\n" |
     sed -n "/^\//!d; /log4j/d; s|/bin/zkServer.*|/conf|; /[.]cfg\$/p; /[.]properties\$/p; s|/*\$|/zoo.cfg|p"
   printf "%s/zoo.cfg\n" "${ZOOCFGDIR:-}" "${ZOO_CONF_DIR:-}" /etc/zookeeper/conf /etc/zookeeper /data/conf /conf /opt/bitnami/zookeeper/conf \
     /opt/*zookeeper*/conf /opt/zookeeper/*/conf /usr/local/*zookeeper*/conf /usr/lib/zookeeper/conf /home/*/*zookeeper*/conf
-  printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
+  printf "%s\n" "${container_config:-}" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
     /pulsar/conf/zookeeper.conf /opt/*pulsar*/conf/zookeeper.conf
 }
 is_standalone() { ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$1"; }
@@ -191,7 +189,6 @@ done
 if [ -z "$process" ]; then
   section process $state
   section environment; env | grep -E "$variables"
-  [ -z "${in_container:-}" ] || { section inherited; printf "%s\n" "${SERVER_JVMFLAGS:-} ${JVMFLAGS:-} ${KAFKA_OPTS:-} ${container_args:-}"; }
 else
   cwd=$(readlink "$process/cwd") bin=$(readlink "$process/exe")
   section process "${process#/proc/}"; words "$process/cmdline"

@@ -36,14 +36,19 @@ export async function locateMember(
   server: Locatable,
   { signal }: { readonly signal: AbortSignal },
 ): Promise<LocatedMember> {
-  const locate = async (port: number | 'any' | null): Promise<LocatedMember> => {
-    const { survey, failure } = await surveyHost(server, { signal, port, assumesUser: true, timeoutMs: TIMEOUT_MS })
+  const locate = async (port: number | 'any' | null, given = server): Promise<LocatedMember> => {
+    const { survey, failure } = await surveyHost(given, { signal, port, assumesUser: true, timeoutMs: TIMEOUT_MS })
     if (failure !== undefined) throw failure
-    return { ...memberPaths(server, survey), survey: survey! }
+    return { ...memberPaths(given, survey), survey: survey! }
   }
-  const located = await locate(server.ports.client ?? server.ports.secure)
+  let located = await locate(server.ports.client ?? server.ports.secure)
   // A container has one server, and may publish its client port under another number.
-  return located.config === null && containerOf(server) !== undefined ? locate('any') : located
+  if (located.config === null && containerOf(server) !== undefined) located = await locate('any')
+  const { state, files, imageDirectories = [] } = located.survey
+  const [dataDir, logs = null] = imageDirectories
+  if (dataDir === undefined || state !== 'absent' || files.config?.status === 'read') return located
+  if ((server.dataDir ?? dataDir) !== dataDir) return located
+  return locate('any', { ...server, dataDir, dataLogDir: server.dataLogDir ?? logs })
 }
 
 /** The zoo.cfg in the inventory, or else the one that `exec` finds. Null if there is neither. */

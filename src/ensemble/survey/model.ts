@@ -114,6 +114,8 @@ export interface Survey {
   readonly dataLogDir: Directory | undefined
   /** `configDir`, `dataDir`, `dataLogDir`, and the directories that the caller passed. */
   readonly directories: readonly Directory[]
+  /** In a container: the dataDir of its image if that is in use, and then the dataLogDir if that is too. */
+  readonly imageDirectories?: readonly string[]
   /** The configuration, launcher and JAAS files and the TLS stores that exist. */
   readonly paths: ReadonlyMap<string, OpenedPath>
   /** Those that certainly do not exist. */

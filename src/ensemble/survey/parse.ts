@@ -5,7 +5,7 @@
  *   source inventory|matched|guessed             how the configuration was found
  *   process PID|absent|unknown                   the arguments follow, one on each line
  *   cwd PATH, stat FIELDS, descriptors COUNT     process details; also status, java, environment, mounts, cgroup, open
- *   inherited                                    the JVM flags in the environment of a container without a server
+ *   inherited, image                             from container.sh: JVM flags, and the data directories of the image
  *   logs DIRECTORY                               where the process has a transaction log open
  *   namespace shared                             the process has the mounts of the script
  *   KIND read|missing|denied MODIFIED PATH       a file: launcher, logging or one of SURVEYED_FILES
@@ -47,8 +47,8 @@ export function parseSurvey(
   const launchers = all('launcher').map(fileOf)
   const launcherText = launchers.map(({ content }) => utf8(content).replace(/^[ \t]*[#;].*/gm, '')).join('\n')
   const variables = variablesOf(launcherText, lines('environment'))
-  const launcherFlags = flagsIn(`${text('inherited')}\n${launcherText}`, variables)
   const process = processOf(detail, text)
+  const launcherFlags = flagsIn(process === undefined ? text('inherited') + launcherText : launcherText, variables)
   const ownFlags = process === undefined ? launcherFlags : flagsOfCommand(lines('process'))
   const paths = text('paths').split('\n')
   const permissions = permissionsOf(sections, { launchers, files }, paths.slice(1).filter(Boolean), assumesUser)
@@ -73,6 +73,7 @@ export function parseSurvey(
     dataDir,
     dataLogDir,
     directories,
+    imageDirectories: lines('image'),
     paths: new Map(
       [...permissions.inodes].map(([path, { changedMs }]) => [
         path,

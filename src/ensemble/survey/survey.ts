@@ -45,7 +45,9 @@ async function runSurvey(
   const { dataDir = executor.dataDir, dataLogDir = executor.dataLogDir, port, diagnosis, paths = [] } = options
   const directories = [dataDir, dataLogDir].map(withoutVersion)
   const args = [String(id), String(port ?? ''), config ?? '', ...directories, diagnosis ? 'yes' : '', ...paths]
-  const script = `in_container=${containerOf(executor) ? 'yes' : ''}\n${prelude}\n${packagedScript('survey')}`
+  const script = [prelude, containerOf(executor) ? packagedScript('container') : '', packagedScript('survey')].join(
+    '\n',
+  )
   const result = await runScript(executor, script, { ...options, args })
   const { failure, startedMs } = result
   const sections = failure === undefined ? result.sections : diagnosis ? completeGroups(result.sections) : []

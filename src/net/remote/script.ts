@@ -58,7 +58,7 @@ const NOT_FOUND = 127
 const fallbacks = new Map<string, Transport>()
 
 /** Returns a script of templates/exec without its comments and indentation. */
-export function packagedScript(name: 'survey' | 'logs' | 'relay' | 'files' | 'put'): string {
+export function packagedScript(name: 'survey' | 'container' | 'logs' | 'relay' | 'files' | 'put'): string {
   return readFileSync(join(packageRoot(), `templates/exec/${name}.sh`), 'utf8').replace(/^ *(?:#.*\n|\n)?/gm, '')
 }
 
@@ -75,7 +75,7 @@ export async function runScript(executor: Executor, script: string, options: Scr
   if (executor.exec === null || input !== undefined || encoded.length <= MAX_ENCODED_BYTES)
     return send(executor, program, 'argument', options)
   const key = throughExec('', executor.exec, executor).text
-  const result = await send(executor, program, (options.temporary ? undefined : fallbacks.get(key)) ?? 'stdin', options)
+  const result = await send(executor, program, fallbacks.get(key) ?? 'stdin', options)
   const resend = result.sections.find(({ kind }) => kind === 'resend')
   if (resend === undefined) return result
   const transport = resend.detail === 'compressed' ? 'compressed' : 'argument'
@@ -114,7 +114,7 @@ async function send(
   const mark = `zkops${randomBytes(8).toString('hex')}`
   const { code, input = options.input } = loader(program, transport, mark)
   const shell = `sh -c ${quoted(wrapInFrame(code, mark))}`
-  const container = (options.temporary ?? options.input) === undefined ? undefined : containerOf(executor)
+  const container = (options.temporary ?? input) === undefined ? undefined : containerOf(executor)
   const invocation = container?.enter(shell, options.temporary) ?? throughExec(shell, executor.exec, executor)
   const command = { ...invocation, text: name }
   const reader = new FrameReader(mark, options.onOutput)

@@ -53,12 +53,11 @@ testWith('sshd')('files and restarts by a real ssh, by docker and by kubectl, in
   for (const { config } of ensemble.status.servers) expect(readFileSync(config, 'utf8')).toMatch(/^syncLimit=7$/m)
   expect(await load.lost()).toBe(0)
 
-  // without -i nothing of the new file gets there: the old one stays, and the member runs on
-  const deaf = ways.map(([exec, restart]): Way => [exec.replace(' -i ', ' '), restart])
-  const stopped = await run(deaf, 'config', '--servers', '2', '--set', 'syncLimit=8')
-  expect([stopped.exitCode, stopped.result.refused?.code], stopped.text).toEqual([5, 'refused.executor'])
-  expect(stopped.text).toContain('does not forward standard input')
-  expect(readFileSync(ensemble.status.servers[1]!.config, 'utf8')).toMatch(/^syncLimit=7$/m)
+  // An exec without -i gets it, so the new file arrives.
+  const withoutInput = ways.map(([exec, restart]): Way => [exec.replace(' -i ', ' '), restart])
+  const changed = await run(withoutInput, 'config', '--servers', '2', '--set', 'syncLimit=8')
+  expect(changed.exitCode, changed.text).toBe(0)
+  expect(readFileSync(ensemble.status.servers[1]!.config, 'utf8')).toMatch(/^syncLimit=8$/m)
 
   // what the managers themselves refuse is told with their words
   const unknown = ways.map(([exec, restart]): Way => [exec, restart.replace(/\{(id|ordinal)\}/, '9{id}')])
