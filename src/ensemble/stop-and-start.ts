@@ -17,8 +17,10 @@ const RESTARTS: readonly RegExp[] = [
   [String.raw`zkServer\.sh${OPTIONS}`, String.raw`(?: +[\w./{}-]+)?`],
   [ENGINE, `(?:${TIMEOUT.source})?${NAME}`],
 ].map(([before, after]) => new RegExp(`^((?:.*[ /'"])?${before} +)restart(${after}['"]*)$`))
-/** A script may do more than restart, and --no-block returns before the server has stopped. */
-const UNCERTAIN = /[;&|<>`#\n]|\$\(|--no-block/
+/** A script may do more than restart, --no-block returns early, and a stopped container allows no exec. */
+const UNCERTAIN = /[;&|<>`#\n]|\$\(|--no-block| exec /
+/** After any other restart command, a supervisor may replace a container that the engine has stopped. */
+const USES_ENGINE = /\b(?:docker|podman)\b/
 
 /** Undefined unless both commands are certain. */
 export function stopAndStartCommands(server: Server): Readonly<Record<'stop' | 'start', ServerCommand>> | undefined {
@@ -33,8 +35,9 @@ function derive(verb: 'stop' | 'start', server: Server): ServerCommand | undefin
   if (restart !== null && (container === undefined || restart.where === 'here')) {
     const command = restart.command.trim()
     const [, before, after = ''] = RESTARTS.map((pattern) => pattern.exec(command)).find(Boolean) ?? []
-    if (before === undefined || UNCERTAIN.test(command)) return undefined
-    return { ...restart, command: `${before}${verb}${verb === 'stop' ? after : after.replace(TIMEOUT, '')}` }
+    if (before !== undefined && !UNCERTAIN.test(command))
+      return { ...restart, command: `${before}${verb}${verb === 'stop' ? after : after.replace(TIMEOUT, '')}` }
+    if (!USES_ENGINE.test(command)) return undefined
   }
   if (container === undefined || container.platform === 'kubernetes' || (stop ?? start) !== null) return undefined
   const { program, args } = container.command(verb, container.name)

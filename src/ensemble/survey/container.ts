@@ -6,9 +6,9 @@ import { posix } from 'node:path'
 import {
   type Inspection,
   inspect,
-  isDisposable,
   needsTemporary,
   runArguments,
+  stopRefusal,
   volumeRefusal,
 } from '../../net/platform/stopped.ts'
 import type { Executor } from '../../net/remote/command.ts'
@@ -50,16 +50,7 @@ export async function requireReachableAfterStop(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await inspect(executor, signal)
-  if (found === undefined) return
-  const { container, inspected } = found
-  if (inspected.Id === undefined || isDisposable(inspected)) {
-    const why =
-      inspected.Id === undefined ? 'it cannot be inspected' : 'it would be deleted or replaced (--rm or Swarm)'
-    const hint =
-      'In zkops.yaml, set exec to the host of the container, and dataDir and dataLogDir to its volumes there.'
-    throw new ZkopsError('refused.executor', `cannot stop container ${container.name}: ${why}`, { hint })
-  }
-  const refusal = volumeRefusal(found, dataPaths(survey))
+  const refusal = found && stopRefusal(found, dataPaths(survey))
   if (refusal !== undefined) throw refusal
 }
 

@@ -30,11 +30,14 @@ export async function inspect(executor: Executor, signal: AbortSignal): Promise<
 /** True only if the engine reports that the container is stopped and stays so. Undefined for any other kind of `exec`. */
 export async function isStopped(executor: Executor, signal: AbortSignal): Promise<boolean | undefined> {
   const found = await inspect(executor, signal)
-  return found && AT_REST.test(found.inspected.State?.Status ?? '') && !isDisposable(found.inspected)
+  return found && staysStopped(found.inspected)
 }
 
+export const staysStopped = (inspected: InspectedContainer): boolean =>
+  AT_REST.test(inspected.State?.Status ?? '') && !isDisposable(inspected)
+
 /** Such a container is deleted or replaced when it stops. */
-export const isDisposable = ({ HostConfig, Config }: InspectedContainer): boolean =>
+const isDisposable = ({ HostConfig, Config }: InspectedContainer): boolean =>
   HostConfig?.AutoRemove === true || Config?.Labels?.['com.docker.swarm.task.id'] !== undefined
 
 export function needsTemporary({ State = {}, RestartCount = 0 }: InspectedContainer, nowMs: number): boolean {
@@ -62,6 +65,15 @@ export function runArguments({ container, inspected }: Omit<Inspection, 'run'>, 
   // A log driver would store or forward the data files that a script prints.
   const isolation = ['--network=none', '--log-driver=none', '--no-healthcheck', '--entrypoint=']
   return ['run', '--rm', '-i', ...isolation, ...values, ...flags, Image]
+}
+
+/** Undefined if the paths can still be reached after the container is stopped. */
+export function stopRefusal(found: Omit<Inspection, 'run'>, paths: readonly string[]): ZkopsError | undefined {
+  const { container, inspected } = found
+  if (inspected.Id && !isDisposable(inspected)) return volumeRefusal(found, paths)
+  const why = inspected.Id ? 'it would be deleted or replaced (--rm or Swarm)' : 'it cannot be inspected'
+  const hint = 'In zkops.yaml, set exec to the host of the container, and dataDir and dataLogDir to its volumes there.'
+  return new ZkopsError('refused.executor', `cannot stop container ${container.name}: ${why}`, { hint })
 }
 
 /** Undefined if all paths are on volumes, which are all that a temporary container shares. */

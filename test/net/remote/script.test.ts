@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { expect, test } from 'vitest'
 import { findTarget } from '../../../src/ensemble/inventory/target.ts'
 import { FrameReader } from '../../../src/net/remote/frame.ts'
@@ -145,4 +146,16 @@ test('a longer timeout of the target extends the limit of every script', slow, a
   await findTarget({ connect: '127.0.0.1:1', timeoutMs: 600_000 })
   expect((await run(null, 'sleep 1', { timeoutMs: 100 })).failure).toBeUndefined()
   expect(scriptTimeoutMs()).toBe(600_000)
+})
+
+test('streamed input arrives, is read only as far as the script needs it, and reports its own failure', async () => {
+  function* blocks(count: number, error?: Error): Generator<Buffer> {
+    for (let i = 0; i < count; i++) yield Buffer.alloc(65_536)
+    if (error !== undefined) throw error
+  }
+  const counted = async (script: string, source: Iterable<Buffer>): Promise<number> =>
+    Number(String((await run(null, script, { input: () => Readable.from(source) })).stdout))
+  expect(await counted('wc -c', blocks(100))).toBe(6_553_600)
+  expect(await counted('head -c 5 | wc -c', blocks(Infinity))).toBe(5)
+  await expect(counted('wc -c', blocks(2, new Error('unreadable')))).rejects.toThrow('unreadable')
 })

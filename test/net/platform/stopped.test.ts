@@ -1,0 +1,112 @@
+/* The decisions about stopped containers and held pods. The host tests of repairs run the commands. */
+import { expect, test } from 'vitest'
+import { type Container, containerOf } from '../../../src/net/platform/container.ts'
+import { holdOf } from '../../../src/net/platform/pod-hold.ts'
+import { needsTemporary, runArguments, staysStopped, stopRefusal } from '../../../src/net/platform/stopped.ts'
+import { quoted, shellWords } from '../../../src/support/shell-words.ts'
+
+const entered = (exec: string): Container =>
+  containerOf({ id: 1, host: 'zk1', zone: null, dataDir: null, dataLogDir: null, config: null, exec })!
+const SCRIPT = `echo 'exec' ssh "$&"`
+
+test.each([
+  ['docker exec zk', ['exec', '-i', 'zk', 'sh', '-c', SCRIPT]],
+  ['docker compose exec -T zk', ['compose', 'exec', '-T', 'zk', 'sh', '-c', SCRIPT]],
+  ['kubectl -n db exec zk-0', ['-n', 'db', 'exec', '-i', 'zk-0', '--', 'sh', '-c', SCRIPT]],
+  ['oc rsh zk-0 sh -c', ['rsh', 'zk-0', 'sh', '-c', SCRIPT]],
+])('"%s" forwards standard input', (exec, args) => expect(entered(exec).enter(SCRIPT).args).toEqual(args))
+
+test.each([
+  ['sudo podman exec -i zk sh -c', ['podman', 'run', 'a b', 'sh', '-c', SCRIPT]],
+  ['docker -c eu compose -p x exec -T zk', ['-c', 'eu', 'run', 'a b', 'sh', '-c', SCRIPT]],
+  ['ssh {host} docker exec zk sh -c {command}', ['zk1', 'docker', 'run', "'a b'", 'sh', '-c', quoted(SCRIPT)]],
+  [
+    "ssh {host} 'cd x && docker-compose exec zk sh -c {command}'",
+    ['zk1', `cd x && docker run 'a b' sh -c ${quoted(SCRIPT)}`],
+  ],
+])('a temporary container is started by the route of "%s"', (exec, args) => {
+  expect(entered(exec).enter(SCRIPT, ['run', 'a b']).args).toEqual(args)
+})
+
+test.each([
+  ['docker exec zk', '--user=1001'],
+  ['docker exec -iu root zk sh -c', '--user=root'],
+  ['docker exec --user=5:5 zk', '--user=5:5'],
+])('the temporary container of "%s" has %s', (exec, flag) => {
+  expect(runArguments({ container: entered(exec), inspected: { Config: { User: '1001' } } })).toContain(flag)
+})
+
+test.each([
+  ['exited', 0, 0, true, true],
+  ['created', 0, 0, true, true],
+  ['restarting', 3, 0, true, false],
+  ['running', 3, 2, true, false],
+  ['running', 3, 600, false, false],
+  ['running', 0, 2, false, false],
+  ['paused', 0, 2, false, false],
+  ['', 0, 0, false, false],
+])('"%s" after %i restarts and %i s: temporary %s, stopped %s', (Status, RestartCount, seconds, ...expected) => {
+  const inspected = { RestartCount, State: { Status, StartedAt: '1970-01-01T00:00:00.000000001Z' } }
+  expect([needsTemporary(inspected, 1000 * seconds), staysStopped(inspected)]).toEqual(expected)
+})
+
+test.each([
+  ['/data/version-2', {}, undefined],
+  ['/datalog', {}, /not on a volume/],
+  ['/memory', {}, /not on a volume/],
+  ['/data', { HostConfig: { AutoRemove: true } }, /deleted/],
+  ['/data', { Config: { Labels: { 'com.docker.swarm.task.id': 'a' } } }, /replaced/],
+  ['/data', { Id: '' }, /cannot be inspected/],
+])('a stop with data in %s and %j is refused: %s', (path, fields, message) => {
+  const Mounts = [
+    { Type: 'volume', Destination: '/data' },
+    { Type: 'tmpfs', Destination: '/memory' },
+  ]
+  const refusal = stopRefusal({ container: entered('docker exec zk'), inspected: { Id: 'a', Mounts, ...fields } }, [
+    path,
+  ])
+  expect(refusal?.message).toEqual(message && expect.stringMatching(message))
+})
+
+const POD = entered('kubectl exec zk-1')
+const STRATEGY = '{"type":"RollingUpdate","rollingUpdate":{"partition":1}}'
+const podWith = (...command: string[]) => ({
+  metadata: { namespace: 'db' },
+  spec: { containers: [{ name: 'zk', command }] },
+})
+const [SERVING, SLEEPING] = [podWith('start.sh'), podWith('sleep', '2147483647')]
+const setWith = (held: readonly string[], template = SERVING) => ({
+  metadata: { name: 'zk', annotations: Object.fromEntries(held.map((pod) => [`held.zkops/${pod}`, STRATEGY])) },
+  spec: { template, updateStrategy: { type: 'OnDelete' } },
+})
+
+test('a pod is held once it sleeps and the template is restored', () => {
+  const states = [
+    [SERVING, SERVING],
+    [SLEEPING, SLEEPING],
+    [SLEEPING, SERVING],
+  ] as const
+  expect(states.map(([pod, template]) => holdOf(POD, pod, setWith([], template), {}).isHeld)).toEqual([
+    false,
+    false,
+    true,
+  ])
+})
+
+test('only the release of the last held pod restores the update strategy', () => {
+  expect(holdOf(POD, SLEEPING, setWith(['zk-1']), {}).release.at(-1)).toContain(STRATEGY)
+  expect(holdOf(POD, SLEEPING, setWith(['zk-0', 'zk-1']), {}).release.join()).not.toContain('updateStrategy')
+})
+
+test('the commands name the context and namespace, and survive the second shell of ssh', () => {
+  const container = entered('ssh bastion kubectl exec zk-1 -- sh -c {command}')
+  const { release } = holdOf(container, SLEEPING, setWith(['zk-1']), { contexts: [{ name: 'eu 1' }] })
+  const { words } = shellWords(shellWords(release.at(-1)!).words.slice(2).join(' '))
+  expect(words.slice(0, 3)).toEqual(['kubectl', '--context=eu 1', '--namespace=db'])
+  expect(JSON.parse(words.at(-1)!).spec.updateStrategy).toEqual(JSON.parse(STRATEGY))
+})
+
+test('a pod without a StatefulSet is never deleted', () => {
+  expect(() => holdOf(POD, SERVING, undefined, {})).toThrow('not a pod of a StatefulSet')
+  expect(holdOf(POD, SLEEPING, undefined, {})).toEqual({ isHeld: true, hold: [], release: [] })
+})
