@@ -70,6 +70,8 @@ export interface Obstacle {
   readonly problem: string
   readonly denial?: Denial | undefined
   readonly space?: { readonly free: number; readonly needed: number } | undefined
+  /** What a start needs beyond the free space. A negative number is a surplus. */
+  readonly missing?: { readonly bytes: number; readonly inodes: number } | undefined
 }
 
 export interface AccessVerdict {
@@ -183,20 +185,27 @@ function spaceObstacles(evidence: StartEvidence): readonly Obstacle[] {
     if (disk === undefined) return []
     const hasSnapshot = directory === snapshots && snapshot !== undefined
     const forSnapshot = hasSnapshot ? Math.max(0, snapshot - (rewrittenSnapshot(evidence)?.bytes ?? 0)) : 0
-    const free = disk.freeInodes === 0 ? 0 : disk.freeBytes + (disk.reservedBytes ?? 0)
+    const freeBytes = disk.freeBytes + (disk.reservedBytes ?? 0)
+    const free = disk.freeInodes === 0 ? 0 : freeBytes
     const needed = forSnapshot + LOG_BYTES
-    if (free >= needed && disk.freeBytes >= FULL_DISK_BYTES) return []
+    const hasLog = isShared || store.path === logs.store.path
+    const newFiles = hasLog && hasSnapshot && rewrittenSnapshot(evidence) === undefined ? 2 : 1
+    const missing = { bytes: needed - freeBytes, inodes: newFiles - (disk.freeInodes ?? Infinity) }
+    const isShort = missing.bytes > 0 || missing.inodes > 0
+    if (!isShort && disk.freeBytes >= FULL_DISK_BYTES) return []
     const lacksEpochSpace = directory === snapshots && role === 'quorum' && free < BLOCK_BYTES
-    const shortage = free < forSnapshot ? snapshotEffect(role) : free < needed ? 'fails' : 'risk'
+    const shortage = free < forSnapshot ? snapshotEffect(role) : isShort ? 'fails' : 'risk'
     const amount =
-      disk.freeInodes === 0 ? 'no free inodes' : `${free} bytes free${disk.reservedBytes ? ' for root' : ''}`
+      missing.inodes > 0
+        ? `${disk.freeInodes === 0 ? 'no' : 'too few'} free inodes`
+        : `${free} bytes free${disk.reservedBytes ? ' for root' : ''}`
     const what = forSnapshot > 0 ? `a snapshot of about ${snapshot} bytes` : 'new files'
     const problem =
       shortage === 'risk'
         ? `will soon be unable to write to ${store.path}: the disk is full (${amount})`
         : `cannot write ${what} to ${store.path}: the disk is full (${amount})`
     const effect = lacksEpochSpace ? 'refuses' : shortage
-    return [{ code: 'data.disk-full', path: store.path, effect, problem, space: { free, needed } }]
+    return [{ code: 'data.disk-full', path: store.path, effect, problem, space: { free, needed }, missing }]
   })
 }
 

@@ -20,6 +20,7 @@ import { type ReadLogsOptions, readLog } from '../read/read-logs.ts'
 import type { DataLocation } from '../resolve/input.ts'
 import { logsFrom, type SnapshotFile } from '../snapshot-files.ts'
 import { listDirectory, snapshotsIn } from './listing.ts'
+import { judgedInChain } from './replaced-damage.ts'
 
 type NamedSnapshot = SnapshotFile & { readonly nameZxid: bigint }
 
@@ -52,6 +53,7 @@ export async function reachOf(location: DataLocation, options: ReachOptions): Pr
   const logs = logsFrom(all, from + 1n)
   const quick = options.depth === 'quick' && (await bytesOf(logs)) > QUICK_BYTES
   const kernel = createKernel()
+  const chain = { ...options, isInSnapshot: (zxid: bigint) => zxid <= from }
   let lastZxid = from
   for (const [i, log] of logs.entries()) {
     const ends = quick ? await logEnds(log.file, payloadLimit(options.juteMaxbuffer)) : undefined
@@ -60,7 +62,7 @@ export async function reachOf(location: DataLocation, options: ReachOptions): Pr
       continue
     }
     for await (const part of readLog(kernel, log, i === logs.length - 1, {}, options)) {
-      if (part.kind === 'end') findings.push(...part.findings)
+      if (part.kind === 'end') findings.push(...(await judgedInChain(part, logs, chain)).findings)
       else lastZxid = maxOf(lastZxid, highestZxidIn(part))
     }
   }

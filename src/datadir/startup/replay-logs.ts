@@ -35,6 +35,7 @@ import {
   type Refusal,
 } from './log-refusals.ts'
 import { pathRefusal } from './path-refusal.ts'
+import { judgedInChain } from './replaced-damage.ts'
 import { rootQuotaRefusal } from './root-quota.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
 
@@ -192,6 +193,9 @@ export async function replayLogs(
     if (refusal !== null) break
   }
   progress.finish()
+  const chain = { juteMaxbuffer: settings.juteMaxbuffer, signal, isInSnapshot: (zxid: bigint) => zxid <= from.zxid }
+  const opened = read.map(({ log }) => log)
+  for (const [i, one] of read.entries()) read[i] = await judgedInChain(one, opened, chain)
   const state = kernel.state()
   const compared = settings.digests ? state.compared : 0
   if (awaited !== null && state.snapshotDigest !== 'waiting') snapshotMatches ??= state.snapshotDigest === 'right'

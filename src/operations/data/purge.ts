@@ -32,6 +32,7 @@ import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { openInput } from '../../input/open.ts'
+import { diskSize } from '../../io/disk-size.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import {
   type Applied,
@@ -113,13 +114,18 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
   }
   // A stray copy never substitutes for a log.
   const needed = logsFrom(live, anchor.nameZxid! + 1n)
-  const chain = await verifyLogs({ ...options, logPaths: needed.map(({ file }) => file) })
+  const zxids = snapshots.map(({ nameZxid }) => nameZxid!)
+  // Damage before a snapshot sync only widens the gap that the sync has left.
+  const isInSnapshot = (zxid: bigint): boolean => {
+    const next = needed.find(({ nameZxid }) => nameZxid! > zxid)?.nameZxid
+    return zxid <= anchor.nameZxid! || (next != null && syncSnapshot(zxids, zxid, next) !== undefined)
+  }
+  const chain = await verifyLogs({ ...options, isInSnapshot, logPaths: needed.map(({ file }) => file) })
   const damaged = damageRefusal(chain)
   if (damaged !== undefined) return refusedChange(noOpPlan, damaged, [...findings, ...chain.findings])
   const gaps = gapsAfter(anchor.nameZxid!, chain)
   const lastGap = gaps.at(-1)
   if (lastGap !== undefined) {
-    const zxids = snapshots.map(({ nameZxid }) => nameZxid!)
     const isSync = ({ after, before }: ZxidGap): boolean => syncSnapshot(zxids, after, before) !== undefined
     const usable = await snapshotsAfter(lastGap, snapshots, options)
     if (usable === 0 || (options.keep !== undefined && !gaps.every(isSync))) {
@@ -138,7 +144,9 @@ export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
   const toDelete: FileToDelete[] = []
   for (const { file } of own) {
     const { size, ino, mtimeMs } = await stat(file)
-    toDelete.push({ file, bytes: size, inode: ino, changedMs: mtimeMs })
+    // The preallocated end of a log is sparse, so deleting it frees nothing.
+    const bytes = Math.min(size, (await diskSize(file))?.allocatedBytes ?? size)
+    toDelete.push({ file, bytes, inode: ino, changedMs: mtimeMs })
   }
   const purgedLogs = oldLogs.filter(({ stray }) => stray === false).map(({ file }) => file)
   const dropped = purgedLogs.length === 0 ? undefined : await verifyLogs({ ...options, logPaths: purgedLogs })

@@ -13,6 +13,7 @@ import { headerFindings, logDirectoryFindings, nameFindings, strayFindings } fro
 import { type LogBatch, type LogDone, openLogs, type ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import { type Gap, orderCheck } from '../../datadir/read/zxid-order.ts'
 import type { DataInput } from '../../datadir/resolve/input.ts'
+import { type ChainOptions, judgedInChain } from '../../datadir/startup/replaced-damage.ts'
 import type { LogHeader } from '../../formats/txnlog/header.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { oldPayloadLimit, refusedByOlder, withLaterReleases } from '../../formats/txnlog/servers.ts'
@@ -51,7 +52,7 @@ type StartAhead = (
 
 /** Throws `input.*` only if a file cannot be opened or decompressed. */
 export async function verifyLogs(
-  options: ReadLogsOptions & Pick<DataInput, 'findings'>,
+  options: ReadLogsOptions & ChainOptions & Pick<DataInput, 'findings'>,
   startAhead: StartAhead = VerifyAhead.start,
 ): Promise<VerifyLogResult> {
   const { logs, snapshots, logNamedDirectories: directories, read } = await openLogs(options)
@@ -82,7 +83,8 @@ export async function verifyLogs(
       }
       files.push(toVerifiedLog(part, records, firstZxid))
       if (part.end.kind === 'records') headers.push({ file: part.log.file, header: part.end.header })
-      findings.push(...nameFindings(part.log, firstZxid), ...order.endOfFile(), ...part.findings)
+      const judged = await judgedInChain(part, logs, options)
+      findings.push(...nameFindings(part.log, firstZxid), ...order.endOfFile(), ...judged.findings)
       if (longRecordFinding !== undefined) findings.push(longRecordFinding)
       longRecordFinding = undefined
       records = 0

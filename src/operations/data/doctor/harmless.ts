@@ -28,6 +28,7 @@ const HARMLESS_WARNINGS: ReadonlySet<string> = new Set([
 
 export function isHarmless({ code, severity, evidence }: Finding): boolean {
   if (severity !== 'warning') return severity === 'info'
+  if (evidence?.replaced === true) return true
   // A large tree is not a fault if the heap size is unknown.
   return HARMLESS_WARNINGS.has(code) || (code === 'data.heap' && evidence?.heapBytes === null)
 }

@@ -8,6 +8,7 @@ import type { JudgeOptions } from '../../../datadir/startup/judge-snapshot.ts'
 import { type NamedLog, snapshotFilesIn } from '../../../datadir/startup/listing.ts'
 import { pickSnapshot } from '../../../datadir/startup/pick-snapshot.ts'
 import type { Start } from '../../../datadir/startup/predict.ts'
+import { isReplaced } from '../../../datadir/startup/replaced-damage.ts'
 import { batchesOf, txnAt } from '../../../datadir/startup/unread-logs.ts'
 import { type LostWrite, WriteAudit } from '../../../datadir/startup/write-audit.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
@@ -16,6 +17,7 @@ import { beginsEpoch, follows } from '../../../formats/zxid.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { createTree, type Tree } from '../../../tree/tree.ts'
+import { readOptions } from './repairable.ts'
 
 const MAX_LISTED = 20
 
@@ -37,7 +39,7 @@ export async function historyFindings(
     .reverse()
   if (!requested && !isSuspicious(snapshots, start.logs)) return []
   const history = new History(start, snapshots, options)
-  for (const log of start.logs) await history.readLog(log)
+  for (const log of start.logs) await history.readLog(log, start.logs)
   await history.readSnapshotsBefore(loaded.nameZxid + 1n)
   const lost = history.audit.lost().filter(({ zxid }) => zxid <= loaded.nameZxid)
   const findings = [...(lost.length === 0 ? [] : [lostWrites(lost)]), ...history.findings]
@@ -83,7 +85,7 @@ class History {
     this.scratch = createTree(options.settings)
   }
 
-  async readLog(log: NamedLog): Promise<void> {
+  async readLog(log: NamedLog, logs: readonly NamedLog[]): Promise<void> {
     const batches = batchesOf(log, this.options)
     let next = await batches.next()
     for (; !next.done; next = await batches.next()) {
@@ -99,7 +101,10 @@ class History {
       }
     }
     const hidden = next.value?.kind === 'records' ? next.value.rest.hidden : null
-    if (hidden !== null) this.hidden = { ...hidden, file: log.file }
+    if (hidden === null) return
+    const options = readOptions(this.options)
+    if (await isReplaced({ log, end: next.value!, lastZxid: this.position }, logs, options)) return
+    this.hidden = { ...hidden, file: log.file }
   }
 
   async readSnapshotsBefore(zxid: bigint): Promise<void> {

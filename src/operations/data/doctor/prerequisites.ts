@@ -1,6 +1,6 @@
 /* The remedies that come before any repair: a writable mount, the right owners and free space, in that order. */
 
-import { readdirSync } from 'node:fs'
+import { readdirSync, type Stats } from 'node:fs'
 import { join } from 'node:path'
 import { nearestExisting } from '../../../config/files/devices.ts'
 import type { Obstacle } from '../../../datadir/access/obstacles.ts'
@@ -10,6 +10,7 @@ import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { allocatedBytesOf } from '../../../io/disk-size.ts'
 import { isReadOnlyView, mountOf } from '../../../io/mounts.ts'
 import { isKind } from '../../../support/errors.ts'
+import { plural } from '../../../support/plural.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { planPurge } from '../purge.ts'
 import { type Access, readOnlyDirectory } from './access.ts'
@@ -52,47 +53,49 @@ function remountProposal(directory: string): Proposal {
 }
 
 /** Proposes a purge only if its plan frees enough. Otherwise the operator has to choose other files. */
-async function spaceProposal({ path, space }: Obstacle, context: RemedyContext): Promise<Proposal> {
+async function spaceProposal({ path, space, missing }: Obstacle, context: RemedyContext): Promise<Proposal> {
   const { dataDir, snapshots, logs } = context.serverPaths
-  const missing = space!.needed - space!.free + REPAIR_BYTES
+  const wanted = missing!.bytes + REPAIR_BYTES
+  const lacksInodes = missing!.inodes > 0
+  const amount = (bytes: number, inodes: number): string =>
+    [wanted > 0 && `${bytes} bytes`, lacksInodes && plural(inodes, 'inode')].filter(Boolean).join(' and ')
   const directory = nearestExisting(path)
-  const purges: { readonly keep: number; readonly bytes: number }[] = []
+  let purge: Proposal | undefined
   for (const keep of KEEP_COUNTS) {
-    const bytes = await purgedBytes(keep, statOf(directory)?.dev, context)
-    if (bytes >= missing) purges.push({ keep, bytes })
+    const files = await purgedFiles(keep, statOf(directory)?.dev, context)
+    const bytes = files.reduce((sum, file) => sum + allocatedBytesOf(file), 0)
+    if (bytes < wanted || files.length < missing!.inodes) continue
+    const command = `zkops data purge ${directoryArguments(dataDir, snapshots, logs)} --keep ${keep}`
+    const why = `frees ${amount(bytes, files.length)}, which is enough for a start; then find what has filled the disk, or enlarge it`
+    purge = shellProposal(command, 'no current data; the history before the oldest snapshot that is kept', why)
     // The server also needs space for its next snapshot. The second snapshot is not given up for that.
-    if (bytes >= missing + space!.needed || (keep === 2 && bytes >= missing)) break
+    if (bytes >= wanted + space!.needed || keep === 2) break
   }
-  const purge = purges.at(-1)
-  if (purge !== undefined) {
-    const command = `zkops data purge ${directoryArguments(dataDir, snapshots, logs)} --keep ${purge.keep}`
-    const why = `frees ${purge.bytes} bytes, which is enough for a start; then find what has filled the disk, or enlarge it`
-    return shellProposal(command, 'no current data; the history before the oldest snapshot that is kept', why)
-  }
-  const command = `du -ahx ${quoted(mountOf(directory)?.point ?? directory)} | sort -h | tail -n 20`
-  const why = `lists the largest files: free ${missing} bytes outside version-2, or enlarge the volume; a purge would not free that much`
+  if (purge !== undefined) return purge
+  const [flags, listed] = lacksInodes ? ['--inodes -x', 'directories with the most files'] : ['-ahx', 'largest files']
+  const command = `du ${flags} ${quoted(mountOf(directory)?.point ?? directory)} | sort -h | tail -n 20`
+  const why = `lists the ${listed}: free ${amount(wanted, missing!.inodes)} outside version-2, or enlarge the volume; a purge would not free that much`
   return shellProposal(command, NOTHING, why)
 }
 
-function memberSpaceProposal({ path }: Obstacle): Proposal {
+function memberSpaceProposal({ path, missing }: Obstacle): Proposal {
   const why = 'on the member: free space or enlarge the volume, and delete data files only with zkops data purge'
-  return shellProposal(`df -h ${quoted(path)}`, NOTHING, why)
+  return shellProposal(`df ${missing!.inodes > 0 ? '-i' : '-h'} ${quoted(path)}`, NOTHING, why)
 }
 
-async function purgedBytes(
+async function purgedFiles(
   keep: number,
   device: number | undefined,
   { serverPaths, options }: RemedyContext,
-): Promise<number> {
+): Promise<readonly Stats[]> {
   const location = { directory: serverPaths.dataDir, logDir: serverPaths.logs }
   try {
     const { plan } = await planPurge({ ...location, keep, ...readOptions(options) })
     const files = plan.steps.flatMap(({ target }) => statOf(target) ?? [])
     // A file that an undo bundle links to stays on the disk.
-    const freed = files.filter(({ dev, nlink }) => dev === device && nlink === 1)
-    return freed.reduce((sum, file) => sum + allocatedBytesOf(file), 0)
+    return files.filter(({ dev, nlink }) => dev === device && nlink === 1)
   } catch (error) {
-    if (isKind(error, 'input') || isKind(error, 'refused')) return 0
+    if (isKind(error, 'input') || isKind(error, 'refused')) return []
     throw error
   }
 }

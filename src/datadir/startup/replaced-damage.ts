@@ -1,0 +1,83 @@
+/*
+ * Decides whether the damage in a log still costs a transaction. A server stops reading at some kinds of damage without
+ * an error, and its leader then sends the rest again: into the next log, or as a snapshot. A standalone server assigns
+ * the same zxids to other transactions, so zxids alone prove nothing.
+ */
+
+import { createKernel } from '../../formats/kernel/create.ts'
+import { STOP, type StopKind } from '../../formats/kernel/stop.ts'
+import { FIELD } from '../../formats/txnlog/fields.ts'
+import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { epochOf, follows } from '../../formats/zxid.ts'
+import { openAt } from '../../io/byte-source.ts'
+import type { Finding } from '../../support/finding.ts'
+import { noProgress } from '../../support/progress.ts'
+import type { LogFile } from '../log-files.ts'
+import { type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
+import { type IntactRecords, intactRecordsAfter } from './intact-records.ts'
+
+type Ending = Pick<LogDone, 'log' | 'end' | 'lastZxid'>
+
+export interface ChainOptions extends Pick<ReadLogsOptions, 'juteMaxbuffer' | 'signal'> {
+  /** Whether a snapshot takes the place of the transactions up to this zxid. */
+  readonly isInSnapshot?: (zxid: bigint) => boolean
+}
+
+const SILENT_STOPS: ReadonlySet<StopKind> = new Set([STOP.needMore, STOP.zeroLength, STOP.badEndMark, STOP.shortBody])
+
+/** Replaced damage has the effect of a torn tail, so it becomes one, with a warning. `logs` are in zxid order. */
+export async function judgedInChain<T extends Omit<LogDone, 'kind'>>(
+  done: T,
+  logs: readonly LogFile[],
+  options: ChainOptions,
+): Promise<T> {
+  const isDamaged = done.findings.some(({ code, severity }) => severity === 'error' && code !== 'log.compression')
+  if (!isDamaged || !(await isReplaced(done, logs, options))) return done
+  const findings = done.findings.map(
+    (finding): Finding => ({
+      ...finding,
+      severity: 'warning',
+      message: 'the log is damaged here, but newer files have the transactions that a server skips',
+      evidence: { ...finding.evidence, replaced: true },
+      remedy: 'Check the disk. The log needs no repair, and a later purge deletes it.',
+    }),
+  )
+  return { ...done, tail: 'torn', findings }
+}
+
+export async function isReplaced(
+  { log, end, lastZxid }: Ending,
+  logs: readonly LogFile[],
+  options: ChainOptions,
+): Promise<boolean> {
+  if (end.kind !== 'records' || !SILENT_STOPS.has(end.stop)) return false
+  const skipped = intactRecordsAfter(end)
+  if (skipped !== null && options.isInSnapshot?.(skipped.last)) return true
+  const later = logs.slice(logs.indexOf(log) + 1).filter(({ stray }) => !stray)
+  if (lastZxid === null || later[0]?.nameZxid !== lastZxid + 1n) return false
+  // Without an intact record to compare, only a leader's epoch shows that the zxid was not assigned again.
+  if (skipped === null && epochOf(lastZxid) === 0n) return false
+  const header = skipped && (await headerOf(log.file, skipped, options.signal))
+  let previous = lastZxid
+  let isSame = false
+  for await (const part of readLogFiles(createKernel(), later, {}, { ...options, progress: noProgress })) {
+    for (let row = 0; part.kind === 'records' && row < part.count; row++) {
+      const zxid = zxidAt(part, row)
+      if (!follows(previous, zxid)) return false
+      if (skipped === null) return true
+      const at = part.table[2 * row]!
+      if (zxid === skipped.first) isSame = header!.equals(part.bytes.subarray(at + FIELD.session, at + FIELD.body))
+      if (zxid >= skipped.last) return isSame && zxid === skipped.last
+      previous = zxid
+    }
+  }
+  return false
+}
+
+/** The session, request number, time and type identify a transaction. A leader may send it without its digest. */
+async function headerOf(file: string, { offset }: IntactRecords, signal: AbortSignal): Promise<Buffer> {
+  const header = Buffer.alloc(FIELD.body - FIELD.session)
+  const source = await openAt(file, offset + FIELD.session, signal)
+  await source.read(header).finally(() => source.close())
+  return header
+}
