@@ -7,6 +7,7 @@ import { html } from '../cli/flags/html.ts'
 import { LIVE, liveOptions, RUNNING } from '../cli/flags/live.ts'
 import { time } from '../cli/flags/time.ts'
 import { writeHtmlReport } from '../datadir/write/write-page.ts'
+import type { CollectedBundle } from '../operations/diagnose/collect/collect.ts'
 import { diagnoseIncident } from '../operations/diagnose/diagnose.ts'
 import type { DiagnoseResult } from '../operations/diagnose/result.ts'
 import { diagnoseText } from '../render/diagnose/text.ts'
@@ -77,15 +78,18 @@ export default class Diagnose extends ZkopsCommand {
     const live = { ...liveOptions({ ...flags, config: undefined }), state: flags.state }
     const isLive = (flags.ensemble ?? flags.connect ?? flags.inventory) !== undefined
     const paths = [...(argv as string[])]
+    let bundle: CollectedBundle | undefined
     if (flags.collect) {
       const { collectBundle } = await import('../operations/diagnose/collect/collect.ts')
-      paths.push(await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, ...this.context }))
+      bundle = await collectBundle({ live, sinceMs: flags.since?.timeMs, save: flags.save, ...this.context })
+      paths.push(bundle.directory)
       if (flags.save !== undefined) this.note(`Saved the bundle as ${flags.save}.`)
     }
     const result = await diagnoseIncident({
       paths,
       // A bundle contains its own health check.
       live: isLive && !flags.collect ? live : undefined,
+      collected: bundle?.target,
       timeZone,
       withWriteRates: flags.html !== undefined,
       ...this.context,

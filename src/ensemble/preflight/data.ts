@@ -1,4 +1,5 @@
 /* Whether a member's data directories and disks let it start and rejoin. It applies the rules of datadir/startup/. Pure. */
+
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import { type AccessVerdict, judgeReads, judgeWrites, type StartEvidence } from '../../datadir/access/obstacles.ts'
@@ -8,6 +9,7 @@ import { type DirectoryListing, logsIn, snapshotsIn } from '../../datadir/startu
 import { directoriesByUse, loaderSettings, needsSnapshot, type Role } from '../../datadir/startup/settings.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
+import { type CommandTarget, memberCommand } from '../member-command.ts'
 import { pathInUse } from '../stop/directories.ts'
 import type { StopVerdict } from '../stop/verdict.ts'
 import { epochStartOf } from '../survey/epochs.ts'
@@ -181,17 +183,18 @@ function accessRemedy({ obstacles }: AccessVerdict, { user, directories }: Surve
   return commands.length === 0 ? otherwise : `Run "${commands.join(' && ')}" as root on that host`
 }
 
-export function judgeDisks(evidence: DataEvidence): Outcome {
+export function judgeDisks(evidence: DataEvidence, target: CommandTarget | undefined): Outcome {
   const { id, answer, survey } = evidence
   const start = startOf(evidence)
   if (start === undefined) return unknown(NOT_LISTED)
   const writes = judgeWrites(start)
   const obstacle = writes.obstacles.find(({ effect, space }) => effect !== 'risk' || space !== undefined)
   if (obstacle !== undefined) {
+    const purge = memberCommand('data purge --keep 3', target, id)
     const remedy =
       obstacle.space === undefined
         ? accessRemedy(writes, survey, 'Make the directory writable')
-        : 'Free space first, for example with "zkops data purge" on that host'
+        : `Free space first, for example with ${purge ? `"${purge}"` : '"zkops data purge" on that host'}`
     return no('disk', `server ${id} ${obstacle.problem}`, remedy)
   }
   const bytes = answer?.metrics.get('approximate_data_size') ?? 0

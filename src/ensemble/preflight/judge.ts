@@ -1,8 +1,10 @@
 /* Checks whether a member will start, rejoin and serve, using only the survey of its host. Pure. */
+
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import type { MemberResponse } from '../../net/observe/model.ts'
+import type { CommandTarget } from '../member-command.ts'
 import { seesOwnFiles } from '../stop/directories.ts'
 import { judgeStop, stopWarning, type UnsafeStop } from '../stop/verdict.ts'
 import type { Survey } from '../survey/model.ts'
@@ -52,11 +54,11 @@ export function nextStartFor({
   return isForeign ? `the files that were found belong to server ${ids[0]}` : nextStartOf(id, survey, newConfig)
 }
 
-/** `members` are all that are known, and `flags` select the ensemble in a printed command. */
+/** `members` are all that are known, and `target` selects the ensemble in a printed command. */
 export function judgeMember(
   evidence: MemberEvidence,
   members: readonly MemberEvidence[] = [],
-  flags: string = '',
+  target?: CommandTarget,
 ): readonly Answer[] {
   const { id, votes, answer, release, survey, storesMembership } = evidence
   const ids = myidsOf(survey)
@@ -78,11 +80,12 @@ export function judgeMember(
     config: withConfig((one) => judgeConfig(one, id, release, myidOf(evidence, one.survey, ids))),
     membership: withConfig((one) => judgeMembership(evidence, one)),
     launcher: withConfig((one) => judgeLauncher(id, one)),
-    disk: withData(judgeDisks),
+    disk: withData((one) => judgeDisks(one, target)),
     ...(votes && { 'data-directory': withData((one) => judgeDataDirectory(one, stop)) }),
     'data-files': withData(judgeDataFiles),
   }
-  if (stop.answer === 'no') Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, flags))
+  if (stop.answer === 'no')
+    Object.assign(outcomes, mustNotStop(evidence, stop, outcomes['data-files']!, target?.flags ?? ''))
   if (storesMembership || (typeof next !== 'string' && migratesToDynamicFile(next, release))) {
     outcomes['config-directory'] = withConfig((one) => judgeConfigDirectory(id, one))
   }

@@ -3,8 +3,10 @@
  *
  * The logs are read first, because they determine the release and role that the doctor and lint assume.
  */
+
 import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
+import type { CommandTarget } from '../../ensemble/member-command.ts'
 import { leaderlessPeriods } from '../../serverlog/leaderless.ts'
 import type { Member, MemberEvent } from '../../serverlog/members.ts'
 import { ZkopsError } from '../../support/errors.ts'
@@ -15,7 +17,7 @@ import { findInputs, incomplete } from './inputs.ts'
 import { checkLive, collectHint, type LiveTarget } from './live.ts'
 import { logFindings } from './log-findings.ts'
 import { type LogOptions, type ReadLogs, readServerLogs } from './logs.ts'
-import { withUsefulNext } from './next.ts'
+import { withMemberCommands, withUsefulNext } from './next.ts'
 import { isCause, isSymptom } from './order.ts'
 import { presentOf, resultOf, withLoggedConditions } from './present.ts'
 import { isDataFault, namesOf, occurrences } from './problem.ts'
@@ -26,6 +28,8 @@ export interface DiagnoseOptions extends LogOptions {
   readonly paths: readonly string[]
   /** The ensemble to check, if any. */
   readonly live: LiveTarget | undefined
+  /** The ensemble whose bundle has just been collected. */
+  readonly collected?: CommandTarget | undefined
   readonly withWriteRates: boolean
 }
 
@@ -87,7 +91,9 @@ export async function diagnoseIncident(options: DiagnoseOptions): Promise<Diagno
     configs: inputs.configs,
     health: health?.findings ?? [],
     notes: [...notes, ...unexamined, ...(bundleLint?.findings ?? [])],
-  }).map((finding) => withUsefulNext(finding, health !== undefined, containers, bundles?.collections.at(-1)?.ensemble))
+  })
+    .map((finding) => withUsefulNext(finding, health !== undefined, containers, bundles?.collections.at(-1)?.ensemble))
+    .map((finding) => withMemberCommands(finding, options.collected))
   findings.push(...logLevelNotes(findings, read.muted))
   const cause = findings[0] !== undefined && isCause(findings[0]) ? findings[0].code : null
   const hint = bundles === undefined ? await collectHint(live, cause, members.length) : undefined

@@ -1,5 +1,7 @@
 /* The command to run after each finding from the logs. */
+
 import { nearestRelease } from '../../config/release.ts'
+import { type CommandTarget, memberCommand } from '../../ensemble/member-command.ts'
 import { REPAIR_A_POD } from '../../net/platform/model.ts'
 import { quoted } from '../../support/shell-words.ts'
 import { isDataFault, type Problem } from './problem.ts'
@@ -73,4 +75,24 @@ export function withUsefulNext(
   return hasRun || [...containers.keys()].some((id) => nextHost === `server ${id}`)
     ? { ...rest, next: `zkops explain ${finding.code}` }
     : finding
+}
+
+/** The faults for which `data repair` selects a remedy. */
+const REPAIRABLE = /^log\.|^data\.(epoch-|no-snapshot|no-valid-snapshot|snapshot-|acl-missing|mixed)/
+const FILE_COMMAND = /zkops (data (?:repair(?: --remedy [\w.-]*\w)?|seed|init|purge)|epoch repair)/g
+
+/** Completes the commands that change the files of the finding's member, if this machine can run them. */
+export function withMemberCommands(finding: DiagnosisFinding, target: CommandTarget | undefined): DiagnosisFinding {
+  const { source, code, severity, recovered, member, remedy } = finding
+  const complete = (command: string): string | undefined =>
+    memberCommand(command === 'data purge' ? `${command} --keep 3` : command, target, Number(member))
+  const repair = complete('data repair')
+  // The health check prints complete commands, and those of the doctor refer to local files.
+  if (repair === undefined || (source !== 'log' && source !== 'host')) return finding
+  const advice = remedy
+    ?.replace(FILE_COMMAND, (_, command) => `"${complete(command)}"`)
+    .replace('whose --connect checks', 'which checks')
+  const completed = advice === undefined ? finding : { ...finding, remedy: advice }
+  const { nextHost: _, ...local } = completed
+  return REPAIRABLE.test(code) && severity === 'error' && !recovered ? { ...local, next: repair } : completed
 }

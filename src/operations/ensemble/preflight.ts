@@ -41,7 +41,7 @@ export async function preflight(request: PreflightRequest): Promise<Preflight> {
   const { target, members, judged, restarts, leaving, signal } = request
   const connected = members.filter(({ id }) => restarts.length > 0 || !leaving.includes(id) || judged.includes(id))
   const restarted = members.filter(({ id }) => restarts.some((one) => one.id === id))
-  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target.flags))
+  const own = members.filter(({ id }) => judged.includes(id)).flatMap((one) => judgeMember(one, members, target))
   // The comparison opens sessions, which can end a server whose directory was deleted.
   const comparesData = !own.some((one) => one.answer === 'no' && one.stop?.isOnlyCopy)
   const [evidence, data, stores] = await Promise.all([

@@ -137,7 +137,7 @@ async function nextStartsOf(
   { surveys }: HostDetails,
   signal: AbortSignal,
 ): Promise<HealthDetails['nextStarts']> {
-  const judged = (await import('./next-start.ts')).judgeNextStarts(overview, surveys, target.flags)
+  const judged = (await import('./next-start.ts')).judgeNextStarts(overview, surveys, target)
   const { changedClientStores } = await import('./client-stores.ts')
   const entries = overview.members.map(async (member) => {
     const key = memberKey(member)

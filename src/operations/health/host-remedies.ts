@@ -1,19 +1,23 @@
-/* Remedies with a command that reads a member's files, and therefore runs on its host. */
+/* Remedies with a command that reads a member's files. */
 
+import { memberCommand } from '../../ensemble/member-command.ts'
 import { memberKey } from '../../ensemble/overview.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { quoted } from '../../support/shell-words.ts'
 import type { HealthView } from './view.ts'
 
-/** Adds a purge preview if the member's zoo.cfg or data directories are known. */
-export function purgeRemedy(advice: string, member: ObservedMember, { local }: HealthView): string {
+/** Adds a purge preview if the member has an exec, or its zoo.cfg or data directories are known. */
+export function purgeRemedy(advice: string, member: ObservedMember, { local, expected }: HealthView): string {
   const { config = null } = local.get(memberKey(member)) ?? {}
+  const retention = `--keep ${config?.purge?.keep ?? 3} --dry-run`
+  const remote = memberCommand(`data purge ${retention}`, expected.target, idOf(member))
+  if (remote !== undefined) return `${advice} To see what can be deleted, run: ${remote}`
   const [dataDir, logDir = dataDir] = ['dataDir', 'dataLogDir'].map((key) => member.answer?.settings.get(key))
   const directories = dataDir && `${quoted(dataDir)}${logDir === dataDir ? '' : ` --log-dir ${quoted(logDir!)}`}`
   const source = config === null ? directories : `--config ${quoted(config.file)}`
   if (!source) return advice
-  const command = `zkops data purge ${source} --keep ${config?.purge?.keep ?? 3} --dry-run`
+  const command = `zkops data purge ${source} ${retention}`
   return `${advice} To see what can be deleted, run on ${member.address.host}: ${command}`
 }
 

@@ -2,6 +2,7 @@
 
 import { isOn } from '../../config/member.ts'
 import { DEFAULT_RELEASE_LINE, nearestRelease } from '../../config/release.ts'
+import type { CommandTarget } from '../../ensemble/member-command.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import { type Answer, unknown } from '../../ensemble/preflight/answer.ts'
 import { judgeMember, nextStartFor } from '../../ensemble/preflight/judge.ts'
@@ -10,11 +11,11 @@ import type { Survey } from '../../ensemble/survey/model.ts'
 import { isKeeper } from '../../net/observe/keeper.ts'
 import { idOf } from '../../net/observe/model.ts'
 
-/** Both maps are keyed by `memberKey`. `flags` select the ensemble in a printed command. */
+/** Both maps are keyed by `memberKey`. `target` selects the ensemble in a printed command. */
 export function judgeNextStarts(
   { members, membership }: Overview,
   surveys: ReadonlyMap<string, Survey>,
-  flags: string,
+  target: CommandTarget,
 ): ReadonlyMap<string, readonly Answer[]> {
   const voters = votingMembers(members, membership)
   const known = members.flatMap((member) => {
@@ -44,7 +45,7 @@ export function judgeNextStarts(
   })
   const judged = known.flatMap((member): (readonly [string, readonly Answer[]])[] => {
     if (member.survey === undefined) return []
-    const answers = judgeMember(member, known, flags)
+    const answers = judgeMember(member, known, target)
     // A member that does not serve reports no release, but may still have the only copy.
     if (!member.hasRelease) return [[member.key, answers.filter((one) => one.answer === 'no' && one.stop)]]
     const tls: Answer = { ...unknown('a handshake is a probe'), question: 'quorum-tls', server: member.id }

@@ -1,6 +1,7 @@
 /* The input of the rules: the current ensemble, the state of the previous run, and the inventory's expectations. */
 
 import type { Target } from '../../ensemble/inventory/target.ts'
+import type { CommandTarget } from '../../ensemble/member-command.ts'
 import { memberKey, type Overview } from '../../ensemble/overview.ts'
 import type { Growth, HealthState, StoredSample } from '../../ensemble/state/state.ts'
 import { idOf, type ObservedMember } from '../../net/observe/model.ts'
@@ -17,15 +18,18 @@ export interface Expectations {
   readonly singleMember: boolean
   /** No state is kept, so consecutive runs cannot be counted. */
   readonly stateless?: boolean
+  /** Selects the members in printed commands. */
+  readonly target?: CommandTarget
 }
 
-export function expectationsOf({ servers, connect, source }: Target): Expectations {
+export function expectationsOf({ servers, connect, source, flags }: Target): Expectations {
   const zones = servers.flatMap(({ id, zone }) => (zone === null ? [] : [[id, zone] as const]))
   return {
     servers: servers.length === 0 ? null : servers.map(({ id, role }) => ({ id, role })),
     zones: new Map(source.kind === 'inventory' ? zones : []),
     ensemble: servers.length > 1 || (servers.length === 0 && connect.length > 1),
     singleMember: false,
+    target: { servers, flags },
   }
 }
 

@@ -1,9 +1,10 @@
 /* Turns a comparison of running members into findings. A wipe is advised only for a member marked as replaceable. */
 
 import type { Target } from '../../ensemble/inventory/target.ts'
+import { memberCommand } from '../../ensemble/member-command.ts'
 import { memberFlags } from '../../ensemble/member-flags.ts'
 import { memberKey, memberName } from '../../ensemble/overview.ts'
-import type { ObservedMember } from '../../net/observe/model.ts'
+import { idOf, type ObservedMember } from '../../net/observe/model.ts'
 import { ascending } from '../../support/bigint.ts'
 import { type Finding, findingFactory } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -87,7 +88,9 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
   const memberFindings = divergent.map((member) => {
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
-    const resync = `Resync ${memberName(member)}, which has no write that the others lack. Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
+    const command = memberCommand('data repair --remedy data.resync', target, idOf(member))
+    const manually = `Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
+    const resync = `Resync ${memberName(member)}, which has no write that the others lack. ${command ? `Run: ${command}` : manually}`
     const compareLogsAdvice = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
     const fallbackAdvice = isFullComparison && !trees.exclusive.has(key) ? compareLogsAdvice : advice
     const { code, text, ...details } = differenceEvidence(comparison, key)

@@ -1,5 +1,7 @@
 /* Incidents on real servers. They share one ensemble, so each diagnosis also sees the earlier, repaired ones. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { withMemberCommands } from '../../../src/operations/diagnose/next.ts'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
@@ -15,12 +17,15 @@ describeOnHosts('diagnose --collect', () => {
   }, 600_000)
   afterAll(() => ensemble?.[Symbol.asyncDispose]())
 
-  /** Also checks that the saved bundle gives the same result. */
+  /** Also checks that the saved bundle gives the same result, except for the commands that need the inventory. */
   async function diagnosis(): Promise<DiagnoseResult> {
     const file = `bundle-${++bundles}.tar.gz`
     const collected = await ensemble.zkops(`diagnose --ensemble prod --collect --since 2h --save ${file} --json`)
     const saved = await ensemble.zkops(`diagnose ${file} --json`)
-    expect([saved.exitCode, saved.stdout]).toEqual([collected.exitCode, collected.stdout])
+    const expected = JSON.parse(saved.stdout)
+    const target = { flags: ' --ensemble prod', servers: ensemble.ids.map((id) => ({ id, exec: 'ssh {host}' })) }
+    expected.findings = expected.findings.map((finding) => withMemberCommands(finding, target))
+    expect([collected.exitCode, JSON.parse(collected.stdout)]).toEqual([saved.exitCode, expected])
     await expectValid('diagnose', JSON.parse(collected.stdout))
     return JSON.parse(collected.stdout)
   }

@@ -34,12 +34,24 @@ export interface CollectOptions {
   readonly progress: Progress
 }
 
+export interface CollectedBundle {
+  /** Exists until the process exits. */
+  readonly directory: string
+  readonly target: Target
+}
+
 const SURVEY_TIMEOUT_MS = 30_000
 const LOGS_TIMEOUT_MS = 120_000
 const LOG_BYTES = 16 << 20
 
-/** Returns the bundle directory, which exists until the process exits. Throws `usage`, `refused.target-exists`. */
-export async function collectBundle({ live, sinceMs, save, signal, progress }: CollectOptions): Promise<string> {
+/** Throws `usage`, `refused.target-exists`. */
+export async function collectBundle({
+  live,
+  sinceMs,
+  save,
+  signal,
+  progress,
+}: CollectOptions): Promise<CollectedBundle> {
   const startedMs = Date.now()
   const since = Math.max(0, sinceMs ?? startedMs - DAY_MS)
   if (since > startedMs)
@@ -90,7 +102,7 @@ export async function collectBundle({ live, sinceMs, save, signal, progress }: C
   writer.manifest(manifest)
   if (save !== undefined) await saveBundle(directory, save)
   progress.finish()
-  return directory
+  return { directory, target }
 }
 
 function collectableName({ ensemble, servers }: Target): string {

@@ -3,7 +3,7 @@ import { purgeRemedy } from '../host-remedies.ts'
 import { rounded, rule, severityOf } from '../rule.ts'
 
 const ADVICE =
-  'Free disk space, for example by purging old snapshots and logs. A server stops when its log disk is full.'
+  'Free disk space, and set autopurge.purgeInterval if nothing purges old snapshots and logs. A server stops when its log disk is full.'
 
 export const diskUsage = rule(
   {

@@ -1,0 +1,16 @@
+import type { Target } from '../config/inventory/target.ts'
+
+export type CommandTarget = Pick<Target, 'servers' | 'flags'>
+
+/**
+ * Completes a command such as `data purge --keep 3`, so that it changes the member from this machine. Undefined unless
+ * the inventory has an exec for the member. A standalone server reports the id 0, or none.
+ */
+export function memberCommand(
+  command: string,
+  target: CommandTarget | undefined,
+  id: number | null,
+): string | undefined {
+  const server = target?.servers.find((one, _, { length }) => one.id === id || (!id && length === 1))
+  return server?.exec ? `zkops ${command}${target!.flags} --member ${server.id}` : undefined
+}
