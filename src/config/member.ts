@@ -23,6 +23,8 @@ export type MyId =
   | { readonly state: 'id'; readonly id: bigint }
 
 export interface Member {
+  /** A platform generates or mounts the files, so an edit on the member does not last. */
+  readonly isGenerated?: boolean
   /** The path of the configuration file, as given. */
   readonly file: string
   readonly properties: PropertiesFile

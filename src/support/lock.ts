@@ -3,6 +3,7 @@
  * has exited, the lock is stale and can be taken over.
  */
 
+import { mkdirSync } from 'node:fs'
 import { mkdir, readdir, rename, rm, rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { clock } from './clock.ts'
@@ -74,7 +75,11 @@ async function sweep(lock: string): Promise<void> {
 async function takeLock(lock: string, owner: string): Promise<boolean> {
   // Renaming a directory onto a non-empty one fails, so the first process wins.
   const stagingPath = `${lock}.${owner}`
-  await mkdir(join(stagingPath, owner), { recursive: true })
+  await mkdir(join(stagingPath, owner), { recursive: true }).catch((error) => {
+    if (systemErrorCode(error) !== 'ENOENT') throw error
+    // Only the synchronous call reports a full disk as ENOSPC.
+    mkdirSync(join(stagingPath, owner), { recursive: true })
+  })
   try {
     await rename(stagingPath, lock)
     return true

@@ -10,7 +10,7 @@ export const SECRETS = {
 
 /** `width` is the default of --data-width. */
 export const valueFlags = (width: number) => ({
-  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content.' }),
+  'no-data': Flags.boolean({ summary: 'Print the size of each value instead of its content. ACLs are not hidden.' }),
   ...SECRETS,
   'data-width': Flags.integer({ summary: 'Maximum characters of a value in text output.', min: 0, default: width }),
 })

@@ -63,7 +63,7 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
   const [message, remedy] = `the file ${source}.`.split(/\. (?=Edit )/) as [string, string]
   const { file } = loaded.member
   const note: Finding = { code: 'config.generated', severity: 'info', level: 'INFO', message, file, remedy }
-  return { ...loaded, findings: [...loaded.findings, note] }
+  return { ...loaded, member: { ...loaded.member, isGenerated: true }, findings: [...loaded.findings, note] }
 }
 
 /** No path or host name of the member is looked up on this machine. Throws `input.unreadable`. */

@@ -13,22 +13,32 @@ function obstaclesAt({ snapshots, logs }: DataLocation, lastZxid: bigint): [read
   const access = localAccess({ snapshots, logs, isInPlace: false })
   const role = storeAt(snapshots).hasEpochs ? 'quorum' : 'standalone'
   const { obstacles } = judgeStart({ ...access, release: releaseOf(DEFAULT_RELEASE_LINE)!, role, lastZxid })
-  return [obstacles.filter(({ effect }) => effect !== 'risk'), access]
+  return [obstacles, access]
 }
 
 /** Returns a failed check if the server could not use the repaired files. */
 export function accessChecks(location: DataLocation, lastZxid: bigint): readonly Check[] {
   const next = `next: zkops data doctor ${quoted(location.directory)}`
   const [obstacles] = obstaclesAt(location, lastZxid)
-  return obstacles
-    .slice(0, 1)
-    .map(({ problem }) => ({ check: 'the next start', ok: false, detail: `the server ${problem}; ${next}` }))
+  const fault = obstacles.find(({ effect }) => effect !== 'risk')
+  if (fault === undefined) return warningChecks(obstacleFindings(obstacles, 'the server', () => undefined))
+  return [{ check: 'the next start', ok: false, detail: `the server ${fault.problem}; ${next}` }]
+}
+
+/** These describe the intended result of a repair, or a loss that has its own check. */
+const EXPECTED_WARNINGS: ReadonlySet<string> = new Set(['data.empty-start', 'data.no-logs', 'data.save-first'])
+
+/** Repeats the warnings that remain after a repair. They do not make it fail. */
+export function warningChecks(findings: readonly Finding[]): readonly Check[] {
+  return findings
+    .filter(({ code, severity }) => severity === 'warning' && !EXPECTED_WARNINGS.has(code))
+    .map(({ code, message }) => ({ check: 'warning', ok: true, detail: `${message} (${code})` }))
 }
 
 /** Reports the temporary epoch files that keep a member from storing a new epoch. */
 export function epochAccessFindings(location: DataLocation, lastZxid: bigint): readonly Finding[] {
   const [obstacles, { user }] = obstaclesAt(location, lastZxid)
-  const blocked = obstacles.filter(({ path }) => path.endsWith('Epoch.tmp'))
+  const blocked = obstacles.filter(({ path, effect }) => effect !== 'risk' && path.endsWith('Epoch.tmp'))
   return obstacleFindings(
     blocked,
     'the member',

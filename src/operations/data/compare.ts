@@ -221,7 +221,7 @@ async function comparePairs(
   const logged: ComparedMember[] = []
   for (const member of members) {
     if (await holdsLogs(member)) logged.push(member)
-    else if (members.length > 1) findings.push(noLogsFinding(member))
+    else if (members.length > 1) findings.push(noLogsFinding(member, members, trees))
   }
   for (const [i, a] of logged.entries()) {
     for (const b of logged.slice(i + 1)) {
@@ -249,10 +249,16 @@ async function holdsLogs({ location }: MemberEpochs): Promise<boolean> {
   return logs.length + logNamedDirectories.length > 0
 }
 
-function noLogsFinding({ directory }: ComparedMember): Finding {
+/** A member that was just synced by a snapshot has no log, and lacks nothing. */
+function noLogsFinding(
+  { directory, reach }: ComparedMember,
+  all: readonly ComparedMember[],
+  trees: DataVerdict,
+): Finding {
+  const isCurrent = trees.verdict === 'same' && all.every((other) => other.reach.lastZxid === reach.lastZxid)
   const message =
     'the directory contains no transaction logs (log.<zxid>), so its history cannot be compared with the others'
-  return { code: 'compare.no-logs', severity: 'warning', message, file: directory }
+  return { code: 'compare.no-logs', severity: isCurrent ? 'info' : 'warning', message, file: directory }
 }
 
 const VERDICTS_BY_SEVERITY = ['identical', 'prefix', 'hole', 'diverged'] as const

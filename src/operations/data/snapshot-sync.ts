@@ -14,5 +14,9 @@ export function withoutDeadBranches(logs: CompareLogsResult): CompareLogsResult 
 /** Members agree if they have the same tree at the same zxid. Their logs may start at different points. */
 export function membersAgree({ data, directories, findings }: CompareDataResult): boolean {
   const haveSameZxid = directories.every(({ lastZxid }) => lastZxid === directories[0]!.lastZxid)
-  return data.verdict === 'same' && haveSameZxid && findings.every(({ severity }) => severity === 'info')
+  return (
+    data.verdict === 'same' &&
+    haveSameZxid &&
+    findings.every(({ severity, evidence }) => severity === 'info' || evidence?.replaced)
+  )
 }

@@ -1,8 +1,10 @@
 /* The state of the ensemble at the time of the health check, which is used to reassess the problems in the logs. */
+
 import type { MemberState } from '../../net/observe/model.ts'
 import type { CollectedMember } from './collect/result.ts'
 import type { LogFinding } from './log-findings.ts'
-import { atTime, type Problem } from './problem.ts'
+import { atTime, lastTime, type Problem } from './problem.ts'
+import { QUIET_MS } from './recency.ts'
 import type { MemberCondition, Present, PresentMember } from './result.ts'
 
 /** The parts of a health check that a diagnosis uses. */
@@ -127,13 +129,16 @@ export function unavailableMembers(present: Present | undefined): readonly Prese
 }
 
 /** Marks an outage as recovered if all members that it concerns are serving. */
-export function withLiveRecovery(problem: Problem, present: Present | undefined): Problem {
+export function withLiveRecovery(problem: Problem, present: LiveState | undefined): Problem {
   const { code, events, recovery, stopsStart, shown, peer = shown.peer, variant, severity } = problem
   const isOutage = stopsStart === true || events[0]!.kind === 'exited' || OUTAGE.test(code)
   // Members whose election port is blocked keep serving until the next election.
   if (present === undefined || recovery !== undefined || !isOutage || variant === 'blocked') return problem
   const concerned = [...new Set(events.map(({ member }) => member.id)), ...(peer === undefined ? [] : [peer])]
-  if (!areServing(present, concerned)) return problem
+  // The logs are collected after the check, so they can show a later crash. Much later times are in another zone.
+  const afterCheckMs = lastTime(events) - Date.parse(present.at)
+  const isLater = present.endsLogs && !OUTAGE.test(code) && afterCheckMs > 0 && afterCheckMs < QUIET_MS
+  if (isLater || !areServing(present, concerned)) return problem
   // With INFO lines, the waits of an ordinary start or restart would not have been reported at all.
   const isOrdinary =
     /peer-un|no-leader/.test(code) && (severity !== 'error' || events.every(({ member }) => member.states.length === 0))

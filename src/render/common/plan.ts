@@ -98,7 +98,7 @@ export function checksText(verified: readonly Check[], style: Style): string {
   const gaps = checks.filter(({ ok, detail }) => ok !== false && isSetupGap(detail))
   const passed = checks.filter((one) => !gaps.includes(one) && isPlainPass(one))
   const shown = checks.filter((one) => !gaps.includes(one) && !passed.includes(one))
-  const count = plural(passed.length, shown.some(({ ok }) => ok) ? 'more check' : 'check')
+  const count = plural(passed.length, shown.some(({ ok, check }) => ok && check !== 'warning') ? 'more check' : 'check')
   const reasons = gaps.map(({ detail }) => detail)
   const summary = `${style.color.green('verified')}: ${countsText([`${count} passed`], reasons, style)}`
   // Only the first clause of a reminder is the same on every run.
@@ -107,11 +107,15 @@ export function checksText(verified: readonly Check[], style: Style): string {
   return `${lines(shown)}${shown.length === checks.length ? '' : summary}${nextText}`
 }
 
-/** The instruction to stop a removed server (POST7), and the state in which a roll has stopped, are never a count. */
+/** The instruction to stop a removed server (POST7), the state in which a roll has stopped and warnings are never a count. */
 const isPlainPass = ({ check, ok, detail }: Check): boolean =>
-  ok === true && !statesLimit(detail) && !detail.includes('POST7') && check !== 'the ensemble has a quorum'
+  ok === true &&
+  !statesLimit(detail) &&
+  !detail.includes('POST7') &&
+  !['the ensemble has a quorum', 'warning'].includes(check)
 
 function checkLine({ check, ok, detail }: Check, style: Style): string {
+  if (check === 'warning') return `${style.color.yellow(check)}: ${printable(detail)}\n`
   const sign = ok === null ? 'not checked' : ok ? style.color.green('verified') : style.color.red('FAILED')
   const label = CHECK_LABELS.get(check) ?? withoutLabels(check, style)
   const name = detail.startsWith(`${label}: `) ? '' : `${label}: `

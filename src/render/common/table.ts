@@ -5,6 +5,7 @@
  */
 
 import type Table from 'cli-table3'
+import { withArchivePaths } from '../../support/extracted-archives.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 import { asciiText, printable, type Style } from './style.ts'
 import { displayWidth, padded, widest } from './width.ts'
@@ -64,7 +65,8 @@ export function tableText(
     style: { head: [], border: [], 'padding-left': 0, 'padding-right': 0 },
     head: head.map((text) => style.color.bold(text)),
   })
-  for (const row of rows) table.push(row.map((cell, column) => paint(printable(cell), column)))
+  // Temporary paths get their display names before the columns are measured.
+  for (const row of rows) table.push(row.map((cell, column) => paint(printable(withArchivePaths(cell)), column)))
   return `${table.toString().replace(/ +$/gm, '')}\n`
 }
 

@@ -1,4 +1,5 @@
 import type { CompareLogsResult } from '../../operations/log/diff/compare.ts'
+import { withArchivePaths } from '../../support/extracted-archives.ts'
 import { hex64 } from '../../support/hex.ts'
 import { plural } from '../../support/plural.ts'
 import { COMPARISON_COLORS } from '../common/colors.ts'
@@ -9,9 +10,9 @@ import { padded, widest } from '../common/width.ts'
 /** Prints one line per side, the common range, the findings, the first difference and the verdict. */
 export function diffText(result: CompareLogsResult, style: Style): string {
   const { verdict, sides, common, compared, firstDifference, wouldWin, findings } = result
-  const width = widest([...sides.map(({ where }) => printable(where)), 'both'])
+  const width = widest([...sides.map(({ where }) => printable(withArchivePaths(where))), 'both'])
   const line = (name: string, records: number, range: string, rest: string) =>
-    `${padded(printable(name), width)}  ${String(records).padStart(9)} records  ${range}${rest}\n`
+    `${padded(printable(withArchivePaths(name)), width)}  ${String(records).padStart(9)} records  ${range}${rest}\n`
   const lines = sides.map(({ where, records, firstZxid, lastZxid, logs, tail }) =>
     line(where, records, rangeText(firstZxid, lastZxid), `  ${plural(logs, 'log')}${tail === null ? '' : `, ${tail}`}`),
   )

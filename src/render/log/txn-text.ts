@@ -152,6 +152,7 @@ export function aclEntries(acls: NonNullable<AclList>): string[] {
 export function dataText(
   { path, data: value }: { readonly path: Text; readonly data: Uint8Array | null },
   { data: shown, dataWidth, decode, showSecrets }: LineOptions,
+  comparedWith?: Uint8Array | null,
 ): string {
   if (value === null) return 'null'
   if (!shown || dataWidth === 0) return bytes(value)
@@ -159,8 +160,19 @@ export function dataText(
     const fields = decode && publicFields(value)
     return `${fields ? `${decodedText(fields, dataWidth)} ` : ''}(redacted) ${bytes(value)}`
   }
+  const from = comparedWith && (!decode || isUtf8(value)) ? excerptStart(value, comparedWith, dataWidth) : 0
+  if (from > 0) return `…${rawText(value.subarray(from), dataWidth)} ${bytes(value)}`
   const decoded = decode?.(path, value) ?? null
   return `${(decoded && decodedText(decoded, dataWidth)) ?? rawText(value, dataWidth)} ${bytes(value)}`
+}
+
+/** Returns an offset shortly before the first difference, or 0 if the beginnings of the values show a difference. */
+function excerptStart(value: Uint8Array, other: Uint8Array, width: number): number {
+  if (rawText(value, width) !== rawText(other, width)) return 0
+  const differs = value.findIndex((byte, i) => byte !== other[i])
+  const from = Math.max(0, (differs < 0 ? value.length : differs) - Math.floor(width / 3))
+  // A UTF-8 character must not be split.
+  return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex((byte) => byte >> 6 !== 0b10) : from
 }
 
 function rawText(value: Uint8Array, width: number): string {

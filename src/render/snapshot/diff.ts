@@ -77,7 +77,7 @@ function fieldText(field: ChangeField, before: NodeState, after: NodeState, opti
   const transition = (text: (state: NodeState) => string) => `${text(before)} -> ${text(after)}`
   switch (field) {
     case 'data':
-      return transition(({ node }) => dataText(node, options))
+      return transition((state) => dataText(state.node, options, (state === before ? after : before).node.data))
     case 'acl':
       return transition(({ acls, node }) => changedAclText(acls, node.aclRef))
     case 'owner':

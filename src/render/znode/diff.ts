@@ -42,7 +42,7 @@ export function differenceLine(difference: ZnodeDifference, options: DiffStyle):
     return jsonLine({ change, path, fields, before: json(before), after: json(after) } satisfies DifferenceLine)
   }
   const formatters: Record<DiffField, (side: ZnodeRecord) => string> = {
-    data: (side) => valueText(side, redacted, options),
+    data: (side) => valueText(side, redacted, options, (side === before ? after : before)?.data),
     acl: ({ acl }) =>
       `acl ${acl?.map(({ scheme, id, perms }) => printable(`${scheme}:${id}:${permsText(perms)}`)).join(',') ?? '(unreadable)'}`,
     type: ({ type, ttlMs }) => (type === 'ttl' ? `ttl ${ttlMs} ms` : type),
@@ -58,10 +58,15 @@ export function differenceLine(difference: ZnodeDifference, options: DiffStyle):
   return `${options.style.color[color](sign)} ${printable(path)}  ${parts.join('  ')}\n`
 }
 
-function valueText({ data, redactedBytes }: ZnodeRecord, redacted: boolean, options: DiffStyle): string {
+function valueText(
+  { data, redactedBytes }: ZnodeRecord,
+  redacted: boolean,
+  options: DiffStyle,
+  other: ZnodeRecord['data'],
+): string {
   if (data === undefined) return redactedBytes === undefined ? '(unreadable)' : `(redacted) ${redactedBytes} B`
   if (redacted && data !== null) return `(redacted) ${data.length} B`
-  return dataText({ path: null, data }, options)
+  return dataText({ path: null, data }, options, other)
 }
 
 function contentJson(

@@ -1,4 +1,5 @@
 /* Data directories in all kinds of places: links, mounts, full and read-only disks, other users. */
+
 import {
   chmodSync,
   chownSync,
@@ -8,7 +9,9 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  statfsSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,6 +19,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest'
 import { expectSame, fileStates } from '../../helpers/assertions/file-states.ts'
 import { BIN, run, zkops } from '../../helpers/cli/run.ts'
+import { writeMember, writes } from '../../helpers/commands/backup.ts'
 import { DamagedDirectory } from '../../helpers/damage/damaged-directory.ts'
 import { FIXTURES } from '../../helpers/fixtures/fixtures.ts'
 import { copyMerged, startAll } from '../../helpers/oracles/server-start.ts'
@@ -93,12 +97,51 @@ describe.skipIf(!mayMount)('with mounts', () => {
     await thereAndBack(dir, join(dir, 'version-2'))
   })
 
+  test.each([0, 1])('with %i free inodes, the doctor advises a purge that frees some', async (free) => {
+    const dir = join(root, `inodes-${free}`)
+    await mounted(dir, 'size=6m,nr_inodes=40')
+    const snapshots = [1, 2, 3, 4, 5, 6].map((last) => [BigInt(last), writes(0, 1, last)] as const)
+    writeMember(dir, { logs: [writes(0, 1, 9)], snapshots })
+    const fill = (): void => {
+      while (statfsSync(dir).ffree > free) mkdtempSync(join(dir, 'filler'))
+    }
+    const doctor = () => json(['data', 'doctor', dir, '--server', '3.8'])
+    fill()
+    const [{ command, why }] = (await doctor()).json.remedies
+    expect([command, why]).toEqual([`zkops data purge ${dir} --keep 3`, expect.stringMatching(/^frees 3 inodes,/)])
+    await json([...command.split(' ').slice(1), '--execute'])
+    expect((await doctor()).exitCode).toBe(0)
+    await json(['data', 'purge', dir, '--keep', '1', '--execute'])
+    fill()
+    const listing = await run('sh', ['-c', (await doctor()).json.remedies[0].command])
+    expect(listing.stdout).toContain(`${40 - free}\t${dir}\n`)
+  })
+
+  test.each(['data', 'epoch'])('%s repair repeats that the disk is nearly full', async (topic) => {
+    const dir = join(root, `nearly-full-${topic}`)
+    await mounted(dir, 'size=512k')
+    const member = new DamagedDirectory(writeMember(dir, { logs: [writes(1, 1, 9)] }))
+    member.write(topic === 'data' ? 'log.10000000a' : 'currentEpoch', 'x')
+    const { exitCode, stdout } = await zkops([topic, 'repair', dir, '--execute'])
+    expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/\ndone: .*\nwarning: .*\(data\.disk-full\)/s)])
+  })
+
+  test('a purge plan does not count the sparse end of a log', async () => {
+    const dir = join(root, 'sparse')
+    await mounted(dir, 'size=6m')
+    writeMember(dir, { logs: [writes(0, 1, 4), writes(0, 5, 9)], snapshots: [[6n, writes(0, 1, 6)]] })
+    truncateSync(join(dir, 'version-2/log.1'), 64 << 20)
+    const { bavail, bsize } = statfsSync(dir)
+    const { plan } = (await json(['data', 'purge', dir, '--keep', '1', '--execute'])).json
+    expect([plan.steps.length, plan.loses.bytes]).toEqual([1, (statfsSync(dir).bavail - bavail) * bsize])
+  })
+
   test('a full disk: changes nothing and leaves no temporary files', async () => {
     const from = damaged('full')
     const dir = join(root, 'full disk')
     await mounted(dir, 'size=6m')
     cpSync(from, dir, { recursive: true, preserveTimestamps: true })
-    const { bavail, bsize } = (await import('node:fs')).statfsSync(dir)
+    const { bavail, bsize } = statfsSync(dir)
     writeFileSync(join(dir, 'filler'), Buffer.alloc(bavail * bsize - 8192))
     const before = fileStates(dir)
     const { exitCode, json: said } = await repair(dir)
@@ -156,6 +199,18 @@ describe.skipIf(!mayMount)('with mounts', () => {
     const [remedy] = (await json(['data', 'doctor', dir])).json.remedies
     expect((await run('sh', ['-c', remedy.command])).exitCode, remedy.command).toBe(0)
     expect((await repair(dir)).exitCode).toBe(0)
+  })
+})
+
+test.skipIf(!isRoot)('another user is told that a copy by root hides permission faults', async () => {
+  const dir = writeMember(join(root, 'copied-by-root'), { logs: [writes(0, 1, 9)] })
+  const nobody = ['--reuid', '65534', '--regid', '65534', '--clear-groups', process.execPath, BIN]
+  const doctor = (...flags: string[]) =>
+    run('setpriv', [...nobody, 'data', 'doctor', dir, ...flags], { env: { HOME: root } })
+  expect((await doctor()).stdout).toMatch(/permissions were not checked.*--user 65534/s)
+  expect(await doctor('--user', '65534')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining('not-writable'),
   })
 })
 

@@ -129,3 +129,24 @@ test.each([
   const files = { 'server-2/data-files.txt': listing }
   expect((await collected(QUIET, SECOND_DOWN, { process: 'absent', answered: false }, files)).cause).toBe(code)
 })
+
+test.each([
+  ['before', '2026-01-01T00:10:05.000Z', true],
+  ['after', '2026-01-01T00:09:55.000Z', false],
+])('a crash %s a health check that found the member serving', async (_, collectedAt, recovered) => {
+  const files = {
+    'server-2/logs/zk.log':
+      info(599, 2, 'Reading configuration from: /conf/zoo.cfg') +
+      record(600, 2, 'ERROR', 'Unexpected exception, exiting abnormally', 'java.io.IOException: CRC check failed'),
+  }
+  const { findings } = await diagnoseFiles(bundle({ manifest: { collectedAt }, files }))
+  expect(findings.find(({ code }) => code === 'log.checksum')).toMatchObject({ recovered })
+})
+
+test.each([
+  ['exec did not finish within 120 s', /--timeout/],
+  ['exec failed: container not found ("zookeeper")', /^Collect again/],
+])('logs that were cut off because %s', async (why, remedy) => {
+  const { findings } = await collected(QUIET, SECOND_DOWN, { problems: [`the logs were not read to the end: ${why}`] })
+  expect(findings.find(({ code }) => code === 'diagnose.not-collected')!.remedy).toMatch(remedy)
+})

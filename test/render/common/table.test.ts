@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { columns, tableText } from '../../../src/render/common/table.ts'
 import { displayWidth } from '../../../src/render/common/width.ts'
+import { registerTemporaryName } from '../../../src/support/extracted-archives.ts'
 
 const PLAIN = createStyle({ color: false, unicode: true })
 const COLOR = createStyle({ color: true, unicode: true })
@@ -39,4 +40,11 @@ test('the fast path agrees with string-width', { tags: ['slow'] }, () => {
   const codes = Array.from({ length: 0xd800 }, (_, code) => code).filter((code) => code < 0x3100 || code % 64 === 0)
   const characters = codes.map((code) => String.fromCodePoint(code))
   expect(characters.filter((char) => displayWidth(char) !== stringWidth(char))).toEqual([])
+})
+
+test('a table measures the display name of a temporary path', () => {
+  registerTemporaryName('/tmp/zkops-member-table', 'zk1:')
+  expect(tableText(['path', 'id'], [['/tmp/zkops-member-table/data', '1']], PLAIN)).toBe(
+    'path       id\nzk1:/data  1\n',
+  )
 })

@@ -157,13 +157,17 @@ function requireCallerAccess(
   throw new ZkopsError('input.unreadable', `${file} cannot be opened: permission denied`, { file, hint })
 }
 
+/** Root passes every check, so this assumption is the one that can hide a fault. */
+const isAssumedRoot = ({ uid, source }: ServerUser): boolean => uid === 0 && source.startsWith('the owner')
+
 function userFact(user: ServerUser | undefined): Fact<number | null> {
   if (user === undefined) return unknown(null, 'the owners of the files are not known')
   if (user.doubt !== undefined) return unknown(user.uid, user.doubt)
   if (user.source === '--user') return given(user.uid, user.source)
-  // Root passes every check, so this assumption is the one that can hide a fault.
-  const isGuess = user.uid === 0 && user.source.startsWith('the owner')
-  return inferred(user.uid, isGuess ? `${user.source}; pass --user if the server runs as another` : user.source)
+  return inferred(
+    user.uid,
+    isAssumedRoot(user) ? `${user.source}; pass --user if the server runs as another` : user.source,
+  )
 }
 
 /** States the assumed user if files belong to another, or if their group or an ACL decides. */
@@ -174,6 +178,12 @@ function mismatchFindings(
 ): readonly Finding[] {
   if (user === undefined || user.doubt !== undefined) return []
   const { uid, source } = user
+  const caller = process.geteuid?.() ?? 0
+  if (isAssumedRoot(user) && root === '' && caller !== 0) {
+    const message = `permissions were not checked: the server is assumed to run as root (${source})`
+    const remedy = `If it runs as another user, as after a copy by root, pass that user: --user ${caller}`
+    return [{ code: 'data.owner-mismatch', severity: 'info', message, remedy }]
+  }
   const foreign = obstacles.flatMap(({ denial }) => (denial?.blocker?.uid === uid ? [] : (denial?.blocker?.path ?? [])))
   const undecided = unknowns.flatMap(({ path, fact }) => (fact === 'permission' && statOf(root + path) ? [path] : []))
   const blocked = [...new Set(foreign.length > 0 ? foreign : undecided)]

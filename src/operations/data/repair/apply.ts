@@ -2,6 +2,7 @@
  * Applies a repair. New files are written outside version-2, checked by a simulated start, and then swapped in
  * together (change/files/swap-files.ts).
  */
+
 import { rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'
@@ -14,6 +15,7 @@ import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
 import { type Applied, type Check, LOSES_NOTHING } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
+import { warningChecks } from '../access-check.ts'
 import { type DoctorOptions, type Examination, examine, remainingError } from '../doctor/doctor.ts'
 import { highestIntactZxid } from '../doctor/reached.ts'
 import type { RepairContext, RepairPlan } from './plan.ts'
@@ -106,7 +108,7 @@ export async function finishBundle(
   const { result } = await examine(options)
   return {
     stepsDone,
-    verified: checksOf(result, expectedOutcome),
+    verified: [...checksOf(result, expectedOutcome), ...warningChecks(result.findings)],
     journal: bundle.directory,
     undo: undoCommand(bundle),
   }

@@ -34,7 +34,8 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
   [/^the inventory has no exec/, 'Set exec for this server in the inventory.'],
   [/Forbidden/, POD_PERMISSIONS],
   [/quoting/, 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
-  [/^the logs were not|40 files/, 'Pass a later --since, or a longer --timeout.'],
+  [/^the logs were not.*(did not finish|output exceeds)|40 files/, 'Pass a later --since, or a longer --timeout.'],
+  [/^the logs were not/, 'Collect again: the connection broke, or the container exited meanwhile.'],
 ]
 
 /** Reports what the bundle lacks, and how its times were corrected. */
