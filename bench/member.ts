@@ -32,7 +32,7 @@ export async function* member(root: string): AsyncGenerator<Row> {
       5,
       { after: () => rmSync(path('copy'), { recursive: true, force: true }) },
     )
-    yield slower("log dump of a member's 100 MB : scp and a local dump", remote!, copied!, 1.5)
+    yield slower("log dump of a member's 100 MB : scp and a local dump", remote!, copied!, 1.3)
     yield peakAtMost('the same, memory', remote!, 200)
   } finally {
     rmSync(directory, { recursive: true })

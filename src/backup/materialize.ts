@@ -1,5 +1,7 @@
 /* Writes stored snapshots and transactions into a temporary data directory. */
+
 import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { makeLogName, makeSnapshotName } from '../datadir/names.ts'
 import { writeLogHeader } from '../formats/txnlog/header.ts'
@@ -47,7 +49,7 @@ export async function materialize(
 ): Promise<Materialized> {
   await repository.decryption()
   const objects = [...snapshots.map(({ snapshot }) => snapshot), ...pieces.map(({ log }) => log)]
-  const temporary = await temporaryDirectory('zkops-backup-')
+  const temporary = await temporaryDirectory('zkops-backup-', tmpdir())
   const versionDirectory = join(temporary.directory, 'version-2')
   const failed = new AbortController()
   const combinedSignal = AbortSignal.any([signal, failed.signal])

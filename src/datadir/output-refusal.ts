@@ -1,6 +1,8 @@
 /* Decides, while a change is planned, whether the current user can create its files and whether they fit. */
-import { accessSync, constants, lstatSync, realpathSync, statfsSync, statSync } from 'node:fs'
+
+import { accessSync, constants, lstatSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { fileSystemOf } from '../io/disk-size.ts'
 import { isReadOnly } from '../io/mounts.ts'
 import { attempt } from '../support/attempt.ts'
 import { type Refusal, refusal } from '../support/change.ts'
@@ -84,9 +86,9 @@ function exists(path: string): boolean {
 
 function spaceOf(directory: string): Space | undefined {
   try {
-    const figures = statfsSync(directory)
-    const { blocks, bsize, bavail } = figures
-    const freeBytes = bavail * bsize + reservedBytesFor(process.geteuid?.(), figures)
+    const figures = fileSystemOf(directory)
+    const { blocks, bsize } = figures
+    const freeBytes = figures.freeBytes + reservedBytesFor(process.geteuid?.(), figures)
     // Network file systems report their transfer size as the block size.
     const blockBytes = Math.min(bsize, 4096)
     return blocks === 0 ? undefined : { device: statSync(directory).dev, blockBytes, freeBytes }

@@ -88,12 +88,12 @@ function enclosingRepository(path: string): string | undefined {
 export async function logDirectories(
   options: LayoutOptions,
   explicitLogDir: string | undefined,
-): Promise<readonly string[]> {
+): Promise<{ paths: readonly string[]; layout: Layout }> {
   const { location: dataPath, logDir, layout } = treeDirectories(options)
   const logs = explicitLogDir ?? logDir ?? dataPath
   const { snapshots, error } = storeAt(layout.snapshots)
   if (error !== undefined && logs !== dataPath) warn(`${error.message}. Gaps that a snapshot covers are reported too.`)
-  return snapshots.length > 0 ? [logs, dataPath] : [logs]
+  return { paths: snapshots.length > 0 ? [logs, dataPath] : [logs], layout }
 }
 
 /** The user's path is returned as typed if it is the dataDir or its version-2 subdirectory. */

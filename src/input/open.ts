@@ -3,15 +3,17 @@
  * repository, and --member replaces a path. The code for directories, repositories and members is loaded on demand, so
  * reading a single file does not load it.
  */
+
 import { resolve } from 'node:path'
 import type { RepositorySource, TreeRequest } from '../backup/source.ts'
+import type { LiveOptions } from '../config/inventory/target.ts'
 import { isRepository, rejectForeignFile } from '../datadir/file-kind.ts'
 import { findLogs, isDirectory, listLogs, versionDirectoryIn } from '../datadir/log-files.ts'
 import { isConfigName } from '../datadir/names.ts'
 import type { SelectionFlags } from '../datadir/read/log-selection.ts'
 import type { ReadLogsOptions } from '../datadir/read/read-logs.ts'
 import type { DataInput, DataLocation } from '../datadir/resolve/input.ts'
-import type { LayoutOptions } from '../datadir/resolve/layout.ts'
+import type { Layout, LayoutOptions } from '../datadir/resolve/layout.ts'
 import { isCode, ZkopsError } from '../support/errors.ts'
 import type { Finding } from '../support/finding.ts'
 import type { MemberLocation } from './member/open.ts'
@@ -32,10 +34,14 @@ interface DataRequest extends Omit<LayoutOptions, 'directory'> {
   readonly repository?: Omit<RepositorySource, 'juteMaxbuffer'> | undefined
 }
 
-export interface TreeLocation extends DataRequest, Partial<TreeRequest> {
+export interface TreeLocation extends DataRequest, Partial<TreeRequest>, Pick<DataInput, 'chroot'> {
   readonly location?: string | undefined
   /** If `logDir` is the dataDir, it need not contain logs, and no other directory is searched for them. */
   readonly mayLackLogs?: boolean
+  /** Selects the ensemble whose chroot and `backup` settings apply. */
+  readonly live?: LiveOptions
+  /** The tree is written to that ensemble, so the chroot applies even if no flag names it. */
+  readonly isForLive?: boolean
 }
 
 export type TreeOptions = TreeLocation & Omit<ReadLogsOptions, 'logPaths'>
@@ -60,9 +66,29 @@ export function openInput(request: LogOptions, need: 'logs'): Promise<LogInput>
 export function openInput(request: TreeOptions, need: 'tree'): Promise<DataInput>
 export function openInput(request: LayoutOptions, need: 'server'): Promise<DataLocation>
 export async function openInput(request: LayoutOptions & DataRequest, need: string): Promise<object> {
-  if (need !== 'server') return need === 'logs' ? logInput(request as LogOptions) : treeInput(request as TreeOptions)
+  if (need === 'logs') return logInput(request as LogOptions)
+  if (need === 'tree') {
+    const input = await treeInput(await forEnsemble(request as TreeOptions))
+    return withLimit(input, [input.layout])
+  }
   const member = await openMember(request as MemberOptions, [request.directory])
   return member ?? (await directories()).resolveServerDirectories(request)
+}
+
+async function forEnsemble(request: TreeOptions): Promise<TreeOptions> {
+  const { live, location = '', repository } = request
+  if (live === undefined) return request
+  const repo = repository?.repo ?? (location && isRepositoryPath(location) ? location.replace(TIMELINE, '') : undefined)
+  return (await import('./ensemble.ts')).withEnsemble(request, live, repo)
+}
+
+async function withLimit<T extends DataInput | LogInput>(
+  input: T,
+  layouts: readonly (Layout | undefined)[],
+): Promise<T> {
+  const servers = layouts.flatMap((layout) => ((layout?.jvm ?? layout?.config.value) ? { layout } : []))
+  if (servers.length === 0) return input
+  return (await import('../datadir/resolve/record-limit.ts')).withServerLimit(input, ...servers)
 }
 
 /** Returns undefined without --member. Throws `usage` if the request names another input too. */
@@ -84,7 +110,7 @@ async function logInput(request: LogOptions): Promise<LogInput> {
   if (member !== undefined) {
     const { logs, snapshots, findings } = member
     const hasSnapshots = logs !== snapshots && (await listLogs(snapshots)).snapshots.length > 0
-    return { ...input, findings, logPaths: hasSnapshots ? [logs, snapshots] : [logs] }
+    return withLimit({ ...input, findings, logPaths: hasSnapshots ? [logs, snapshots] : [logs] }, [member.layout])
   }
   const source = repositorySource(paths, request)
   if (source !== undefined) {
@@ -108,8 +134,11 @@ async function logInput(request: LogOptions): Promise<LogInput> {
   }
   // The dataDir and dataLogDir of one server resolve to the same two directories, which must be read only once.
   const uniquePaths = new Map<unknown, string>()
+  const layouts: (Layout | undefined)[] = []
   for (const server of servers) {
-    for (const location of await logsOf({ ...server, logDir })) {
+    const found = await logsOf({ ...server, logDir })
+    layouts.push(found.layout)
+    for (const location of found.paths) {
       const key =
         location !== '-' && (await isDirectory(location))
           ? resolve(await versionDirectoryIn(location))
@@ -117,20 +146,20 @@ async function logInput(request: LogOptions): Promise<LogInput> {
       if (!uniquePaths.has(key)) uniquePaths.set(key, location)
     }
   }
-  return { ...input, logPaths: [...uniquePaths.values()] }
+  return withLimit({ ...input, logPaths: [...uniquePaths.values()] }, layouts)
 }
 
 /** The snapshots are included because they show which gaps are harmless. */
-async function logsOf(server: LayoutOptions): Promise<readonly string[]> {
+async function logsOf(server: LayoutOptions): Promise<{ paths: readonly string[]; layout?: Layout }> {
   const { directory: path, config, logDir } = server
   let explicitLogDir: string | undefined
   if (path !== undefined && (config ?? logDir) === undefined && !isConfigName(path)) {
-    if (await isFile(path)) return [path]
+    if (await isFile(path)) return { paths: [path] }
     const { logs, snapshots } = await listLogs(await versionDirectoryIn(path))
     if (logs.length > 0 && snapshots.length > 0) {
       const { checkForOtherLogs } = await directories()
       checkForOtherLogs(path)
-      return [path]
+      return { paths: [path] }
     }
     if (logs.length > 0) explicitLogDir = path
   }
@@ -138,8 +167,8 @@ async function logsOf(server: LayoutOptions): Promise<readonly string[]> {
 }
 
 async function treeInput(request: TreeOptions): Promise<DataInput> {
-  const { location: path, config, at, juteMaxbuffer, signal, progress } = request
-  const input = { at, replayed: (at ?? request.logDir) !== undefined, juteMaxbuffer, signal, progress }
+  const { location: path, config, at, chroot, juteMaxbuffer, signal, progress } = request
+  const input = { at, chroot, replayed: (at ?? request.logDir) !== undefined, juteMaxbuffer, signal, progress }
   const member = await openMember(request, [path])
   if (member !== undefined) {
     const { directory: location, snapshots, logs, layout } = member

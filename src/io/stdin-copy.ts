@@ -1,11 +1,9 @@
-import { rmSync } from 'node:fs'
-import { mkdtemp, open } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileError } from '../support/errors.ts'
 import { openSource, readStdinFrom, resolveStdinPath } from './byte-source.ts'
-
-const CHUNK_BYTES = 1 << 20
+import { readChunks } from './pieces.ts'
+import { temporaryDirectory } from './temporary-directory.ts'
 
 /**
  * Allows standard input to be read repeatedly. If `paths` contains `-`, the raw input is copied to a temporary file,
@@ -13,20 +11,11 @@ const CHUNK_BYTES = 1 << 20
  */
 export async function spoolStdin(paths: readonly string[], signal: AbortSignal): Promise<void> {
   if (!paths.includes('-') || resolveStdinPath('-') !== '-') return
-  const directory = await mkdtemp(join(tmpdir(), 'zkops-stdin-'))
-  process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+  const { directory } = await temporaryDirectory('zkops-stdin-')
   const file = join(directory, 'stdin')
   const source = await openSource('-', signal, true)
   try {
-    const copy = await open(file, 'wx', 0o600)
-    try {
-      const piece = new Uint8Array(CHUNK_BYTES)
-      for (let count = await source.read(piece); count > 0; count = await source.read(piece)) {
-        for (let at = 0; at < count; ) at += (await copy.write(piece, at, count - at)).bytesWritten
-      }
-    } finally {
-      await copy.close()
-    }
+    await writeFile(file, readChunks(source.read), { flag: 'wx', mode: 0o600 })
   } catch (error) {
     throw fileError(error, file)
   } finally {

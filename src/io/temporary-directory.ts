@@ -22,41 +22,43 @@ export const usableBytes = (directory: string): number => fileSystemOf(directory
 
 /** The first temporary directory with space for `bytes`, or else the one with the most. Memory is the last resort. */
 export function temporaryParent(bytes = 0): string {
-  const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter((path) => isAccessible(`${path}/`, constants.W_OK))
+  const isUsable = (path: string): boolean => isAccessible(`${path}/`, constants.W_OK) && usableBytes(path) > 0
+  const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter(isUsable)
   const fitting = disks.find((path) => usableBytes(path) > bytes)
   return fitting ?? disks.sort((a, b) => usableBytes(b) - usableBytes(a))[0] ?? '/dev/shm'
 }
 
+export const TMPDIR_HINT = 'Set TMPDIR to a writable directory with space for the uncompressed data, and retry.'
+
 /** Converts the system error of a write to the temporary directory to `stopped.output`. */
-export function temporaryError(error: unknown): unknown {
+export function temporaryError(error: unknown, directory = tmpdir()): unknown {
   const code = systemErrorCode(error)
   if (code === undefined || !/^E[A-Z]+$/.test(code)) return error
-  return new ZkopsError(
-    'stopped.output',
-    `cannot write to the temporary directory ${tmpdir()}: ${writeFailure(code)}`,
-    {
-      file: tmpdir(),
-      cause: error,
-      hint: 'Set TMPDIR to a writable directory with space for the uncompressed snapshot and logs, and retry.',
-    },
-  )
+  const message = `cannot write to the temporary directory ${directory}: ${writeFailure(code)}`
+  return new ZkopsError('stopped.output', message, { file: directory, cause: error, hint: TMPDIR_HINT })
 }
 
-/** Throws `stopped.output`. */
-export async function temporaryDirectory(prefix: string, parent = tmpdir()): Promise<TemporaryDirectory> {
+const directories = new Set<string>()
+
+function removeAll(): void {
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true })
+}
+
+/** Decrypted data belongs in TMPDIR only, so its writers pass that as `parent`. Throws `stopped.output`. */
+export async function temporaryDirectory(prefix: string, parent = temporaryParent()): Promise<TemporaryDirectory> {
   // The name is registered before the directory exists, so that no kill can come between the two.
   const directory = resolve(parent, `${prefix}${randomBytes(6).toString('hex')}`)
   const release = cleanUpAfterExit({ directory })
   await mkdir(directory, { mode: 0o700 }).catch((error) => {
     release()
-    throw temporaryError(error)
+    throw temporaryError(error, parent)
   })
-  const removeNow = () => rmSync(directory, { recursive: true, force: true })
-  process.once('exit', removeNow)
+  directories.add(directory)
+  process.off('exit', removeAll).once('exit', removeAll)
   return {
     directory,
     async remove() {
-      process.off('exit', removeNow)
+      directories.delete(directory)
       await rm(directory, { recursive: true, force: true })
       release()
     },

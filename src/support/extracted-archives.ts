@@ -1,5 +1,7 @@
 /* The archives that this process has extracted, so that output can name them instead of temporary directories. */
+
 import type { ArchiveFormat } from './archive-format.ts'
+import { attempt } from './attempt.ts'
 
 export interface ExtractedArchive {
   readonly file: string
@@ -14,6 +16,14 @@ const names = new Map<string, string>()
 /** What a reader must know about a display name, by temporary directory. */
 const notes = new Map<string, string>()
 const dueNotes = new Set<string>()
+const rewrites: Rewrite[] = []
+
+type Rewrite = (text: string, note: (text: string) => void) => string
+
+/** Output with a temporary path passes through `rewrite` before the path is replaced. */
+export function registerRewrite(rewrite: Rewrite): void {
+  rewrites.push(rewrite)
+}
 
 export function registerArchive(archive: ExtractedArchive): void {
   archives.push(archive)
@@ -48,8 +58,13 @@ const ENCODINGS = {
 }
 
 /** Rewrites temporary paths as ARCHIVE/PATH, a form that read-only commands accept, or as a member's own paths. */
-export function withArchivePaths(text: string, syntax: keyof typeof ENCODINGS = 'text'): string {
+export function withArchivePaths(output: string, syntax: keyof typeof ENCODINGS = 'text'): string {
   const encode = ENCODINGS[syntax]
+  const rewrite = (plain: string): string =>
+    rewrites.reduce((result, one) => one(result, (note) => syntax === 'text' && dueNotes.add(note)), plain)
+  const inJson = (part: string): string =>
+    (hasTemporaryPath(part) && attempt(() => encode(rewrite(JSON.parse(`"${part}"`))))) || part
+  const text = syntax === 'json' ? output.replace(/zkops [^"\\]*(?:\\.[^"\\]*)*/g, inJson) : rewrite(output)
   for (const [directory, note] of notes) if (syntax === 'text' && text.includes(directory)) dueNotes.add(note)
   return [...names].reduce(
     (result, [directory, file]) => result.replaceAll(encode(directory), () => encode(file)),

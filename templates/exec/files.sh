@@ -3,27 +3,36 @@
 # "section" and "try" come from src/net/remote/frame.ts, and src/input/member/remote-files.ts describes the output.
 block=65536
 
+describe() {
+  # A file may be purged at any time.
+  facts=$(stat -L -c "%s %b %B %Y %y|" -- "$1") || return
+  if [ ! -r "$1" ]; then section unreadable "$facts" "$1"; return; fi
+  section file "$facts" "$1"
+  case ${1##*/} in
+    log.*) try head -c 64 "$1" ;;
+    snapshot.*) try head -c 64 "$1"; section tail; try tail -c 16 "$1" ;;
+    myid | *Epoch | *Epoch.tmp | zkops-restore.json) try head -c 65536 "$1" ;;
+  esac
+}
+
 list() {
   [ -d "$1" ] || return
   if [ ! -r "$1" ] || [ ! -x "$1" ]; then section denied "$1"; return; fi
   section directory "$1"
+  # A backup relies on files that are at least as new as the epochs, so the epochs are read first.
+  for path in "$1"/*Epoch; do [ ! -f "$path" ] || describe "$path"; done
   for path in "$1"/*; do
-    # A file may be purged at any time.
-    facts=$(stat -L -c "%s %b %B %u %g %a %Y %y|" -- "$path") || continue
-    if [ -d "$path" ]; then section directory "$path"; continue; fi
-    [ -f "$path" ] || continue
-    if [ ! -r "$path" ]; then section unreadable "$facts" "$path"; continue; fi
-    section file "$facts" "$path"
-    case ${path##*/} in
-      log.*) try head -c 64 "$path" ;;
-      snapshot.*) try head -c 64 "$path"; section tail; try tail -c 16 "$path" ;;
-      myid | *Epoch | *Epoch.tmp | zkops-restore.json) try head -c 65536 "$path" ;;
-    esac
+    if [ -d "$path" ]; then section directory "$path"
+    elif [ -f "$path" ] && [ "$path" = "${path%Epoch}" ]; then describe "$path"; fi
   done
 }
 
 # A read error counts as data, so that the transfer reports it. cmp is faster than tr, but some images lack it.
 is_zero() {
+  if [ -n "$can_seek" ]; then
+    cmp -s -i $(($1 * block)):0 -n $((($1 + $2) * block > size ? size - $1 * block : $2 * block)) "$file" /dev/zero
+    return
+  fi
   { dd if="$file" bs=$block skip="$1" count="$2" 2>/dev/null || echo error; } |
     if command -v cmp >/dev/null; then cmp - /dev/zero 2>&1 | grep -q "EOF on"; else [ "$(tr -d "\000" | head -c 1 | wc -c)" -eq 0 ]; fi
 }
@@ -46,7 +55,7 @@ send() {
 }
 
 if [ "$1" = send ]; then
-  boundary=$2 start=$3
+  boundary=$2 start=$3 can_seek=$(cmp -i 1:0 -n 1 /dev/zero /dev/zero 2>/dev/null && echo yes)
   shift 3
   for file do
     if problem=$(send "$start" 2>&1 >&3); then marker sent 0

@@ -54,9 +54,13 @@ function comparable({ exitCode, stdout }: CliResult, { config, dataDir, logDir }
     .replace(/"user": \{[^}]*\}/, '"user"')
     .replace(/"(directory|where|source|a|b|truth|wouldWin|status|exportedAt|time|sha256)": ?"[^"]*"/g, '"$1"')
     .replaceAll(`${dataDir} --config ${config}`, config)
+    .replaceAll(` --log-dir ${logDir}/version-2`, '')
     .replaceAll(` --log-dir ${logDir}`, '')
     .replaceAll(` --config ${config}`, '')
     .replaceAll(config, dataDir)
+    .replaceAll('--ensemble prod --member 1', dataDir)
+    .replace(/zkops snapshot verify [^"]*/g, `zkops data ls ${dataDir} --verify`)
+    .replaceAll(' --check-files', '')
   return { exitCode, text }
 }
 

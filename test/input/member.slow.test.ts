@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import {
   chmodSync,
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -12,18 +13,22 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
+import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { expect, test } from 'vitest'
 import { openMembers, type RemoteCopy } from '../../src/input/member/open.ts'
+import { openInput } from '../../src/input/open.ts'
 import { deferredFiles } from '../../src/io/deferred-files.ts'
-import { noProgress } from '../../src/support/progress.ts'
 import { create, log, record, writeOldFile } from '../helpers/builders/log.ts'
-import { BIN, leftovers, run, zkopsProcess } from '../helpers/cli/run.ts'
+import { BIN, type CliResult, leftovers, run, zkops, zkopsProcess } from '../helpers/cli/run.ts'
+import { READ_OPTIONS } from '../helpers/commands/backup.ts'
+import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 import { until } from '../helpers/hosts/until.ts'
 import { ExecMember, type MemberSetup } from '../helpers/mocks/exec-member.ts'
 import { shouldTestWith } from '../helpers/programs/required.ts'
 
 const HOUR_MS = 3_600_000
 const LOG_BYTES = 1_000_000
+const EMPTY_SNAPSHOT = join(FIXTURES, '3.8.6/standalone/data/version-2/snapshot.0')
 const isRoot = process.getuid?.() === 0
 const logOf = ({ logDir }: ExecMember, index: number): string =>
   join(logDir, `version-2/log.${(10 * index + 1).toString(16)}`)
@@ -51,6 +56,7 @@ test('only the logs of a range are transferred, without their padding', async ()
   ] as const) {
     const { exitCode, stdout, stderr } = await member.run(args.split(' '))
     expect({ exitCode, lines: txnCount(stdout) }, stderr).toEqual({ exitCode: 0, lines })
+    expect(member.calls, args).toBe(3)
     expect(Math.round(member.sentBytes / LOG_BYTES), args).toBe(logs)
   }
 })
@@ -59,14 +65,13 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
   using member = memberWithLogs({ isMinimal: shouldTestWith('busybox') }, 20 << 20)
   const extra = join(member.root, "it's more")
   mkdirSync(extra)
-  writeFileSync(join(extra, 'log.1'), 'recent'.repeat(99), { mode: 0o604 })
+  writeFileSync(join(extra, 'log.1'), 'recent'.repeat(99))
   utimesSync(join(extra, 'log.1'), new Date(), new Date(Date.now() + HOUR_MS))
   utimesSync(logOf(member, 1), 1000, 1000.25)
   const files = [0, 1, 2, 3].map((index) => logOf(member, index)).concat(join(extra, 'log.1'))
   const copy = async (reuse?: RemoteCopy): Promise<RemoteCopy> => {
-    const options = { juteMaxbuffer: 0xfffff, signal: new AbortController().signal, progress: noProgress }
     const selection = { ensemble: 'prod', inventory: member.inventory, ids: [1] }
-    const { remote } = (await openMembers(selection, { ...options, mayEvict: false, also: [extra], reuse }))[0]!
+    const { remote } = (await openMembers(selection, { ...READ_OPTIONS, mayEvict: false, also: [extra], reuse }))[0]!
     const before = member.calls
     await remote.fetchAll()
     expect(member.calls - before).toBe(1)
@@ -75,12 +80,67 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
     return remote
   }
   const first = await copy()
-  expect(first.listing.files.at(-1)).toMatchObject({ uid: process.getuid!(), gid: process.getgid!(), mode: 0o604 })
   expect(statSync(first.root + logOf(member, 3)).blocks * 512).toBeLessThan(2 * LOG_BYTES)
   for (const file of [logOf(member, 1), first.root + logOf(member, 2)]) writeFileSync(file, 'edit', { flag: 'r+' })
   utimesSync(logOf(member, 1), 1000, 1000.5)
   const { root } = await copy(first)
   expect(files.map((file) => statSync(root + file).nlink)).toEqual([2, 1, 1, 1, 1])
+})
+
+test.each(['log dump', 'log verify', 'data ls', 'snapshot tree', 'data doctor'])(
+  '%s needs one transfer',
+  async (line) => {
+    using member = memberWithLogs()
+    cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+    const { exitCode, stderr } = await member.run(line.split(' '))
+    expect(exitCode, stderr).toBeLessThan(2)
+    expect(member.calls).toBe(3)
+  },
+)
+
+test('a printed command runs on this machine', async () => {
+  using member = memberWithLogs()
+  cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+  writeOldFile(join(member.dataDir, 'version-2/snapshot.5'), Buffer.alloc(99, 1))
+  writeFileSync(join(member.dataDir, 'version-2/currentEpoch'), '')
+  const target = `--inventory ${member.inventory} --ensemble prod --member 1`
+  const output = async (line: string): Promise<string> => (await zkopsProcess(line.split(' '))).stdout
+  const [, printed] = /run: zkops ([^"]*)/.exec(await output(`snapshot show ${target} --json`))!
+  expect(await output(printed!)).toMatch(/^(error|warning) .*snapshot\.5/m)
+  expect(await output(`data doctor ${target}`)).toContain(`zkops data repair ${target} --remedy `)
+})
+
+test('readers accept a large record that java.env allows, and a tree is read without that', async () => {
+  using member = new ExecMember()
+  cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+  writeOldFile(logOf(member, 0), log([create(1n, '/large', 'd'.repeat(3_000_000))]))
+  expect(await zkops(['snapshot', 'stat', member.config, '/large'])).toMatchObject({ exitCode: 0 })
+  expect(await zkops(['log', 'verify', member.config])).toMatchObject({ exitCode: 1 })
+  writeFileSync(join(member.config, '../java.env'), 'JVMFLAGS=-Djute.maxbuffer=8388608\n')
+  expect(await zkops(['log', 'verify', member.config])).toMatchObject({ exitCode: 0 })
+  expect(await member.run(['log', 'verify'])).toMatchObject({ exitCode: 0 })
+})
+
+test('an export applies the chroot and the backup settings of the inventory', async () => {
+  using member = new ExecMember()
+  cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+  writeOldFile(logOf(member, 0), log([create(1n, '/kafka'), create(2n, '/solr'), create(3n, '/solr/configs')]))
+  const identity = await generateIdentity()
+  writeFileSync(join(member.root, 'key'), identity, { mode: 0o600 })
+  const backup = `{repo: repo, identity: key, recipients: [${await identityToRecipient(identity)}]}`
+  writeFileSync(member.inventory, `    connect: 127.0.0.1:9/solr\n    backup: ${backup}\n`, { flag: 'a' })
+  const inRoot = (line: string) => zkopsProcess(line.split(' '), { cwd: member.root })
+  expect(await inRoot('backup create')).toMatchObject({ exitCode: 0 })
+  for (const source of ['--member 1', '--from repo --ensemble prod']) {
+    const { stdout, stderr } = await inRoot(`znode export / --output - ${source}`)
+    expect(stdout.match(/(?<="(path|chroot)":")[^"]*/g), stderr).toEqual(['/', '/solr', '/', '/configs'])
+  }
+  expect(await inRoot('znode diff repo zk/conf/zoo.cfg')).toMatchObject({ exitCode: 0 })
+  const live = { inventory: member.inventory }
+  expect(await openInput({ ...READ_OPTIONS, live, isForLive: true }, 'tree')).toMatchObject({
+    kind: 'repository',
+    chroot: '/solr',
+  })
 })
 
 test('a gap at the end of a range is reported', async () => {
@@ -125,14 +185,14 @@ test.each(['data ls --verify', 'data doctor'])('%s gives no verdict if exec fail
 
 test.each(['SIGINT', 'SIGKILL'] as const)('no copy remains after %s', async (signal) => {
   using member = memberWithLogs()
-  member.before(4, 'touch waiting; while [ -f waiting ]; do sleep 0.1; done; exit')
+  member.before(3, 'touch waiting; while [ -f waiting ]; do sleep 0.1; done; exit')
   const env = { ...process.env, NODE_ENV: undefined, TMPDIR: member.tmp, ZKOPS_ENSEMBLE: 'prod' }
   const child = spawn(process.execPath, [BIN, 'log', 'dump', '--member', '1'], {
     cwd: member.root,
     env,
     stdio: 'ignore',
   })
-  await until('the second transfer has begun', () => existsSync(join(member.root, 'waiting')))
+  await until('the transfer has begun', () => existsSync(join(member.root, 'waiting')))
   expect(leftovers(member.tmp)).toHaveLength(1)
   child.kill(signal)
   await until('the copy is removed', () => leftovers(member.tmp).length === 0)
@@ -140,19 +200,50 @@ test.each(['SIGINT', 'SIGKILL'] as const)('no copy remains after %s', async (sig
 
 const canMount = spawnSync('unshare', ['-m', 'true']).status === 0
 
-test.runIf(canMount).each([
-  ['smaller than all logs', 'size=2500k', 0],
-  ['read-only', 'ro', 0],
-  ['smaller than one log, like all others', 'size=500k', 6],
-])('TMPDIR is %s', async (_, options, exitCode) => {
-  using member = memberWithLogs()
-  // The other temporary directories are read-only, except for the member's own files and /dev/shm.
-  const script = `mount --bind ${member.root} ${member.root}; mount -t tmpfs tmpfs /dev/shm
+/** Runs a command with a tmpfs as TMPDIR. The other temporary directories are read-only unless `setup` replaces them. */
+function runConfined({ root, tmp }: ExecMember, options: string, setup: string, line: string): Promise<CliResult> {
+  const script = `mount --bind ${root} ${root}
     for path in /tmp /var/tmp; do mount --rbind $path $path; mount -o remount,bind,ro $path; done
-    mount -t tmpfs -o ${options} tmpfs ${member.tmp}; cd ${member.root}
-    TMPDIR=${member.tmp} "$@"; status=$?; ls ${member.tmp} /dev/shm | grep zkops-member >&2; exit $status`
-  const command = [process.execPath, BIN, 'log', 'dump', '--member', '1']
-  const result = await run('unshare', ['-m', 'sh', '-c', script, 'sh', ...command])
+    mount -t tmpfs -o ${options} tmpfs ${tmp}; cd ${root}; ${setup}
+    TMPDIR=${tmp} "$@"; status=$?; ls ${tmp} /dev/shm | grep zkops-member >&2; exit $status`
+  return run('unshare', ['-m', 'sh', '-c', script, 'sh', process.execPath, BIN, ...line.split(' ')])
+}
+
+const tmpfs = (path: string, size: string): string => `mount -t tmpfs -o size=${size} tmpfs ${path}`
+
+test.runIf(canMount)('a backup needs no writable disk, and no space for the padding of a log', async () => {
+  using member = memberWithLogs({}, 20 << 20)
+  cpSync(EMPTY_SNAPSHOT, join(member.dataDir, 'version-2/snapshot.0'))
+  const result = await runConfined(member, 'ro', tmpfs('/dev/shm', '8m'), 'backup create --repo repo --json')
+  expect(result.exitCode, result.stderr).toBe(0)
+  expect(JSON.parse(result.stdout).findings).toEqual([])
+})
+
+test.runIf(canMount)('the temporary directory is chosen for all members together', async () => {
+  using member = memberWithLogs()
+  rmSync(join(member.dataDir, 'myid'))
+  const servers = [1, 2, 3].map((id) => ({ id, host: `zk${id}.invalid`, exec: 'sh -c', config: member.config }))
+  writeFileSync(member.inventory, JSON.stringify({ ensembles: { prod: { servers } } }))
+  const result = await runConfined(member, 'size=8m', tmpfs('/var/tmp', '50m'), 'data compare --ensemble prod --json')
+  expect(JSON.parse(result.stdout).pairs, result.stderr).toHaveLength(3)
+})
+
+test.runIf(canMount)('the doctor recognizes two mounts of one directory', async () => {
+  using member = memberWithLogs()
+  cpSync(EMPTY_SNAPSHOT, join(member.logDir, 'version-2/snapshot.0'))
+  writeFileSync(join(member.logDir, 'myid'), '1')
+  const setup = `mount --bind ${member.logDir} ${member.dataDir}`
+  const { stdout } = await runConfined(member, 'rw', setup, 'data doctor --member 1 --server 3.9')
+  expect(stdout).toContain('two mounts of the same directory')
+})
+
+test.runIf(canMount).each([
+  ['smaller than all logs', 'size=2500k', '500k', 0],
+  ['read-only', 'ro', '64m', 0],
+  ['smaller than one log, like all others', 'size=500k', '500k', 6],
+])('TMPDIR is %s', async (_, options, memory, exitCode) => {
+  using member = memberWithLogs()
+  const result = await runConfined(member, options, tmpfs('/dev/shm', memory), 'log dump --member 1')
   expect(result.exitCode, result.stderr).toBe(exitCode)
   expect(txnCount(result.stdout)).toBe(exitCode === 0 ? 40 : 0)
   expect(result.stderr).toMatch(exitCode === 0 ? /^$/ : /no space left on device\n.*Set TMPDIR.*\n$/)

@@ -4,8 +4,10 @@
  * Nothing is written outside that directory: names with ".." are rejected, link targets are re-rooted inside it, and
  * links are created after all files. Owners, modes and special files are not restored.
  */
-import { closeSync, ftruncateSync, futimesSync, mkdirSync, openSync, statfsSync, symlinkSync, writeSync } from 'node:fs'
+
+import { closeSync, ftruncateSync, futimesSync, mkdirSync, openSync, symlinkSync, writeSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
+import { fileSystemOf } from '../../io/disk-size.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { exactSizeText } from '../../support/size.ts'
 
@@ -40,8 +42,7 @@ export class ExtractionTarget {
     this.directory = directory
     this.limits = limits
     mkdirSync(directory)
-    const { bavail, bsize } = statfsSync(directory)
-    this.freeBytes = bavail * bsize * FREE_SPACE_SHARE
+    this.freeBytes = fileSystemOf(directory).freeBytes * FREE_SPACE_SHARE
   }
 
   addDirectory(name: string): void {

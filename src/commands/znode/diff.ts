@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { juteMaxbuffer, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
@@ -49,6 +50,8 @@ export default class ZnodeDiff extends ZkopsCommand {
     'log-dir-a': Flags.string({ summary: 'Transaction log directory of A, if separate.', helpValue: '<dir>' }),
     'log-dir-b': Flags.string({ summary: 'Transaction log directory of B, if separate.', helpValue: '<dir>' }),
     'jute-maxbuffer': juteMaxbuffer,
+    's3-endpoint': REPO['s3-endpoint'],
+    ...IDENTITY,
     ...NODE_VALUES,
     ...accept('edited'),
     ...RATE,
@@ -62,6 +65,7 @@ export default class ZnodeDiff extends ZkopsCommand {
       a: { location: args.a, at: flags['at-a'], logDir: flags['log-dir-a'] },
       b: { location: args.b, at: flags['at-b'], logDir: flags['log-dir-b'] },
       shared: { at: flags.at, logDir: flags['log-dir'] },
+      repository: { endpoint: flags['s3-endpoint'], identity: flags.identity },
       path: flags.path,
       pathB: flags['path-b'],
       rate: flags.rate,

@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
+import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
 import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { treeExitCode } from '../../cli/flags/tree.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
@@ -11,7 +12,6 @@ import { openInput } from '../../input/open.ts'
 import { type ExportResult, exportLive, exportOffline } from '../../operations/znode/export.ts'
 import { exportText } from '../../render/znode/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { openOfflineTree } from '../../znodes/offline.ts'
 import { checkNewFile } from '../../znodes/stream/export-write.ts'
 
 export default class ZnodeExport extends ZkopsCommand {
@@ -42,6 +42,8 @@ export default class ZnodeExport extends ZkopsCommand {
     ...SECRETS,
     ...RATE,
     ...FROM,
+    's3-endpoint': REPO['s3-endpoint'],
+    ...IDENTITY,
     ...LIVE,
   }
 
@@ -59,18 +61,13 @@ export default class ZnodeExport extends ZkopsCommand {
     if (output !== '-') await checkNewFile(output)
     const write = (chunk: Uint8Array) => this.output.write(chunk)
     const options = { path: args.znode, output, write, showSecrets: flags['show-secrets'], progress }
+    const source = { config: undefined, location: flags.from, live: liveOptions(flags) }
     const result =
       from === undefined
         ? await withConnection(liveOptions(flags), { ...liveContext(signal), readOnly: true }, (live) =>
             exportLive(live, flags.rate, options),
           )
-        : await exportOffline(
-            await openOfflineTree(
-              await openInput({ ...this.input(flags), config: undefined, location: flags.from }, 'tree'),
-            ),
-            from,
-            options,
-          )
+        : await exportOffline(await openInput({ ...this.input(flags), ...source }, 'tree'), from, options)
     if (output === '-') this.reportAfterOutput(result.findings)
     else this.print(exportText(result, this.stdoutTerminal.style))
     process.exitCode = treeExitCode(result.findings)

@@ -14,17 +14,15 @@ import {
   ZNODE_PATH,
 } from '../../cli/flags/znode-change.ts'
 import { ZnodeChangeCommand, type ZnodeChangeResult } from '../../cli/znode-change-command.ts'
-import { findTarget } from '../../ensemble/inventory/target.ts'
 import { openInput } from '../../input/open.ts'
 import { planRestore, rethrowSourceError } from '../../operations/znode/restore.ts'
-import { ZkopsError } from '../../support/errors.ts'
 import { openOfflineTree } from '../../znodes/offline.ts'
 
 export default class ZnodeRestore extends ZnodeChangeCommand {
   static override summary = 'Undelete or restore a subtree from snapshots and logs.'
   static override description = [
     'Put a subtree back into the running ensemble as it was at a point in time. Deleted znodes are created, and changed values and ACLs are set back. Znodes created since are kept unless you pass --prune. Outside the subtree, only missing ancestors are created.',
-    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository instead. Ephemeral znodes are not recreated. Missing or outdated logs and digest mismatches are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
+    '--from is the data directory of any member, even a running one, or a copy; --repo reads a backup repository (default: backup.repo). Ephemeral znodes are not recreated. Missing or outdated logs and digest mismatches are refused (exit 5). If interrupted, run the same command again. "zkops znode undo" reverts the restore.',
     'For other ways to restore data, see "Which command?" in "zkops help restore".',
   ].join('\n\n')
   static override examples = [
@@ -55,13 +53,9 @@ export default class ZnodeRestore extends ZnodeChangeCommand {
     const { args, flags } = await this.parse(ZnodeRestore)
     const { signal, progress } = this
     checkConfirmedPath(flags.confirm, args.znode, false)
-    if ((flags.from ?? flags.repo ?? flags.member) === undefined) {
-      throw new ZkopsError('usage', 'missing source: pass a data directory with --from, or a repository with --repo')
-    }
-    const at = flags.at && { ...flags.at, chroot: (await findTarget(liveOptions(flags))).target.chroot }
-    const tree = await openOfflineTree(
-      await openInput({ ...this.input(flags), config: undefined, location: flags.from, at }, 'tree'),
-    ).catch((error: unknown) => rethrowSourceError(error, flags.from))
+    const source = { config: undefined, location: flags.from, live: liveOptions(flags), isForLive: true }
+    const input = await openInput({ ...this.input(flags), ...source }, 'tree')
+    const tree = await openOfflineTree(input).catch((error: unknown) => rethrowSourceError(error, flags.from))
     const options = {
       ...changeOptions(flags, progress),
       path: args.znode,

@@ -1,7 +1,8 @@
 /* Reads the file system and disks of a directory from /proc and /sys. Unavailable facts are null. */
 
-import { existsSync, readFileSync, statfsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { fileSystemOf } from '../../io/disk-size.ts'
 import type { DirectoryFacts } from '../rules/facts.ts'
 import { backingDisks, isRotational } from './disks.ts'
 
@@ -30,14 +31,13 @@ export type DeviceFacts = Pick<DirectoryFacts, 'disks' | 'freeBytes' | 'fileSyst
 /** Takes an existing absolute path. System errors are thrown unchanged. */
 export function deviceFacts(directory: string, mounts: readonly Mount[]): DeviceFacts {
   const { dev } = statSync(directory)
-  const { bavail, bsize } = statfsSync(directory)
   const mount = mounts
     .filter(({ point }) => directory === point || directory.startsWith(point === '/' ? '/' : `${point}/`))
     .sort((a, b) => b.point.length - a.point.length)[0]
   return {
     device: dev,
     disks: backingDisks(sysfsPath(dev)).map((disk) => basename(disk)),
-    freeBytes: bavail * bsize,
+    freeBytes: fileSystemOf(directory).freeBytes,
     fileSystem: mount?.kind ?? null,
     mountOptions: mount?.options ?? [],
     rotational: isRotational(sysfsPath(dev)),

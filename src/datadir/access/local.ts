@@ -1,9 +1,11 @@
 /* Describes data directories on this machine as the server's user sees them. */
-import { accessSync, statfsSync } from 'node:fs'
+
+import { accessSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { nearestExisting } from '../../config/files/devices.ts'
 import type { Release } from '../../config/release.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
+import { fileSystemOf } from '../../io/disk-size.ts'
 import { isReadOnly, isReadOnlyView, mountOf } from '../../io/mounts.ts'
 import { isKind, systemErrorCode } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
@@ -153,12 +155,12 @@ export function isGranted(path: string, rights: number): boolean | undefined {
 
 function diskOf(path: string, user: Pick<ServerUser, 'uid'> | undefined): DiskSpace | undefined {
   try {
-    const figures = statfsSync(path)
-    const { type, blocks, bavail, bsize, files, ffree } = figures
+    const figures = fileSystemOf(path)
+    const { type, blocks, freeBytes, files, ffree } = figures
     if (blocks === 0 || IMAGES.has(type)) return undefined
     return {
       device: statOf(path)?.dev,
-      freeBytes: bavail * bsize,
+      freeBytes,
       reservedBytes: reservedBytesFor(user?.uid, figures),
       // A file system that allocates inodes on demand reports a total of 0.
       freeInodes: files > 0 ? ffree : undefined,

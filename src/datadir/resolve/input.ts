@@ -20,6 +20,8 @@ export interface DataInput extends Omit<ReadLogsOptions, 'logPaths'> {
   readonly replayed?: boolean
   /** The evidence for the directories. */
   readonly layout?: Layout | undefined
+  /** The chroot of the ensemble that a znode command selects. */
+  readonly chroot?: string | null | undefined
   /** Gaps and damage in a repository. */
   readonly findings?: readonly Finding[]
   readonly point?: FetchedPoint | undefined

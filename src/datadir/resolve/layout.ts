@@ -4,8 +4,10 @@
  * Flags take precedence over the configuration, and the configuration over neighbouring directories. Anything that
  * remains undetermined is reported as unknown. No snapshot or log is opened.
  */
+
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import type { JvmEnv } from '../../config/jvm-env.ts'
 import { isReadOnly } from '../../io/mounts.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -51,6 +53,10 @@ export interface Layout {
   readonly unusedLogs: string | undefined
   /** Set for the image of another host, in which its path P is `root + P`. */
   readonly root?: string
+  /** The JVM flags on that host. */
+  readonly jvm?: JvmEnv | null
+  /** On that host, dataDir and dataLogDir lead to the same directory. */
+  readonly isOneDirectory?: boolean
 }
 
 /** Throws `usage` if no path was specified, and `input.*` for a path that is missing or is not ZooKeeper data. */

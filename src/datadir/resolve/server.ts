@@ -52,7 +52,7 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
 }
 
 /** Loads the configuration, reading myid and the dynamic file from the volume's current location. */
-export function loadConfig({ config, dataDir, relocatedFrom, root }: Layout): LoadedMember | null {
+export function loadConfig({ config, dataDir, relocatedFrom, root, jvm }: Layout): LoadedMember | null {
   if (config.value === null) return null
   const { settings } = loadMember(config.value).member
   const relocated = new Map([[`${settings.get('dataDir')?.value}/myid`, myidFile(dataDir.value)]])
@@ -60,7 +60,7 @@ export function loadConfig({ config, dataDir, relocatedFrom, root }: Layout): Lo
   if (relocatedFrom !== undefined && dynamic !== undefined && isAbsolute(dynamic)) {
     relocated.set(dynamic, relocate(dynamic, relocatedFrom, dataDir.value))
   }
-  if (root !== undefined) return onOtherHost(loadMember(config.value, undefined, relocated))
+  if (root !== undefined) return onOtherHost(loadMember(config.value, undefined, relocated, jvm))
   const loaded = loadMember(config.value, undefined, new Map([...relocated].filter(([, file]) => existsSync(file))))
   return config.status === 'given' ? requireReadable(loaded) : loaded
 }

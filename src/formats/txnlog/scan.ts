@@ -89,6 +89,8 @@ export interface ScanPosition {
 
 /** 0xfffff, the default of `jute.maxbuffer`. */
 export const DEFAULT_JUTE_MAXBUFFER = 1_048_575
+/** For readers that must not stop at a large record because the server's jute.maxbuffer is unknown. */
+export const ANY_JUTE_MAXBUFFER = 128 << 20
 
 /**
  * The payload limit for a `jute.maxbuffer`. Since 3.5.7 and 3.6.0, servers add `jute.maxbuffer.extrasize`, which

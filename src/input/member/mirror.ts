@@ -1,25 +1,28 @@
 /*
  * A temporary image of a member's directories, in which the member's path P is `root + P`. Every data file starts as a
  * sparse placeholder with its size, first bytes and last bytes, and gets its content when a reader opens it.
+ * The files that the reader is likely to open next follow in the same `exec`, while it reads.
  */
+
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { isDiskFull } from '../../datadir/disk-full.ts'
 import { logEnds } from '../../datadir/log-ends.ts'
 import { logFile } from '../../datadir/log-files.ts'
-import { isLiveLogName } from '../../datadir/names.ts'
+import { isLiveLogName, zxidFromName } from '../../datadir/names.ts'
 import { type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
-import { usableBytes } from '../../io/temporary-directory.ts'
+import { temporaryError, usableBytes } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { attempt } from '../../support/attempt.ts'
-import { fileError, ZkopsError } from '../../support/errors.ts'
+import { ascending } from '../../support/bigint.ts'
+import { interrupted, ZkopsError } from '../../support/errors.ts'
 import { noProgress } from '../../support/progress.ts'
+import { onShutdown } from '../../support/shutdown.ts'
 import { warn } from '../../support/warn.ts'
-import { BLOCK_BYTES, type ListedFile, transfer } from './remote-files.ts'
+import { ACCESS_HINT, BLOCK_BYTES, type ListedFile, transfer, unreadable } from './remote-files.ts'
 
 export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   /** No reader returns to a file by its path alone, so a copy may be dropped to free space. */
@@ -29,19 +32,26 @@ export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
 export class Mirror {
   readonly root: string
   readonly #server: Executor
-  readonly #options: MirrorOptions
-  readonly #fetched = new Map<ListedFile, Extent>()
+  readonly #options: MirrorOptions & { readonly readsAhead: boolean }
   readonly #files = new Set<ListedFile>()
+  readonly #pending = new Map<ListedFile, Promise<unknown>>()
+  readonly #fetched = new Map<ListedFile, Extent>()
+  readonly #purged = new Set<ListedFile>()
   /** The log that a running server writes. */
   #growing: ListedFile | undefined
-  readonly #purged = new Set<ListedFile>()
+  #progress = noProgress
   #partials = 0
   #queue: Promise<unknown> = Promise.resolve()
 
-  constructor(root: string, server: Executor, options: MirrorOptions) {
+  constructor(root: string, server: Executor, options: MirrorOptions & { readonly readsAhead: boolean }) {
+    const ended = new AbortController()
+    onShutdown(async () => {
+      ended.abort(interrupted())
+      await Promise.all(this.#pending.values())
+    })
     this.root = root
     this.#server = server
-    this.#options = options
+    this.#options = { ...options, signal: AbortSignal.any([options.signal, ended.signal]) }
   }
 
   /** A path from a member cannot lead out of the mirror. */
@@ -59,7 +69,7 @@ export class Mirror {
       fs.rmSync(this.pathOf(path), { force: true })
       fs.writeFileSync(this.pathOf(path), content)
     } catch (error) {
-      throw writeError(error, dirname(this.root))
+      throw temporaryError(error, dirname(this.root))
     }
   }
 
@@ -72,7 +82,7 @@ export class Mirror {
     deferredFiles.set(this.pathOf(file.path), {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
-      withContent: (extent, open) => this.#inTurn(() => this.#fetch([file], extent).then(open)),
+      withContent: (extent, open) => this.#inTurn(() => this.#fetchToRead(file, extent).then(open)),
     })
   }
 
@@ -99,10 +109,19 @@ export class Mirror {
     return this.#inTurn(() => this.#fetch(files, 'all'))
   }
 
-  async fetchAll(): Promise<void> {
-    await this.fetchNow([...this.#files])
+  /** Fetches a log or snapshot by the path of its copy, with the later ones. Returns false if it has been purged. */
+  async fetchFrom(copy: string): Promise<boolean> {
+    const file = [...this.#files].find(({ path }) => this.pathOf(path) === copy)
+    if (file?.isReadable === false) throw unreadable(this.#server, file.path, 'permission denied', ACCESS_HINT)
+    if (file !== undefined && !this.#fetched.has(file)) await this.fetchNow([file, ...this.#later(file)])
+    return file !== undefined && !this.#purged.has(file)
+  }
+
+  /** Throws `input.missing` if a file has been purged. */
+  async makePlain(files: readonly ListedFile[]): Promise<void> {
+    await this.fetchNow(files)
     for (const file of this.#purged) throw this.#missing(file)
-    for (const { path, isReadable } of this.#files) if (isReadable) deferredFiles.delete(this.pathOf(path))
+    for (const { path, isReadable } of files) if (isReadable) deferredFiles.delete(this.pathOf(path))
   }
 
   /** One file is opened at a time, so that none is evicted between its transfer and its opening. */
@@ -120,35 +139,84 @@ export class Mirror {
     fs.utimesSync(copy, modifiedMs / 1000, modifiedMs / 1000)
   }
 
-  async #fetch(wanted: readonly ListedFile[], extent: Extent): Promise<void> {
-    const files = wanted.filter((file) => file.isReadable && !['all', extent].includes(this.#fetched.get(file)!))
-    if (files.length === 0) return
-    const { juteMaxbuffer, mayEvict, progress } = this.#options
-    if (mayEvict && usableBytes(this.root) < spaceFor(files[0]!)) {
-      for (const other of this.#fetched.keys()) this.#addPlaceholder(other)
-      this.#fetched.clear()
-    }
-    const requests = files.map((file) => ({
-      file,
-      path: file.path,
-      copy: this.#partialOf(file),
-      onEnd: (exists: boolean) => exists || this.#purged.add(file),
-    }))
-    const fromBlock = extent === 'all' ? 0 : -2 - Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES)
+  /** A purged log is read as one without records, so that the newer logs are still read. */
+  async #fetchToRead(file: ListedFile, extent: Extent): Promise<void> {
+    await this.#fetch([file], extent, () => (this.#options.readsAhead ? this.#readNext(file) : []))
+    if (!this.#purged.has(file)) return
+    if (!isLiveLogName(file.path)) throw this.#missing(file)
+    warn(`${this.#missing(file).message}, so its transactions are missing.`)
+  }
+
+  /** A snapshot is followed by its logs. A reader that opens a second snapshot is taken to need the later ones too. */
+  #readNext(file: ListedFile): readonly ListedFile[] {
+    const zxid = zxidOf(file, 'snapshot')
+    if (zxid === undefined) return this.#later(file)
+    const logs = inZxidOrder([...this.#files], 'log')
+    const first = Math.max(
+      0,
+      logs.findLastIndex((log) => zxidOf(log, 'log')! <= zxid),
+    )
+    const isSecond = inZxidOrder([...this.#fetched.keys()], 'snapshot').length > 0
+    return [...(isSecond ? this.#later(file) : []), ...logs.slice(first)]
+  }
+
+  #later(file: ListedFile): readonly ListedFile[] {
+    const siblings = [...this.#files].filter(({ path }) => dirname(path) === dirname(file.path))
+    const series = inZxidOrder(siblings, zxidOf(file, 'log') === undefined ? 'snapshot' : 'log')
+    return series.includes(file) ? series.slice(series.indexOf(file) + 1) : []
+  }
+
+  /** Waits only for `wanted`. If a file of `ahead` fails, it is fetched again when a reader opens it. */
+  async #fetch(wanted: readonly ListedFile[], extent: Extent, ahead = (): readonly ListedFile[] => []): Promise<void> {
+    const lacks = (file: ListedFile): boolean => file.isReadable && !['all', extent].includes(this.#fetched.get(file)!)
+    if (!wanted.some(lacks)) return
+    this.#progress = this.#options.progress
+    this.#progress.start(`fetching ${wanted.find(lacks)!.path}`, undefined, 'bytes')
     try {
-      progress.start(`fetching ${files[0]!.path}`, undefined, 'bytes')
-      for (const { file, copy } of requests) fs.writeFileSync(copy, file.head)
-      await transfer(this.#server, requests, fromBlock, this.#options)
-      for (const { file, copy } of requests) {
-        if (this.#purged.has(file)) this.#empty(file, copy)
-        else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
-        this.#publish(file, copy, extent)
+      await Promise.all(wanted.map((file) => this.#pending.get(file)))
+      const files = wanted.filter(lacks)
+      if (files.length === 0) return
+      if (this.#options.mayEvict && usableBytes(this.root) < spaceFor(files[0]!)) {
+        for (const other of this.#fetched.keys()) this.#addPlaceholder(other)
+        this.#fetched.clear()
       }
+      const further = ahead().filter((file) => lacks(file) && !this.#pending.has(file))
+      await Promise.all(this.#transfer([...files, ...further], extent).slice(0, files.length))
     } catch (error) {
-      throw writeError(error, dirname(this.root))
+      throw temporaryError(error, dirname(this.root))
     } finally {
-      progress.finish()
+      this.#progress.finish()
+      this.#progress = noProgress
     }
+  }
+
+  /** Starts one `exec`, and returns a promise for each file. */
+  #transfer(files: readonly ListedFile[], extent: Extent): readonly Promise<void>[] {
+    const { juteMaxbuffer, signal } = this.#options
+    const requests = files.map((file) => {
+      const request = { file, path: file.path, copy: this.#partialOf(file), onEnd(_: boolean): void {} }
+      fs.writeFileSync(request.copy, file.head)
+      return request
+    })
+    const fromBlock = extent === 'all' ? 0 : -2 - Math.ceil(payloadLimit(juteMaxbuffer) / BLOCK_BYTES)
+    const progress = { update: (done: number): void => this.#progress.update(done) }
+    const sent = transfer(this.#server, requests, fromBlock, { signal, progress })
+    return requests.map((request) => {
+      const { file, copy } = request
+      const published = new Promise<boolean>((resolve, reject) => {
+        request.onEnd = resolve
+        sent.catch(reject)
+      }).then(async (exists) => {
+        if (!exists) {
+          this.#purged.add(file)
+          fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
+        } else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
+        this.#publish(file, copy, extent)
+      })
+      const settled = published.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#pending.delete(file))
+      this.#pending.set(file, settled)
+      return published
+    })
   }
 
   /** Readers must not find a file while it is incomplete. */
@@ -168,16 +236,12 @@ export class Mirror {
   async #dropUnfinishedRecord({ path }: ListedFile, copy: string): Promise<void> {
     if (await logEnds(copy, payloadLimit(this.#options.juteMaxbuffer))) return
     const end = await this.#endOfRecords(copy)
-    await transfer(this.#server, [{ path, copy }], Math.floor(end / BLOCK_BYTES), this.#options)
+    await transfer(this.#server, [{ path, copy }], Math.floor(end / BLOCK_BYTES), {
+      ...this.#options,
+      progress: noProgress,
+    })
     if ((await this.#endOfRecords(copy)) <= end) return
     for (const length of [Math.max(end, LOG_HEADER_BYTES), fs.statSync(copy).size]) fs.truncateSync(copy, length)
-  }
-
-  /** A purged log is read as one without records, so that the newer logs are still read. */
-  #empty(file: ListedFile, copy: string): void {
-    if (!isLiveLogName(file.path)) throw this.#missing(file)
-    warn(`${this.#missing(file).message}, so its transactions are missing.`)
-    fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
   }
 
   #missing({ path }: ListedFile): ZkopsError {
@@ -199,11 +263,10 @@ export function spaceFor({ bytes, allocatedBytes }: ListedFile): number {
   return Math.min(bytes, allocatedBytes)
 }
 
-function writeError(error: unknown, directory: string): unknown {
-  if (error instanceof ZkopsError) return error
-  const cause = isDiskFull(error) ? 'no space left on device' : (fileError(error, directory) as Error).message
-  return new ZkopsError('stopped.output', `cannot copy the member's files to ${directory}: ${cause}`, {
-    cause: error,
-    hint: 'Set TMPDIR to a writable directory with space for them, and retry.',
-  })
+export const zxidOf = ({ path }: ListedFile, kind: 'log' | 'snapshot'): bigint | undefined =>
+  zxidFromName(basename(path), kind)
+
+export function inZxidOrder(files: readonly ListedFile[], kind: 'log' | 'snapshot'): readonly ListedFile[] {
+  const named = files.filter((file) => zxidOf(file, kind) !== undefined)
+  return named.sort((a, b) => ascending(zxidOf(a, kind)!, zxidOf(b, kind)!))
 }

@@ -1,25 +1,25 @@
 /* The part of `openInput` that reads members through their `exec`. It is loaded only for --member. */
 
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
-import { zxidFromName } from '../../datadir/names.ts'
+import { targetFlags } from '../../config/inventory/target.ts'
 import type { SelectionFlags } from '../../datadir/read/log-selection.ts'
 import { given, inferred, unknown } from '../../datadir/resolve/fact.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { Layout } from '../../datadir/resolve/layout.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { storeAt } from '../../datadir/resolve/stores.ts'
 import { bytesOf } from '../../ensemble/preflight/next-start.ts'
 import { locateDirectories } from '../../ensemble/survey/locate.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
-import { temporaryDirectory, temporaryParent } from '../../io/temporary-directory.ts'
-import { containerOf } from '../../net/platform/container.ts'
-import { REPAIR_A_POD } from '../../net/platform/model.ts'
-import { ascending } from '../../support/bigint.ts'
+import { temporaryDirectory, temporaryParent, usableBytes } from '../../io/temporary-directory.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { registerTemporaryName } from '../../support/extracted-archives.ts'
+import { registerRewrite, registerTemporaryName } from '../../support/extracted-archives.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { MemberSelection } from '../open.ts'
-import { Mirror, type MirrorOptions, spaceFor } from './mirror.ts'
+import { withMemberCommands } from './commands.ts'
+import { surveyedJvm } from './jvm.ts'
+import { inZxidOrder, Mirror, type MirrorOptions, spaceFor, zxidOf } from './mirror.ts'
 import {
   ACCESS_HINT,
   asUnreachable,
@@ -39,8 +39,11 @@ export interface RemoteCopy {
   readonly server: InventoryServer
   readonly listing: RemoteListing
   readonly mirror: Mirror
-  /** Fetches all readable files in one `exec`, and makes them plain files. Throws `input.missing` if one was purged. */
+  /** The last survey that saw the process, whose JVM flags still apply after a stop. */
+  readonly running: Survey | undefined
+  /** Fetches the readable files in one `exec`, and makes them plain files. Throws `input.missing` if one was purged. */
   fetchAll(): Promise<void>
+  remove(): Promise<void>
 }
 
 export interface MemberLocation extends DataLocation {
@@ -62,25 +65,48 @@ interface MemberOptions extends MirrorOptions {
   readonly reuse?: RemoteCopy | undefined
 }
 
+type LocatedServer = Awaited<ReturnType<typeof locateDirectories>> & { readonly server: InventoryServer }
 type ListedMember = Awaited<ReturnType<typeof listMember>>
 
 /** A second write within this time may leave the modification time as it is. */
 const CLOCK_RESOLUTION_MS = 1000
+/** A larger file beside version-2 is a heap dump, an archive or the like. */
+const MAX_SIDE_FILE_BYTES = 1 << 20
 
 /** Throws `usage`, `input.*`, `refused.executor`, `server.*` and `stopped.output`. */
 export async function openMembers(selection: MemberSelection, options: MemberOptions): Promise<MemberLocation[]> {
   const { servers } = await selectMembers(selection)
-  const showsHost = options.showsHost || servers.length > 1
-  const members = await Promise.all(servers.map((server) => listMember(server, options)))
-  const bytes = members.reduce((sum, member) => sum + member.bytes, 0)
-  const parent = options.reuse === undefined ? temporaryParent(bytes) : dirname(options.reuse.root)
-  return Promise.all(members.map((member) => mirrorMember(member, parent, { ...options, showsHost })))
+  const locate = async (server: InventoryServer): Promise<LocatedServer> => ({
+    server,
+    ...(await locateDirectories(server, options.signal).catch((error) => Promise.reject(asUnreachable(error)))),
+  })
+  const members = await openLocated(await Promise.all(servers.map(locate)), options)
+  const copies = members.map(({ layout, remote }) => ({ id: remote.server.id, layout }))
+  const target = targetFlags({ ensemble: selection.ensemble, inventory: selection.inventory })
+  const repair = `zkops data repair${target} --member ${copies.length === 1 ? copies[0]!.id : 'ID'}`
+  registerRewrite((text, note) => {
+    if (!members.some(({ remote }) => text.includes(remote.root))) return text
+    if (/zkops log (salvage|patch|chop)/.test(text)) note(`To repair the logs from this machine, run: ${repair}`)
+    return withMemberCommands(text, copies, target)
+  })
+  return members
 }
 
-async function listMember(server: InventoryServer, options: MemberOptions) {
+/** Lists and mirrors members that have been surveyed. Throws like `openMembers`. */
+export async function openLocated(
+  servers: readonly LocatedServer[],
+  options: MemberOptions,
+): Promise<MemberLocation[]> {
+  const members = await Promise.all(servers.map((server) => listMember(server, options)))
+  const bytes = members.flatMap(({ needed }) => needed).reduce((sum, file) => sum + spaceFor(file), 0)
+  const parent = options.reuse === undefined ? temporaryParent(bytes) : dirname(options.reuse.root)
+  const shared = { ...options, showsHost: options.showsHost || servers.length > 1 }
+  return Promise.all(members.map((member) => mirrorMember(member, parent, bytes, shared)))
+}
+
+async function listMember(located: LocatedServer, options: MemberOptions) {
   const { signal, window = {}, also = [] } = options
-  const located = await locateDirectories(server, signal).catch((error) => Promise.reject(asUnreachable(error)))
-  const { survey, dataDir, dataLogDir } = located
+  const { server, survey, dataDir, dataLogDir } = located
   const roots = [...new Set([dataDir, dataLogDir ?? dataDir].map((path) => join(path, '.')))]
   const denied = survey.directories.find(({ path, status }) => status === 'denied' && roots.includes(join(path, '.')))
   if (denied !== undefined) throw unreadable(server, denied.path, 'permission denied', ACCESS_HINT)
@@ -94,28 +120,35 @@ async function listMember(server: InventoryServer, options: MemberOptions) {
       hint: 'Check that exec reaches the host or container of the server, and the paths in zkops.yaml.',
     })
   }
-  const logs = listing.files
-    .filter(({ path }) => dirname(path) === join(roots.at(-1)!, 'version-2'))
-    .flatMap((file) => {
-      const zxid = zxidFromName(basename(file.path), 'log')
-      return zxid === undefined ? [] : [{ zxid, head: file.head, file }]
-    })
-    .sort((a, b) => ascending(a.zxid, b.zxid))
+  const inLogDir = listing.files.filter(({ path }) => dirname(path) === join(roots.at(-1)!, 'version-2'))
+  const logs = inZxidOrder(inLogDir, 'log').map((file) => ({ zxid: zxidOf(file, 'log')!, head: file.head, file }))
   const selected = logsInWindow(logs, window)
   const skipped = new Set(logs.filter((log) => !selected.includes(log)).map(({ file }) => file))
   const files = listing.files.filter((file) => !skipped.has(file))
-  const bytes = options.mayEvict
-    ? selected.reduce((most, { file }) => Math.max(most, spaceFor(file)), 0)
-    : files.reduce((sum, file) => sum + spaceFor(file), 0)
-  return { server, located, listing, paths, logs, selected, skipped, files, bytes }
+  const isData = ({ path, bytes }: ListedFile): boolean =>
+    !roots.includes(dirname(path)) || bytes <= MAX_SIDE_FILE_BYTES || /^(log|snapshot)\./.test(basename(path))
+  const needed = options.mayEvict ? selected.map(({ file }) => file) : files.filter(isData)
+  return { ...located, listing, paths, logs, selected, skipped, files, needed }
 }
 
-async function mirrorMember(member: ListedMember, parent: string, options: MemberOptions): Promise<MemberLocation> {
-  const { server, located, listing, paths, logs, selected, skipped, files } = member
-  const { survey } = located
+/** `bytes` is the space that the copies of all members need in `parent`. */
+async function mirrorMember(
+  member: ListedMember,
+  parent: string,
+  bytes: number,
+  options: MemberOptions,
+): Promise<MemberLocation> {
+  const { server, survey, listing, paths, logs, selected, skipped, files, needed } = member
   const { showsHost, reuse } = options
-  const mirror = new Mirror((await temporaryDirectory('zkops-member-', parent)).directory, server, options)
-  registerTemporaryName(mirror.root, showsHost ? `${server.host}:` : '', pathNote(server, showsHost))
+  const { directory: root, remove } = await temporaryDirectory('zkops-member-', parent)
+  const running = survey.process === undefined ? reuse?.running : survey
+  const layout = { ...layoutOf(root, member), jvm: surveyedJvm(running ?? survey, member.config ?? '/', root) }
+  const readsAhead = usableBytes(root) > bytes
+  const mirror = new Mirror(root, server, { ...withServerLimit(options, { layout }), readsAhead })
+  const where = showsHost
+    ? 'HOST:PATH is a path on that member'
+    : `The paths are on server ${server.id} (${server.host})`
+  registerTemporaryName(root, showsHost ? `${server.host}:` : '', `${where}: run any command without --member there.`)
   for (const path of listing.directories) mirror.addDirectory(path)
   for (const file of files) mirror.addDeferred(file, file === logs.at(-1)?.file)
   if (reuse !== undefined) adoptUnchanged(mirror, files, reuse)
@@ -123,18 +156,14 @@ async function mirrorMember(member: ListedMember, parent: string, options: Membe
   for (const file of [config, dynamic, next, ...survey.launchers]) {
     if (file?.status === 'read') mirror.addFile(file.path, bytesOf(file)!)
   }
-  if (!options.mayEvict)
-    await fetchNamesakes(
-      mirror,
-      files.filter(({ path }) => paths.includes(dirname(path))),
-    )
+  const own = needed.filter(({ path }) => paths.includes(dirname(path)))
+  if (!options.mayEvict) await fetchNamesakes(mirror, own)
   // Readers report a gap at the end of the range only if they see the log after it.
-  const [last, after] = [selected.at(-1), logs[logs.indexOf(selected.at(-1)!) + 1]]
-  if (after !== undefined && !(await mirror.leadsTo(last!.file, after.zxid))) {
+  const after = logs[logs.indexOf(selected.at(-1)!) + 1]
+  if (after !== undefined && !(await mirror.leadsTo(selected.at(-1)!.file, after.zxid))) {
     mirror.addDeferred(after.file, after === logs.at(-1))
     skipped.delete(after.file)
   }
-  const layout = layoutOf(mirror, located, logs.length > 0)
   const message = `${skipped.size} of the ${logs.length} logs of server ${server.id} are outside the range and were not read`
   return {
     directory: layout.dataDir.value,
@@ -142,16 +171,9 @@ async function mirrorMember(member: ListedMember, parent: string, options: Membe
     snapshots: storeAt(layout.dataDir.value).path,
     logs: storeAt(layout.dataLogDir.value).path,
     layout,
-    remote: { survey, root: mirror.root, server, listing, mirror, fetchAll: () => mirror.fetchAll() },
+    remote: { survey, running, root, server, listing, mirror, remove, fetchAll: () => mirror.makePlain(needed) },
     findings: skipped.size === 0 ? [] : [{ code: 'data.logs-skipped', severity: 'info', message }],
   }
-}
-
-function pathNote(server: InventoryServer, showsHost = false): string {
-  const note = showsHost
-    ? 'HOST:PATH is a path on that member: run the printed commands there, without "HOST:".'
-    : `The paths are on server ${server.id} (${server.host}): run the printed commands there.`
-  return containerOf(server)?.platform === 'kubernetes' ? `${note} See: ${REPAIR_A_POD}` : note
 }
 
 /** Files of the same name in two directories are compared by a reader that cannot wait for a transfer. */
@@ -172,13 +194,12 @@ function adoptUnchanged(mirror: Mirror, files: readonly ListedFile[], earlier: R
 
 const nameOf = ({ path }: ListedFile): string => basename(path)
 
-function layoutOf(
-  mirror: Mirror,
-  { survey, config, dataDir, dataLogDir }: Awaited<ReturnType<typeof locateDirectories>>,
-  hasLogs: boolean,
-): Layout {
-  const [data, logs] = [mirror.pathOf(join(dataDir, '.')), mirror.pathOf(join(dataLogDir ?? dataDir, '.'))]
-  const file = survey.files.config?.status === 'read' ? mirror.pathOf(config!) : null
+function layoutOf(root: string, { survey, config, dataDir, dataLogDir, logs: listed }: ListedMember): Layout {
+  const pathOf = (path: string): string => join(root, resolve('/', path))
+  const [data, logs] = [pathOf(dataDir), pathOf(dataLogDir ?? dataDir)]
+  const file = survey.files.config?.status === 'read' ? pathOf(config!) : null
+  const hasLogs = listed.length > 0
+  const fileId = survey.dataDir?.owner?.fileId
   const source = file ?? 'zkops.yaml'
   const why = `${dataDir} contains no transaction logs, and the configuration was not read`
   const hint = 'Set dataLogDir or config for the server in zkops.yaml.'
@@ -195,6 +216,7 @@ function layoutOf(
     unknowns: isLogDirKnown ? [] : [{ fact: 'dataLogDir', why, flag: '--inventory', hint }],
     candidates: [],
     unusedLogs: undefined,
-    root: mirror.root,
+    root,
+    isOneDirectory: fileId !== undefined && fileId === survey.dataLogDir?.owner?.fileId,
   }
 }

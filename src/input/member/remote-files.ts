@@ -2,8 +2,8 @@
  * Lists and transfers a member's data files with templates/exec/files.sh. A listing has these sections:
  *
  *   clock SECONDS, directory PATH, denied PATH
- *   file SIZE BLOCKS BLOCK_SIZE UID GID MODE SECONDS DATE| PATH    the first bytes follow; `unreadable` has the same fields
- *   tail                                                           the last bytes of a snapshot follow
+ *   file SIZE BLOCKS BLOCK_SIZE SECONDS DATE| PATH    the first bytes follow; `unreadable` has the same fields
+ *   tail                                              the last bytes of a snapshot follow
  *
  * A transfer has markers, each a random boundary and two fields of fixed length. A file is the marker "OFFSET SIZE",
  * the bytes from that offset on, and the marker "sent" or "missing". Its length can change while it is sent.
@@ -21,10 +21,6 @@ export interface ListedFile {
   readonly path: string
   readonly bytes: number
   readonly allocatedBytes: number
-  readonly uid: number
-  readonly gid: number
-  /** The permission bits. */
-  readonly mode: number
   readonly modifiedMs: number
   readonly isReadable: boolean
   readonly head: Buffer
@@ -40,7 +36,7 @@ export interface RemoteListing {
 
 export const BLOCK_BYTES = 65_536
 const FIELDS_BYTES = 40
-const FACTS = /^(\d+) (\d+) (\d+) (\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
+const FACTS = /^(\d+) (\d+) (\d+) (-?\d+) [^.|]*(\.\d+)?[^|]*\| (.*)/
 const LIST_TIMEOUT_MS = 300_000
 const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
 
@@ -56,7 +52,7 @@ export async function listFiles(
   const denied = sections.find(({ kind }) => kind === 'denied')?.detail
   if (denied !== undefined) throw unreadable(server, denied, 'permission denied', ACCESS_HINT)
   const files = sections.flatMap(({ kind, detail, body, error }, i): ListedFile[] => {
-    const [, bytes, blocks, blockBytes, uid, gid, mode, seconds, fraction = 0, path] = FACTS.exec(detail) ?? []
+    const [, bytes, blocks, blockBytes, seconds, fraction = 0, path] = FACTS.exec(detail) ?? []
     const tail = sections[i + 1]?.kind === 'tail' ? sections[i + 1] : undefined
     const problem = error ?? tail?.error
     if (path === undefined || problem?.includes('No such file')) return []
@@ -66,9 +62,6 @@ export async function listFiles(
         path,
         bytes: Number(bytes),
         allocatedBytes: Number(blocks) * Number(blockBytes),
-        uid: Number(uid),
-        gid: Number(gid),
-        mode: Number.parseInt(mode!, 8),
         modifiedMs: 1000 * Number(seconds) + 1000 * Number(fraction),
         isReadable: kind === 'file',
         head: Buffer.from(body, 'latin1'),
@@ -80,7 +73,7 @@ export async function listFiles(
   return { listedMs: 1000 * Number(details('clock')[0]), directories: details('directory'), files }
 }
 
-export interface FileRequest {
+interface FileRequest {
   readonly path: string
   /** The local file to write. What it has before the first block is kept. */
   readonly copy: string
@@ -167,6 +160,7 @@ async function run(server: Executor, options: ScriptOptions): Promise<ScriptResu
 export function asUnreachable(error: unknown): unknown {
   if (!isCode(error, 'stopped.command')) return error
   return new ZkopsError('server.refused', error.message, {
+    cause: error,
     hint: error.hint ?? 'Check exec in zkops.yaml, or pass another --member.',
   })
 }

@@ -1,5 +1,6 @@
 /* Starts a real server from a backup, and compares what it serves with the replayed tree. */
 
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Catalog } from '../../backup/catalog.ts'
 import type { FetchContext } from '../../backup/materialize.ts'
@@ -38,7 +39,7 @@ const START_TIMEOUT_MS = 600_000
 export async function drill(catalog: Catalog, options: DrillOptions): Promise<Check> {
   const { signal, progress } = options
   const installation = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
-  const scratch = await temporaryDirectory('zkops-drill-')
+  const scratch = await temporaryDirectory('zkops-drill-', tmpdir())
   const output = join(scratch.directory, 'data')
   const request = { ...options, at: options.at ?? {}, output, zookeeper: installation.version, acceptLoss: false }
   const { fetched, draft } = await restoredTree(catalog, { ...request, sessions: 'keep' })

@@ -1,12 +1,13 @@
 /* A replay that runs concurrently with a backup. The logs may still grow, and it never passes the last stored zxid. */
+
 import type { LogFile } from '../../datadir/log-files.ts'
 import type { LogBatch } from '../../datadir/read/read-logs.ts'
 import { recordsUpTo } from '../../datadir/read/restore-point.ts'
 import type { Kernel } from '../../formats/kernel/kernel.ts'
+import { ANY_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
 import { noProgress } from '../../support/progress.ts'
 import { LiveLog } from '../log/tail/live-log.ts'
 import { type ReplayDirectories, type ReplayResult, replay } from './replay.ts'
-import { ANY_JUTE_MAXBUFFER } from './ship/records.ts'
 
 export interface Limit {
   /** The replay may apply transactions up to and including this one. */

@@ -5,7 +5,6 @@
  * fails, or if the stored history turns out to start or end elsewhere.
  */
 import { stat, symlink } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { ReplayMark } from '../../backup/format.ts'
 import type { History } from '../../backup/history.ts'
@@ -138,7 +137,7 @@ export class SourceReplay {
       if (links.purged !== undefined) return skipped(`${links.purged} was purged before it could be replayed`)
       return toVerificationResult(await run({ ...request, ...links.directories }), snapshots.at(-1)?.zxid ?? 0n)
     } catch (error) {
-      if (isDiskFull(error) || isCode(error, 'stopped.output')) return skipped(`cannot write to ${tmpdir()} (TMPDIR)`)
+      if (isDiskFull(error) || isCode(error, 'stopped.output')) return skipped('cannot write to TMPDIR')
       if (!isKind(error, 'input')) throw error
       return skipped('the files changed or could not be replayed')
     } finally {

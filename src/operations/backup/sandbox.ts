@@ -1,5 +1,6 @@
 /* Starts a sandbox that is seeded from a backup. */
 
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Catalog } from '../../backup/catalog.ts'
 import { encodeDocument } from '../../backup/format.ts'
@@ -29,7 +30,7 @@ export interface BackupSandboxOptions extends SandboxUpOptions {
 export async function sandboxFromBackup(options: BackupSandboxOptions): Promise<SandboxStatus> {
   const { source, signal, progress } = options
   const { version } = await locate({ version: options.zookeeper, home: options.zookeeperHome, progress, signal })
-  const scratch = await temporaryDirectory('zkops-seed-')
+  const scratch = await temporaryDirectory('zkops-seed-', tmpdir())
   const output = join(scratch.directory, 'data')
   const request = { signal, progress, output, at: options.at ?? {}, timeline: source.timeline, zookeeper: version }
   try {

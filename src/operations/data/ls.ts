@@ -15,6 +15,7 @@ import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { layoutFindings } from '../../datadir/resolve/layout-findings.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { logsFrom, type SnapshotFile, snapshotFile } from '../../datadir/snapshot-files.ts'
 import { type DataEntry, dataEntries } from '../../datadir/startup/entries.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
@@ -73,8 +74,9 @@ export interface DataLsOptions extends Omit<ReadLogsOptions, 'logPaths'>, Layout
 }
 
 /** Throws `input.*` when a directory cannot be read. */
-export async function listData(options: DataLsOptions): Promise<DataLsResult> {
-  const location = await openInput(options, 'server')
+export async function listData(request: DataLsOptions): Promise<DataLsResult> {
+  const location = await openInput(request, 'server')
+  const options = withServerLimit(request, location)
   const entries = await dataEntries(location)
   const files: Omit<ListedFile, 'loaded'>[] = []
   const findings: Finding[] = []

@@ -1,9 +1,9 @@
 /* The steps that use the packaged samples from a real server. They need no JVM, server or installation. */
 
-import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { DEFAULT_RELEASE_LINE } from '../../config/release.ts'
+import { temporaryDirectory } from '../../io/temporary-directory.ts'
 import type { Guide } from './steps.ts'
 
 const DELETED = '/more/n-0000000020'
@@ -71,10 +71,6 @@ export function corruptSamples({ root, step, zkops, exiting }: Guide): Promise<v
 const samplesOf = (root: string): string => relative(process.cwd(), join(root, 'templates/samples/version-2'))
 
 async function withTemporaryDirectory(work: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await mkdtemp(join(tmpdir(), 'zkops-demo-'))
-  try {
-    await work(directory)
-  } finally {
-    await rm(directory, { recursive: true, force: true })
-  }
+  const { directory, remove } = await temporaryDirectory('zkops-demo-')
+  await work(directory).finally(remove)
 }

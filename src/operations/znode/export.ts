@@ -2,6 +2,7 @@ import { isMasked } from '../../change/znodes/acl.ts'
 import type { Connection } from '../../change/znodes/connection.ts'
 import { znodeFinding } from '../../change/znodes/findings.ts'
 import { record, tally, tallyText } from '../../change/znodes/model.ts'
+import type { DataInput } from '../../datadir/resolve/input.ts'
 import { targetName } from '../../ensemble/observe-target.ts'
 import { prefixChroot } from '../../ensemble/session.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
@@ -13,7 +14,7 @@ import type { Progress } from '../../support/progress.ts'
 import { rateLimiter } from '../../support/rate-limit.ts'
 import { findingsOf } from '../../znodes/live/reads.ts'
 import { noAccess, noZnode } from '../../znodes/live/znode.ts'
-import type { OfflineTree } from '../../znodes/offline.ts'
+import { openOfflineTree } from '../../znodes/offline.ts'
 import type { Absent } from '../../znodes/source.ts'
 import type { ExportHeader } from '../../znodes/stream/export-format.ts'
 import { exportChunks, writeExportFile } from '../../znodes/stream/export-write.ts'
@@ -62,12 +63,12 @@ export function exportLive(
   return exportFrom({ chroot, source: targetName(target), zxid: null, records, findings, error }, options)
 }
 
-export function exportOffline(tree: OfflineTree, source: string, options: ExportOptions): Promise<ExportResult> {
-  const records = offlineRecords(tree, options.path, options.path)
-  return exportFrom(
-    { chroot: null, source, zxid: tree.zxid, records, findings: () => tree.findings, error: tree.error },
-    options,
-  )
+export async function exportOffline(input: DataInput, source: string, options: ExportOptions): Promise<ExportResult> {
+  const { chroot = null } = input
+  const tree = await openOfflineTree(input)
+  const records = offlineRecords(tree, prefixChroot(chroot, options.path), options.path)
+  const error: Source['error'] = (path, why) => tree.error(prefixChroot(chroot, path), why)
+  return exportFrom({ chroot, source, zxid: tree.zxid, records, findings: () => tree.findings, error }, options)
 }
 
 /** An unreadable znode fails the export, because a file that lacks it would look complete. */

@@ -1,18 +1,16 @@
 /* Reads the log records of a source as runs of consecutive zxids. */
+
 import { type Mark, treeTag } from '../../../backup/format.ts'
 import type { Span } from '../../../backup/history.ts'
 import { createKernel } from '../../../formats/kernel/create.ts'
 import type { Kernel } from '../../../formats/kernel/kernel.ts'
 import { txnAt } from '../../../formats/txnlog/decode.ts'
 import { FIELD } from '../../../formats/txnlog/fields.ts'
-import { type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { ANY_JUTE_MAXBUFFER, type RecordBatch, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { isCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import { LiveLog } from '../../log/tail/live-log.ts'
 import type { Source, SourceFile } from '../source/source.ts'
-
-/** A backup must not stop at a large record because the server's jute.maxbuffer is unknown. */
-export const ANY_JUTE_MAXBUFFER = 128 << 20
 
 /** The size of a TxnHeader. */
 const HASHED_BYTES = 32

@@ -1,4 +1,5 @@
 /* Checks a snapshot and describes it for a manifest, in the same read that stores it. */
+
 import { statSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { type Mark, type SnapshotEntry, type StoredObject, treeTag } from '../../../backup/format.ts'
@@ -9,6 +10,7 @@ import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { isIntactSnapshot, snapshotEndFindings } from '../../../formats/snapshot/end-findings.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { type NodeRows, pathAt, STAT } from '../../../formats/snapshot/node.ts'
+import { ANY_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { counterOf } from '../../../formats/zxid.ts'
 import { openSource } from '../../../io/byte-source.ts'
 import { ascending, maxOf } from '../../../support/bigint.ts'
@@ -16,7 +18,6 @@ import { fileError, isCode, systemErrorCode } from '../../../support/errors.ts'
 import { sha256 } from '../../../support/sha256.ts'
 import type { Source, SourceFile } from '../source/source.ts'
 import { AclVersions } from './acl-changes.ts'
-import { ANY_JUTE_MAXBUFFER } from './records.ts'
 
 const OLDEST_ZNODES = 16
 const LATEST_EPOCHS = 8

@@ -18,7 +18,7 @@ import { isCode, ZkopsError } from '../../../support/errors.ts'
 import { warn } from '../../../support/warn.ts'
 import { adminSource } from './admin.ts'
 import { localSource } from './local.ts'
-import { remoteSource } from './remote.ts'
+import { memberSource } from './member.ts'
 import type { Source } from './source.ts'
 
 export interface SourceOptions {
@@ -118,7 +118,8 @@ async function firstReachable(
       logDir: dataLogDir ?? undefined,
       config: dataDir === null ? config! : undefined,
     }
-    const source = exec === null ? await localSource(endpoint, signal) : await remoteSource(server!, signal)
+    const member = { ...server!, reachesStopped: true }
+    const source = exec === null ? await localSource(endpoint, signal) : await memberSource(member, signal)
     await source.list()
     if (stale.includes(server!.id))
       warn(`server ${server!.id} is not serving, so its files may lack the newest writes.`)

@@ -32,7 +32,8 @@ export async function misplacedFilesProposal(
     return shellProposal(createDirectoryCommand(one, to), NOTHING, 'the configured directory must exist first')
   }
   const [here, there] = [from.path, to].map((path) => statSync(path))
-  if (here!.dev === there!.dev && here!.ino === there!.ino) return sameDirectoryProposal(one)
+  const isSame = one.serverPaths.layout.isOneDirectory ?? (here!.dev === there!.dev && here!.ino === there!.ino)
+  if (isSame) return sameDirectoryProposal(one)
   const names = (from.names ?? []).filter((name) => name.startsWith(`${kind}.`))
   const all = names.map((name): Move => ({ from: join(from.path, name), to: join(to, name) }))
   const taken = all.filter((move) => existsSync(move.to))

@@ -8,6 +8,7 @@
 
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { layoutFindings } from '../../../datadir/resolve/layout-findings.ts'
+import { withServerLimit } from '../../../datadir/resolve/record-limit.ts'
 import { type EpochFiles, numberIn, readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { signedEpochOf, simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { type Reach, type ReachOptions, reachOf } from '../../../datadir/startup/reach.ts'
@@ -71,7 +72,7 @@ export async function readMembers(
   const members: MemberEpochs[] = []
   for (const location of await resolveAllServerDirectories(directories, options)) {
     const files = await readEpochFiles(location.snapshots)
-    members.push({ location, files, reach: await reachOf(location, { ...options, depth }) })
+    members.push({ location, files, reach: await reachOf(location, withServerLimit({ ...options, depth }, location)) })
   }
   return members
 }

@@ -11,7 +11,7 @@ import type { Count } from '../../../support/json-types.ts'
 import type { PointInTime } from '../../../support/point-in-time.ts'
 import { isWithin } from '../../../support/znode-path.ts'
 import { mergeByPath, type ZnodeRecord } from '../../../znodes/stream/record.ts'
-import { kindOf, type Side, type SideKind, type SideOptions, withSide } from './sides.ts'
+import { kindOf, liveOptionsFor, type Side, type SideKind, type SideOptions, withSide } from './sides.ts'
 
 export type DiffField = 'data' | 'acl' | 'type'
 
@@ -76,10 +76,13 @@ export async function diffZnodes(options: DiffOptions): Promise<ZnodeDiffResult>
     )
   }
   const { juteMaxbuffer, progress, signal } = options
+  const named = [a, b].find(({ location }) => /^live:[^:]+$/.test(location))?.location ?? 'live'
+  const live = options.live.ensemble === undefined ? liveOptionsFor(named, options.live) : options.live
   const tree = ({ location, at = shared.at, logDir = shared.logDir }: SideRequest, other?: Side) => ({
     location,
     at: at && { ...at, chroot: other?.chroot },
     logDir,
+    live,
     juteMaxbuffer,
     progress,
     signal,

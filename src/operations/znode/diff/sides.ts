@@ -34,7 +34,7 @@ export interface Side {
   records(path: string, chroot: string | null, as: string): AsyncIterable<ZnodeRecord>
 }
 
-export interface SideOptions extends LiveContext {
+export interface SideOptions extends LiveContext, Pick<TreeOptions, 'repository'> {
   readonly live: LiveOptions
   readonly rate: number | undefined
   readonly edited: boolean
@@ -64,7 +64,7 @@ async function* rebaseRecords(
   }
 }
 
-function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
+export function liveOptionsFor(location: string, live: LiveOptions): LiveOptions {
   if (location === 'live') return live
   const name = location.replace(/^live:/, '')
   const selected = ADDRESS.test(name) ? { connect: name } : { ensemble: name }
@@ -97,7 +97,8 @@ export async function withSide<T>(
     })
   }
   if (kind === 'directory') {
-    const opened = await (await import('../../../znodes/offline.ts')).openOfflineTree(await openInput(tree, 'tree'))
+    const input = await openInput(isRepositoryPath(name) ? { ...tree, repository: options.repository } : tree, 'tree')
+    const opened = await (await import('../../../znodes/offline.ts')).openOfflineTree(input)
     const records: Side['records'] = (path, chroot, as) => offlineRecords(opened, prefixChroot(chroot, path), as)
     return work({
       kind,

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest'
+import type { Survey } from '../../src/ensemble/survey/model.ts'
+import { surveyedJvm } from '../../src/input/member/jvm.ts'
+
+const [ENV, UNIT] = ['/conf/java.env', '/etc/systemd/system/zk.service']
+
+test.each([
+  ['only the process', true, '/none', '', 0, '8', true],
+  ['the process and an older file', true, ENV, 'SERVER_JVMFLAGS=-Da=4', 0, '8', true],
+  ['a file that was edited after the start', true, ENV, 'SERVER_JVMFLAGS=-Da=4', 9000, '4', true],
+  ['a unit that was edited after the start', true, UNIT, 'Environment=JVMFLAGS=-Da=4', 9000, '4', false],
+  ['the unit of a stopped server', false, UNIT, 'Environment=JVMFLAGS=-Da=4', 0, '4', false],
+  ['a variable that the launcher ignores', false, ENV, 'OTHER=-Da=4', 0, undefined, true],
+])('JVM flags from %s', (_, isRunning, path, content, modifiedMs, value, isComplete) => {
+  const launcherFlags = content.match(/-D\S+/g) ?? []
+  const survey = {
+    process: isRunning ? { pid: 7, startedAtMs: 1000 } : undefined,
+    launchers: [{ path, content, modifiedMs, status: 'read' }],
+    launcherFlags,
+    flags: isRunning ? ['-Da=8'] : launcherFlags,
+    flagsComplete: isRunning,
+  } as unknown as Survey
+  const { properties, unknown } = surveyedJvm(survey, '/conf/zoo.cfg', 'zk1:')!
+  expect([properties.get('a')?.value, unknown.length === 0]).toEqual([value, isComplete])
+})
