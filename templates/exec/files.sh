@@ -44,7 +44,7 @@ send() {
   from=$1
   size=$(stat -L -c %s -- "$file") || return
   end=$(((size + block - 1) / block))
-  case ${file##*/} in log.*)
+  case ${file##*/} in log.* | *-log.*)
     for step in 256 64 16 4 1; do
       while [ $end -ge $step ] && is_zero $((end - step)) $step; do end=$((end - step)); done
     done ;;

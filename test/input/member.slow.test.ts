@@ -4,7 +4,6 @@ import {
   chmodSync,
   cpSync,
   existsSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -63,15 +62,15 @@ test('only the logs of a range are transferred, without their padding', async ()
 
 test('a complete copy takes one transfer, and a second copy links the unchanged files', async () => {
   using member = memberWithLogs({ isMinimal: shouldTestWith('busybox') }, 20 << 20)
-  const extra = join(member.root, "it's more")
-  mkdirSync(extra)
-  writeFileSync(join(extra, 'log.1'), 'recent'.repeat(99))
-  utimesSync(join(extra, 'log.1'), new Date(), new Date(Date.now() + HOUR_MS))
+  const recent = join(member.dataDir, "it's recent")
+  writeFileSync(recent, 'text')
+  utimesSync(recent, new Date(), new Date(Date.now() + HOUR_MS))
+  writeFileSync(join(member.dataDir, 'java.hprof'), Buffer.alloc(2 << 20))
   utimesSync(logOf(member, 1), 1000, 1000.25)
-  const files = [0, 1, 2, 3].map((index) => logOf(member, index)).concat(join(extra, 'log.1'))
+  const files = [0, 1, 2, 3].map((index) => logOf(member, index)).concat(recent)
   const copy = async (reuse?: RemoteCopy): Promise<RemoteCopy> => {
     const selection = { ensemble: 'prod', inventory: member.inventory, ids: [1] }
-    const { remote } = (await openMembers(selection, { ...READ_OPTIONS, mayEvict: false, also: [extra], reuse }))[0]!
+    const { remote } = (await openMembers(selection, { ...READ_OPTIONS, mayEvict: false, reuse }))[0]!
     const before = member.calls
     await remote.fetchAll()
     expect(member.calls - before).toBe(1)
@@ -80,6 +79,7 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
     return remote
   }
   const first = await copy()
+  expect(deferredFiles.has(join(first.root, member.dataDir, 'java.hprof'))).toBe(true)
   expect(statSync(first.root + logOf(member, 3)).blocks * 512).toBeLessThan(2 * LOG_BYTES)
   for (const file of [logOf(member, 1), first.root + logOf(member, 2)]) writeFileSync(file, 'edit', { flag: 'r+' })
   utimesSync(logOf(member, 1), 1000, 1000.5)

@@ -25,6 +25,7 @@ import { type ReplayProof, startReplay } from '../../tree/replay.ts'
 import { createTree, type Tree, type TreeOptions } from '../../tree/tree.ts'
 import { findLogs, type LogFile } from '../log-files.ts'
 import { findSnapshots, logsFrom, type SnapshotFile, whyNotAFile } from '../snapshot-files.ts'
+import { judgedInChain } from '../startup/replaced-damage.ts'
 import { loadFile } from './load-file.ts'
 import { type LogBatch, readLogFiles } from './read-logs.ts'
 import { hasLaterTxns, type RestorePoint, recordsUpTo } from './restore-point.ts'
@@ -212,8 +213,9 @@ async function replay(
   let nextZxid: bigint | null = null
   for await (const part of options.read?.(tree.kernel.log, logs) ?? readLogFiles(tree.kernel.log, logs, {}, options)) {
     if (part.kind === 'end') {
-      findings.push(...orderFindings(), ...part.findings)
-      if (part.tail === 'damaged') break
+      const done = await judgedInChain(part, logs, { ...options, isInSnapshot: (last) => last <= zxid })
+      findings.push(...orderFindings(), ...done.findings)
+      if (done.tail === 'damaged') break
       continue
     }
     const end = countIncluded(part)

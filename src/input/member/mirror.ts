@@ -117,8 +117,9 @@ export class Mirror {
     return file !== undefined && !this.#purged.has(file)
   }
 
-  /** Throws `input.missing` if a file has been purged. */
-  async makePlain(files: readonly ListedFile[]): Promise<void> {
+  /** Fetches all files but `except`, which stay deferred. Throws `input.missing` if a file has been purged. */
+  async makePlain(except: (file: ListedFile) => boolean): Promise<void> {
+    const files = [...this.#files].filter((file) => !except(file))
     await this.fetchNow(files)
     for (const file of this.#purged) throw this.#missing(file)
     for (const { path, isReadable } of files) if (isReadable) deferredFiles.delete(this.pathOf(path))

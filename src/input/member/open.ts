@@ -59,8 +59,6 @@ interface MemberOptions extends MirrorOptions {
   readonly showsHost?: boolean
   /** The caller reports missing directories itself. */
   readonly mayBeMissing?: boolean
-  /** Further directories to mirror, without the content of their subdirectories. They may be missing. */
-  readonly also?: readonly string[] | undefined
   /** An earlier copy of the member, whose unchanged files are hard-linked. */
   readonly reuse?: RemoteCopy | undefined
 }
@@ -105,14 +103,14 @@ export async function openLocated(
 }
 
 async function listMember(located: LocatedServer, options: MemberOptions) {
-  const { signal, window = {}, also = [] } = options
+  const { signal, window = {} } = options
   const { server, survey, dataDir, dataLogDir } = located
   const roots = [...new Set([dataDir, dataLogDir ?? dataDir].map((path) => join(path, '.')))]
   const denied = survey.directories.find(({ path, status }) => status === 'denied' && roots.includes(join(path, '.')))
   if (denied !== undefined) throw unreadable(server, denied.path, 'permission denied', ACCESS_HINT)
   // The doctor also looks for data that was restored one level too high or too low.
   const paths = roots.flatMap((root) => [root, join(root, 'version-2'), join(root, 'version-2/version-2')])
-  const listing = await listFiles(server, [...new Set([...paths, ...also.map((path) => join(path, '.'))])], signal)
+  const listing = await listFiles(server, [...new Set(paths)], signal)
   const missing = roots.find((root) => !listing.directories.includes(root))
   if (missing !== undefined && !options.mayBeMissing) {
     throw new ZkopsError('input.missing', `${missing} does not exist on server ${server.id}`, {
@@ -125,10 +123,10 @@ async function listMember(located: LocatedServer, options: MemberOptions) {
   const selected = logsInWindow(logs, window)
   const skipped = new Set(logs.filter((log) => !selected.includes(log)).map(({ file }) => file))
   const files = listing.files.filter((file) => !skipped.has(file))
-  const isData = ({ path, bytes }: ListedFile): boolean =>
-    !roots.includes(dirname(path)) || bytes <= MAX_SIDE_FILE_BYTES || /^(log|snapshot)\./.test(basename(path))
-  const needed = options.mayEvict ? selected.map(({ file }) => file) : files.filter(isData)
-  return { ...located, listing, paths, logs, selected, skipped, files, needed }
+  const isUnrelated = ({ path, bytes }: ListedFile): boolean =>
+    roots.includes(dirname(path)) && bytes > MAX_SIDE_FILE_BYTES && !/^(log|snapshot)\./.test(basename(path))
+  const needed = options.mayEvict ? selected.map(({ file }) => file) : files.filter((file) => !isUnrelated(file))
+  return { ...located, listing, isUnrelated, logs, selected, skipped, files, needed }
 }
 
 /** `bytes` is the space that the copies of all members need in `parent`. */
@@ -138,7 +136,7 @@ async function mirrorMember(
   bytes: number,
   options: MemberOptions,
 ): Promise<MemberLocation> {
-  const { server, survey, listing, paths, logs, selected, skipped, files, needed } = member
+  const { server, survey, listing, isUnrelated, logs, selected, skipped, files, needed } = member
   const { showsHost, reuse } = options
   const { directory: root, remove } = await temporaryDirectory('zkops-member-', parent)
   const running = survey.process === undefined ? reuse?.running : survey
@@ -156,8 +154,7 @@ async function mirrorMember(
   for (const file of [config, dynamic, next, ...survey.launchers]) {
     if (file?.status === 'read') mirror.addFile(file.path, bytesOf(file)!)
   }
-  const own = needed.filter(({ path }) => paths.includes(dirname(path)))
-  if (!options.mayEvict) await fetchNamesakes(mirror, own)
+  if (!options.mayEvict) await fetchNamesakes(mirror, needed)
   // Readers report a gap at the end of the range only if they see the log after it.
   const after = logs[logs.indexOf(selected.at(-1)!) + 1]
   if (after !== undefined && !(await mirror.leadsTo(selected.at(-1)!.file, after.zxid))) {
@@ -171,7 +168,7 @@ async function mirrorMember(
     snapshots: storeAt(layout.dataDir.value).path,
     logs: storeAt(layout.dataLogDir.value).path,
     layout,
-    remote: { survey, running, root, server, listing, mirror, remove, fetchAll: () => mirror.makePlain(needed) },
+    remote: { survey, running, root, server, listing, mirror, remove, fetchAll: () => mirror.makePlain(isUnrelated) },
     findings: skipped.size === 0 ? [] : [{ code: 'data.logs-skipped', severity: 'info', message }],
   }
 }
