@@ -97,7 +97,7 @@ candidates() {
     sed -n "/^\//!d; /log4j/d; s|/bin/zkServer.*|/conf|; /[.]cfg\$/p; /[.]properties\$/p; s|/*\$|/zoo.cfg|p"
   printf "%s/zoo.cfg\n" "${ZOOCFGDIR:-}" "${ZOO_CONF_DIR:-}" /etc/zookeeper/conf /etc/zookeeper /data/conf /conf /opt/bitnami/zookeeper/conf \
     /opt/*zookeeper*/conf /opt/zookeeper/*/conf /usr/local/*zookeeper*/conf /usr/lib/zookeeper/conf /home/*/*zookeeper*/conf
-  printf "%s\n" "${container_config:-}" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
+  printf "%s\n" /etc/kafka/zookeeper.properties /opt/kafka*/config/zookeeper.properties /usr/local/kafka*/config/zookeeper.properties \
     /pulsar/conf/zookeeper.conf /opt/*pulsar*/conf/zookeeper.conf
 }
 is_standalone() { ! grep -qE "^[[:space:]]*(server[.]|dynamicConfigFile)" "$1"; }
@@ -171,6 +171,8 @@ choose() {
 }
 source=inventory
 if [ -z "$config" ] && [ -n "$diagnosis$port$given_data" ]; then config=$(candidates | choose); source=${config%% *} config=${config#* }; fi
+# A stopped container has named its configuration, which counts even if the data and myid are gone.
+[ "$port" != any ] || config=${config:-${container_config:-}}
 config=$(absolute "$config" "$PWD")
 section source "$source"
 data=$(setting dataDir "$config")

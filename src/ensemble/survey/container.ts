@@ -76,7 +76,7 @@ async function preludeOf(
     const prepare = `mkdir -p ${quoted(posix.dirname(path))} && { [ ! -h ${file} ] || rm ${file}; }`
     return content === undefined ? [] : [`${prepare} && printf '${printfFormat(content)}' >${file} || exit`]
   })
-  const named = [...Args, ...paths].find((one) => /^\/.*\.(?:cfg|properties)$/.test(one)) ?? ''
+  const named = [...Args, ...paths].find((one) => /^\/(?:.*\/)?(?:zoo\.cfg|zookeeper\.properties)$/.test(one)) ?? ''
   const inherited = (Config?.Env ?? []).filter((one) => VARIABLE.test(one))
   const variables = [...inherited, `container_args=${Args.join(' ')}`, `container_config=${named}`]
   return [`export ${variables.map(quoted).join(' ')}`, ...writes].join('\n')
