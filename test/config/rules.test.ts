@@ -10,6 +10,7 @@ import { predictVerdict } from '../../src/config/verdict/verdict.ts'
 import { lintConfigs } from '../../src/operations/config/lint.ts'
 import { jsonText } from '../../src/render/common/json.ts'
 import { FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+import { sampled } from '../helpers/runner/sample.ts'
 import { factsOf, MEMBERS, RULE_CASES, type RuleCase } from './rule-cases.ts'
 import { CORPUS, randomCases } from './verdict-corpus.ts'
 
@@ -105,11 +106,11 @@ test('every rule has a case, a unique code and id, and an explanation', () => {
 
 test('no rule throws on any file, and evidence is printable', { tags: ['slow'], timeout: 120_000 }, async () => {
   const random = seeded(13)
-  const noise = Array.from({ length: 50 }, (_, i) => ({
+  const noise = Array.from({ length: FULL ? 50 : 10 }, (_, i) => ({
     name: `noise ${i}`,
     files: { 'zoo.cfg': Buffer.from(Array.from({ length: 2000 }, () => Math.floor(random() * 256))) },
   }))
-  const paths = [...CORPUS, ...randomCases(random, FULL ? 2000 : 200), ...noise].map(({ files }, i) => {
+  const paths = [...sampled(CORPUS, 100), ...randomCases(random, FULL ? 2000 : 40), ...noise].map(({ files }, i) => {
     const folder = join(stage, `any${i}`)
     for (const [name, content] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { zkopsInProcess } from '../helpers/cli/in-process.ts'
 import { BIN, type CliResult, ROOT, run, zkops } from '../helpers/cli/run.ts'
-import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL } from '../helpers/fixtures/fixtures.ts'
 import { backdate } from '../helpers/fixtures/volumes.ts'
 import { UNPRIVILEGED } from '../helpers/oracles/server-start.ts'
 
@@ -96,7 +96,10 @@ describe.each(ALL)('%s', (line, text) => {
   test(`reads every form of a server's directories, and ${isReader ? 'reads' : 'refuses'} a repository`, async () => {
     const { exitCode, stderr } = await command(line, 'vol/data')
     expect([0, 1, 5], stderr).toContain(exitCode)
-    for (const input of [...DIRECTORIES, ...(isReader ? ['vol/repo', 'vol/repo@timeline-1'] : [])]) {
+    // Outside the full tier, the commands take turns with the forms.
+    const turn = ALL.findIndex(([one]) => one === line)
+    const forms = DIRECTORIES.filter((_, i) => FULL || (i + turn) % 3 === 0)
+    for (const input of [...forms, ...(isReader ? ['vol/repo', 'vol/repo@timeline-1'] : [])]) {
       expect(await command(line, input), input).toMatchObject({ exitCode, stdout: expect.stringContaining(text) })
     }
     for (const input of isReader ? [] : ['vol/repo', 'vol/repo/timelines/1/logs']) {

@@ -7,9 +7,12 @@ import { PLAIN_LAYOUT } from './layout.ts'
 
 const PLAIN: AgreementPlan = { ...PLAIN_LAYOUT, seed: 0, damage: [], states: [] }
 
-/** These states need neither TLS nor a timeout. */
+/** This state needs neither TLS nor a timeout. */
 const SAMPLE: Readonly<Record<string, AgreementPlan>> = {
   'an invalid value': { ...PLAIN, states: ['zoo.cfg with an invalid value'] },
+}
+
+const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
   'the files of a standalone server': {
     ...PLAIN,
     topology: 'standalone',
@@ -19,9 +22,6 @@ const SAMPLE: Readonly<Record<string, AgreementPlan>> = {
       { name: 'an edited dataDir', on: 'all members' },
     ],
   },
-}
-
-const REGRESSIONS: Readonly<Record<string, AgreementPlan>> = {
   'expired certificates': { ...PLAIN, quorumTls: true, states: ['expired certificates in all members'] },
   'certificates, disks and other data': {
     ...PLAIN,

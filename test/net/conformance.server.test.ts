@@ -12,6 +12,7 @@ import {
 } from '../../src/net/client/session.ts'
 import { newerRequestsSuite } from '../helpers/assertions/session-suite.ts'
 import { CLIENTS } from '../helpers/clients/native-client.ts'
+import { FULL } from '../helpers/fixtures/fixtures.ts'
 import { startEnsemble, type TestEnsemble } from '../helpers/servers/ensemble.ts'
 
 const WAIT_MS = 15_000
@@ -19,7 +20,9 @@ const WAIT_MS = 15_000
 const soon = <T>(promise: Promise<T>): Promise<T> =>
   Promise.race([promise, new Promise<never>((_, reject) => setTimeout(() => reject(new Error('nothing came')), 5000))])
 
-describe.each(['3.4.14', '3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3.10.0'])('a server of %s', (zookeeper) => {
+const RELEASES = ['3.4.14', '3.5.10', ...(FULL ? ['3.6.4', '3.7.2', '3.8.6'] : []), '3.9.7', '3.10.0']
+
+describe.each(RELEASES)('a server of %s', (zookeeper) => {
   let ensemble: TestEnsemble
   const minor = Number(zookeeper.split('.')[1])
   beforeAll(async () => {

@@ -17,7 +17,7 @@ import { startEnsemble } from '../helpers/servers/ensemble.ts'
 
 const VERSIONS = FULL ? RELEASES : (['3.9.7'] as const)
 /** A digest lets the comparison wait until a fuzzy snapshot is caught up with; many points are inside such a range. */
-const POINTS = FULL ? 25 : 6
+const POINTS = FULL ? 25 : 2
 
 /** Without what a restore that starts later cannot know: ids of access lists, and the lists that only history left. */
 function withoutAclIds({ lines }: TreeDump): readonly string[] {
@@ -83,7 +83,7 @@ test.each(VERSIONS)(
     }
 
     // The gate takes the newest fuzzy snapshots, which were written during the random requests.
-    const cases = [...(FULL ? starts : fuzzy.slice(-6)).map(whole), ...points]
+    const cases = [...(FULL ? starts : fuzzy.slice(-3)).map(whole), ...points]
     const theirs = await restoreWithServer(version, cases)
     let ignored = 0
     for (const [i, one] of cases.entries()) {

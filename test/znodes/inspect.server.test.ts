@@ -14,7 +14,7 @@ import { valueAt } from '../../src/znodes/value.ts'
 import { create, log } from '../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { openOfflineTree } from '../helpers/commands/open-input.ts'
-import { FIXTURE_RELEASES, FIXTURES } from '../helpers/fixtures/fixtures.ts'
+import { FIXTURE_RELEASES, FIXTURES, FULL } from '../helpers/fixtures/fixtures.ts'
 import { isolatedCopy } from '../helpers/fixtures/volumes.ts'
 import { type RestoreCase, restoreWithServer, startsOf } from '../helpers/oracles/tree.ts'
 
@@ -44,7 +44,7 @@ const found = async (look: OfflineTree, criteria: Partial<FindCriteria>): Promis
   return paths
 }
 
-describe.each(FIXTURE_RELEASES)('%s', (version) => {
+describe.each(FULL ? FIXTURE_RELEASES : ['3.4.14', '3.8.6'])('%s', (version) => {
   test("children, stats, kinds and counts match the tree that the server's classes restore", async () => {
     const place = join(FIXTURES, version, 'standalone')
     const snapshots = join(place, 'data/version-2')

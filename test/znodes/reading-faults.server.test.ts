@@ -90,7 +90,7 @@ function faultsOf(seed: number): (exchange: Exchange) => Verdict {
 }
 
 const SEEDS = Array.from(
-  { length: FULL ? COMMANDS.length * 8 : 3 },
+  { length: FULL ? COMMANDS.length * 8 : 1 },
   (_, seed) => [COMMANDS[seed % COMMANDS.length]!.split(' ', 2).join(' '), seed] as const,
 )
 

@@ -2,6 +2,7 @@ import { dirname } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { history, type Json, sessionLife, sessionList } from '../../helpers/commands/log-history.ts'
 import { fixtureLogs, golden } from '../../helpers/fixtures/fixtures.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 /** What the servers' own classes read, told once more in the plainest way. */
 function retell(records: readonly Json[]): Json[] {
@@ -56,7 +57,7 @@ for (const log of fixtureLogs()) folders.set(dirname(log.file), [...(folders.get
 const byNumber = (a: { file: string }, b: { file: string }) => zxidOf(a.file) - zxidOf(b.file)
 const zxidOf = (file: string) => Number.parseInt(file.slice(file.lastIndexOf('.') + 1), 16)
 
-describe.each([...folders].map(([folder, logs]) => [dirname(logs[0]!.name), folder, logs] as const))(
+describe.each(sampled([...folders], 8).map(([folder, logs]) => [dirname(logs[0]!.name), folder, logs] as const))(
   '%s',
   (_name, folder, logs) => {
     const records = logs.sort(byNumber).flatMap((log) => golden(log))

@@ -48,7 +48,7 @@ async function askAll(bytes: Uint8Array): Promise<void> {
   }
 }
 
-const logs = fixtureLogs().filter((_, i) => FULL || i % 16 === 0)
+const logs = fixtureLogs().filter((_, i) => FULL || i % 48 === 0)
 const rounds = FULL ? 60 : 25
 
 describe.each(logs.map((log) => [log.name, log] as const))('%s', (_name, log) => {

@@ -43,7 +43,7 @@ const CASES: readonly Case[] = FULL
         properties: { 'closeSessionTxn.enabled': 'false', 'digest.enabled': 'false' },
       },
     ]
-  : ['3.4.14', '3.9.7'].map(standalone)
+  : [standalone('3.9.7')]
 
 const JAVA = join(ROOT, 'test/helpers/java')
 

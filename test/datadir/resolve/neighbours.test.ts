@@ -57,7 +57,8 @@ function generator(root: string, seed: number): Generator {
   }
 }
 
-const seeds = (count: number): number[] => Array.from({ length: FULL ? 10 * count : count }, (_, i) => i + 1)
+const seeds = (count: number): number[] =>
+  Array.from({ length: FULL ? 10 * count : Math.ceil(count / 3) }, (_, i) => i + 1)
 
 test('a complete, unrelated directory never changes the layout of the named one', { tags: ['slow'] }, () => {
   const changed = seeds(120).filter((seed) => {

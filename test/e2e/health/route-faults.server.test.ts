@@ -33,7 +33,7 @@ function zkops(args: readonly string[], execOf: (id: number) => string) {
   return zkopsProcess([...args, '--inventory', file], { env: { XDG_STATE_HOME: `${file}.state` } })
 }
 
-test('no member is down, and no session is blamed on a server', { timeout: 1_200_000 }, async () => {
+test.concurrent('no member is down, and no session is blamed on a server', { timeout: 1_200_000 }, async () => {
   const faults = routeFaults(FULL ? 30 : 5, FAULTS, { stdout: 900, stdin: 400 })
   const only = RULES.split(' ').flatMap((rule) => ['--only', rule])
   const check = async ({ exec, label }, i: number) => {
@@ -53,7 +53,7 @@ test('no member is down, and no session is blamed on a server', { timeout: 1_200
     await Promise.all(faults.slice(i, i + 5).map((one, j) => check(one, i + j)))
 })
 
-test('a session that gets no reply through its relay names the relay', async () => {
+test.concurrent('a session that gets no reply through its relay names the relay', async () => {
   // The first offset is within the reply to the handshake, and the second within the reply to the request.
   const results = await Promise.all(
     [30, 100].map((offset) =>

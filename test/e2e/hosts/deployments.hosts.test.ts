@@ -12,8 +12,8 @@ import { DEPLOYMENTS, type DeploymentName } from '../../helpers/hosts/deployment
 import type { Host } from '../../helpers/hosts/host.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 
-/** These two differ most from what zkops generates. */
-const SAMPLE: readonly DeploymentName[] = ['pulsar', 'strimzi']
+/** This one differs most from what zkops generates. */
+const SAMPLE: readonly DeploymentName[] = ['strimzi']
 /** On a loaded machine, these warnings are true. */
 const LOAD = /^health\.(slow-answer|(\w+-)?latency|fsync|jvm-pause|gc-|swap)/
 

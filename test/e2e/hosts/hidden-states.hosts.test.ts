@@ -108,7 +108,8 @@ describeOnHosts('the cron job', () => {
       })
 
       if (layout.clientPorts !== 'plaintext') {
-        test('reports a broken client key store', async () => {
+        // In the gate, health/present.server.test.ts covers this fault.
+        test.runIf(FULL)('reports a broken client key store', async () => {
           expect(await mailWith('a client key store with another password', SECURE_PORT)).toMatch(/client-port.*2281/)
         })
       }

@@ -70,13 +70,15 @@ const random = seeded(SEED)
 const STATES: readonly State[] = [
   { role: 'standalone', uid: NAMELESS_SERVICE_UID, faults: ['old files of root'] },
   { role: 'standalone', uid: SERVICE_UID, faults: ['a start as root'] },
-  { role: 'standalone', uid: SERVICE_UID, faults: ['a version-2 of root', 'an empty log', 'a nearly full disk'] },
   {
     role: 'member',
     uid: NAMELESS_SERVICE_UID,
     faults: ['a temporary epoch file of root', 'an empty log', 'an empty epoch file', 'a full disk'],
   },
-  ...Array.from({ length: FULL ? 30 : 1 }, () => randomState(random)),
+]
+const MORE_STATES: readonly State[] = [
+  { role: 'standalone', uid: SERVICE_UID, faults: ['a version-2 of root', 'an empty log', 'a nearly full disk'] },
+  ...Array.from({ length: 30 }, () => randomState(random)),
 ]
 
 describeOnHosts("the server's user and disks", () => {
@@ -118,54 +120,61 @@ describeOnHosts("the server's user and disks", () => {
     return JSON.parse((await runAs(host, 'login', `${/sudo .*/.exec(report.error.hint)![0]} --json`)).stdout)
   }
 
-  test.each(STATES)('$role as uid $uid with $faults', async ({ role, uid, faults }) => {
-    await installServer(host, role)
-    await host.must(`cp -a /srv/${role} ${DATA_DIR} && chown -R ${uid}:${uid} ${DATA_DIR}`)
-    for (const name of faults) await FAULTS[name]!.apply(host, uid)
+  test.each(FULL ? [...STATES, ...MORE_STATES] : STATES)(
+    '$role as uid $uid with $faults',
+    async ({ role, uid, faults }) => {
+      await installServer(host, role)
+      await host.must(`cp -a /srv/${role} ${DATA_DIR} && chown -R ${uid}:${uid} ${DATA_DIR}`)
+      for (const name of faults) await FAULTS[name]!.apply(host, uid)
 
-    const verdicts = []
-    for (const caller of CALLERS) {
-      const { exitCode, stdout } = await runAs(host, caller, `${hardened} && ${doctor}`, uid)
-      const lint = await runAs(host, caller, `${hardened} && zkops config lint ${CONFIG} --check-files --json`, uid)
-      const isRejected = JSON.parse(lint.stdout).findings.some(({ severity }) => severity === 'error')
-      verdicts.push({ caller, exitCode, outcome: JSON.parse(stdout).prediction?.outcome, isRejected })
-    }
-    await host.must(`cp -a ${DATA_DIR} /srv/before`)
-    const starts = await serves(uid)
-    const isDamaged = faults.some((name) => FAULTS[name]!.isDamage)
-    const expected = {
-      exitCode: starts ? 0 : 1,
-      outcome: starts ? 'serves' : verdicts[0]!.outcome,
-      isRejected: isDamaged ? verdicts[0]!.isRejected : !starts,
-    }
-    // The start has changed the files, and the remedies are to be printed for the same state.
-    await host.must(`rm -r ${DATA_DIR} && cp -a /srv/before ${DATA_DIR} && rm -r /srv/before`)
-    expect(verdicts).toEqual(CALLERS.map((caller) => ({ caller, ...expected })))
-    if (starts) return
-
-    // An ordinary login runs what one report prints. Only a file that it cannot read may hide a further fault.
-    const transcript = []
-    const reports = faults.includes('a log of root that only root can read') ? 2 : 1
-    for (let report = 0; report < reports; report++) {
-      const { remedies, followUps } = await reportForLogin()
-      const choice = remedies.find(({ prerequisite }) => !prerequisite)
-      const steps = [...remedies.filter(({ prerequisite }) => prerequisite), ...(choice ? [choice] : []), ...followUps]
-      for (const { command } of steps) {
-        const isChange = /zkops data (purge|repair)/.test(command)
-        const { exitCode, stdout, stderr } = await runAs(
-          host,
-          'login',
-          `${hardened} && ${command}${isChange ? ' --execute' : ''}`,
-        )
-        transcript.push(command, stdout + stderr)
-        expect([0, 1], transcript.join('\n')).toContain(exitCode)
-        // The operator decides which of the listed files to delete.
-        if (/\bdu\b/.test(command)) await host.must(`rm ${stdout.match(/\/\S*filler/)![0]}`)
-        if (command.includes('data repair')) expect(exitCode, stdout).toBe((await host.run(doctor)).exitCode)
+      const verdicts = []
+      for (const caller of CALLERS) {
+        const { exitCode, stdout } = await runAs(host, caller, `${hardened} && ${doctor}`, uid)
+        const lint = await runAs(host, caller, `${hardened} && zkops config lint ${CONFIG} --check-files --json`, uid)
+        const isRejected = JSON.parse(lint.stdout).findings.some(({ severity }) => severity === 'error')
+        verdicts.push({ caller, exitCode, outcome: JSON.parse(stdout).prediction?.outcome, isRejected })
       }
-    }
-    expect(await serves(uid), transcript.join('\n')).toBe(true)
-  })
+      await host.must(`cp -a ${DATA_DIR} /srv/before`)
+      const starts = await serves(uid)
+      const isDamaged = faults.some((name) => FAULTS[name]!.isDamage)
+      const expected = {
+        exitCode: starts ? 0 : 1,
+        outcome: starts ? 'serves' : verdicts[0]!.outcome,
+        isRejected: isDamaged ? verdicts[0]!.isRejected : !starts,
+      }
+      // The start has changed the files, and the remedies are to be printed for the same state.
+      await host.must(`rm -r ${DATA_DIR} && cp -a /srv/before ${DATA_DIR} && rm -r /srv/before`)
+      expect(verdicts).toEqual(CALLERS.map((caller) => ({ caller, ...expected })))
+      if (starts) return
+
+      // An ordinary login runs what one report prints. Only a file that it cannot read may hide a further fault.
+      const transcript = []
+      const reports = faults.includes('a log of root that only root can read') ? 2 : 1
+      for (let report = 0; report < reports; report++) {
+        const { remedies, followUps } = await reportForLogin()
+        const choice = remedies.find(({ prerequisite }) => !prerequisite)
+        const steps = [
+          ...remedies.filter(({ prerequisite }) => prerequisite),
+          ...(choice ? [choice] : []),
+          ...followUps,
+        ]
+        for (const { command } of steps) {
+          const isChange = /zkops data (purge|repair)/.test(command)
+          const { exitCode, stdout, stderr } = await runAs(
+            host,
+            'login',
+            `${hardened} && ${command}${isChange ? ' --execute' : ''}`,
+          )
+          transcript.push(command, stdout + stderr)
+          expect([0, 1], transcript.join('\n')).toContain(exitCode)
+          // The operator decides which of the listed files to delete.
+          if (/\bdu\b/.test(command)) await host.must(`rm ${stdout.match(/\/\S*filler/)![0]}`)
+          if (command.includes('data repair')) expect(exitCode, stdout).toBe((await host.run(doctor)).exitCode)
+        }
+      }
+      expect(await serves(uid), transcript.join('\n')).toBe(true)
+    },
+  )
 
   test('a repair that leaves the disk too full for a start does not exit with 0', async () => {
     await installServer(host, 'standalone')

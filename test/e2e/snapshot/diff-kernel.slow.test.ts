@@ -52,7 +52,7 @@ const someFields = (share: number): NodeOptions =>
 
 beforeAll(() => {
   const [left, right]: [SnapshotNode[], SnapshotNode[]] = [[], []]
-  for (let i = 0; i < (FULL ? 30_000 : 2000); i++) {
+  for (let i = 0; i < (FULL ? 30_000 : 800); i++) {
     const name = pick([...TEXTS.map((one) => `/${one}`), '/config/users/', '/zookeeper/'])
     const path = Buffer.concat([text(`${name}${i}`), Uint8Array.of(random() < 0.02 ? 0xff : 0x2e)])
     const fields = someFields(0.7)

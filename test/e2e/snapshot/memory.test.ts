@@ -3,6 +3,7 @@
  * Where the memory that WebAssembly can have ends (4 GiB, here 12.5 MiB): what needs the whole tree says so, what streams
  * works all the same.
  */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,6 +14,7 @@ import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builde
 import { peakMemoryMiB } from '../../helpers/cli/peak-memory.ts'
 import { zkops } from '../../helpers/cli/run.ts'
 import { FIXTURES, FULL } from '../../helpers/fixtures/fixtures.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const NODES = 100_000
 const LIMITED = { nodeArgs: ['--wasm-max-mem-pages=200'] }
@@ -48,7 +50,7 @@ const STREAMING = [
 ] as const
 
 describe('the whole tree', { tags: ['slow'] }, () => {
-  test.each(WHOLE_TREE)('snapshot %s reports the lack of memory and exits with 3', async (name, more) => {
+  test.each(sampled(WHOLE_TREE, 4))('snapshot %s reports the lack of memory and exits with 3', async (name, more) => {
     const place = name === 'build' ? folder : file
     const { exitCode, stdout, stderr } = await zkops(['snapshot', name, place, ...more], { cwd: folder, ...LIMITED })
     expect({ exitCode, stdout }).toEqual({ exitCode: 3, stdout: '' })
@@ -148,7 +150,7 @@ describe('a file with an extreme compression ratio', () => {
       [gzipSync(front), gzipSync(zeros), '.gz'],
       [snappy(front), snappy(zeros), '.snappy'],
     ] as const
-    for (const [first, rest, end] of packed) {
+    for (const [first, rest, end] of FULL || front.length === 0 ? packed : packed.slice(0, 1)) {
       const bomb = join(folder, `snapshot.2${end}`)
       writeFileSync(bomb, Buffer.concat([first, ...Array.from({ length: TIMES }, () => rest)]))
       expect((await zkops(['snapshot', 'verify', bomb])).exitCode).toBe(1)

@@ -132,7 +132,7 @@ function forHidings(check: (hidden: readonly string[]) => Promise<void>): Promis
   const all = Object.keys(HIDINGS)
   const subsets = fc.oneof(fc.subarray(all, { maxLength: 4 }), fc.subarray(all))
   const examples = [[], ...all.map((name) => [name])].map((hidden) => [hidden])
-  return fc.assert(fc.asyncProperty(subsets, check), { examples, numRuns: FULL ? 2000 : 50 })
+  return fc.assert(fc.asyncProperty(subsets, check), { examples, numRuns: FULL ? 2000 : 20 })
 }
 
 const CASES = Object.entries(FAULTS).flatMap(([question, faults]) =>

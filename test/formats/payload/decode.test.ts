@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { decodePayload } from '../../../src/formats/payload/decode.ts'
 import type { Decoded } from '../../../src/formats/payload/types.ts'
 import { SCHEMAS } from '../../../src/schemas/index.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 const schema = await SCHEMAS['log-dump']!()
 const validate = new Ajv2020({ allowUnionTypes: true }).compile({
@@ -399,14 +400,14 @@ describe('arbitrary bytes', { tags: ['slow'] }, () => {
       fc.property(paths, starts, fc.uint8Array({ maxLength: 200 }), (path, start, bytes) =>
         holds(Buffer.concat([hex(start), bytes]), path),
       ),
-      { numRuns: 5000, seed: 5 },
+      { numRuns: FULL ? 5000 : 1000, seed: 5 },
     )
   })
 
   test('random texts and JSON', () => {
     fc.assert(
       fc.property(paths, fc.oneof(fc.string({ unit: 'binary' }), fc.json()), (path, value) => holds(text(value), path)),
-      { numRuns: 3000, seed: 6 },
+      { numRuns: FULL ? 3000 : 600, seed: 6 },
     )
   })
 

@@ -5,6 +5,7 @@ import { type SnapshotSurvey, surveySnapshot } from '../../../src/formats/snapsh
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { nodeRecords } from '../../helpers/commands/snapshot-salvage.ts'
 import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const MIB = 1 << 20
 
@@ -62,7 +63,7 @@ test('random access and buffered reading give the same result', {
 }, async () => {
   const random = seeded(7)
   const below = (n: number) => Math.floor(random() * n)
-  for (let round = 0; round < (FULL ? 400 : 10); round++) {
+  for (let round = 0; round < (FULL ? 400 : 3); round++) {
     const one = records[below(records.length)]!
     const lengthAt = [one.at, one.at + 4 + Buffer.byteLength(one.path, 'latin1')][below(2)]!
     const bytes = Buffer.from(mixed)
@@ -108,7 +109,7 @@ test('a damaged length takes no memory', { tags: ['slow'] }, async () => {
     ['of the list of sessions, smaller', (one) => one.writeInt32BE(4_000_000, 16)],
     ['none: the root is not there', (one) => one.fill(0xee, root!.at, root!.at + root!.bytes.length)],
   ]
-  for (const [title, damage] of damages) {
+  for (const [title, damage] of sampled(damages, 3)) {
     const bytes = Buffer.from(long)
     damage(bytes)
     const { survey, memory } = await surveyed(bytes, true)

@@ -22,7 +22,7 @@ import { topKeys } from '../../../src/formats/txnlog/tally/top.ts'
 import { wasmTally } from '../../../src/formats/txnlog/tally/wasm.ts'
 import type { SubTxn, Txn } from '../../../src/formats/txnlog/types.ts'
 import { create, log, readBytes, record, text, txn } from '../../helpers/builders/log.ts'
-import { seeded } from '../../helpers/fixtures/fixtures.ts'
+import { FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
 import { sampledLogs } from '../../helpers/fixtures/sampled-logs.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 
@@ -309,7 +309,7 @@ test('the error bounds hold for any stream and any limits', { tags: ['slow'] }, 
         expectBounds((await expectSame(log(txns), { bounds, depth: 2 })).paths, truth)
       },
     ),
-    { numRuns: 300, seed: 11 },
+    { numRuns: FULL ? 300 : 100, seed: 11 },
   )
 })
 

@@ -4,6 +4,7 @@ import { RES_OPTIONS } from '../../../src/net/lookup.ts'
 import { type CommandValues, memberCommand, splitWords } from '../../../src/net/remote/command.ts'
 import { runCommand } from '../../../src/net/remote/run.ts'
 import { quoted } from '../../../src/support/shell-words.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 
 const VALUES: CommandValues = {
   id: 2,
@@ -93,7 +94,7 @@ test('a real shell reads each value as one word', { tags: ['slow'] }, async () =
       const typed = { program: 'sh', args: ['-c', `printf '%s' ${quoted(dataDir)}`], text: '' }
       expect((await runCommand(typed, options)).stdout.toString()).toBe(dataDir)
     }),
-    { numRuns: 30, seed: 7 },
+    { numRuns: FULL ? 30 : 8, seed: 7 },
   )
 })
 

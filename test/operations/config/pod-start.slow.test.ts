@@ -153,7 +153,7 @@ describe('without reconfig', () => {
       pod.ranWith(from)
       expect(await pod.start(to, { env: { POD_NAME: '', MEMBER_ID: '1' } })).toBe(safe ? to : `${from}, not ready`)
     })
-    await fc.assert(agrees, FULL ? { numRuns: 400 } : { seed: 1, numRuns: 15 })
+    await fc.assert(agrees, FULL ? { numRuns: 400 } : { seed: 1, numRuns: 5 })
   })
 })
 

@@ -1,4 +1,5 @@
 /* Directories of real members of one ensemble, whole and with what nights do to them. */
+
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -16,6 +17,7 @@ import { creates, log } from '../../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { writes } from '../../helpers/commands/backup.ts'
 import { FIXTURE_RELEASES, FIXTURES } from '../../helpers/fixtures/fixtures.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-compare-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -58,7 +60,7 @@ function cut({ logs }: Staged, name: string, records: number): void {
   writeFileSync(file, bytes.subarray(0, at))
 }
 
-describe.each(FIXTURE_RELEASES)('members of %s', (release) => {
+describe.each(sampled(FIXTURE_RELEASES, 3))('members of %s', (release) => {
   test('members that stopped together agree, and the highest id wins', async () => {
     const result = await compare(stage(release), true)
     expect(result.verdict).toBe('identical')

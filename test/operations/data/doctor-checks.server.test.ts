@@ -98,22 +98,25 @@ test.each(FULL ? ['3.4.14', '3.5.10', '3.8.6'] : ['3.8.6'])(
   180_000,
 )
 
-test.each(['3.5.10', '3.8.6'])('data that a start of %s lost is found afterwards', async (server) => {
-  const [emptied, trusted, intact] = [1, 2, 3].map(() =>
-    copyOf(`${recorded(server)}/standalone`).keepOldestSnapshot(),
-  ) as [DamagedDirectory, DamagedDirectory, DamagedDirectory]
-  for (const victim of [emptied, trusted]) victim.log(victim.logs.length - 1).remove()
-  trusted.snapshot().remove()
-  const cases = [standalone(emptied), standalone(trusted, 'zookeeper.snapshot.trust.empty=true'), standalone(intact)]
-  const real = await startAll(server, cases, [EXTENDED_TYPES])
-  for (const [i, { dataDir }] of cases.entries()) {
-    const result = await doctor(dataDir, { server, checkHistory: true })
-    const isIncomplete = real[i]!.nodes! < real[2]!.nodes!
-    expect([result.loss, withCode(result, 'data.earlier-loss').length > 0, isHealthyResult(result)]).toEqual([
-      [],
-      isIncomplete,
-      !isIncomplete,
-    ])
-  }
-  expect(withCode(await doctor(emptied.dir, { server }), 'data.earlier-loss')).not.toEqual([])
-})
+test.each(FULL ? ['3.5.10', '3.8.6'] : ['3.8.6'])(
+  'data that a start of %s lost is found afterwards',
+  async (server) => {
+    const [emptied, trusted, intact] = [1, 2, 3].map(() =>
+      copyOf(`${recorded(server)}/standalone`).keepOldestSnapshot(),
+    ) as [DamagedDirectory, DamagedDirectory, DamagedDirectory]
+    for (const victim of [emptied, trusted]) victim.log(victim.logs.length - 1).remove()
+    trusted.snapshot().remove()
+    const cases = [standalone(emptied), standalone(trusted, 'zookeeper.snapshot.trust.empty=true'), standalone(intact)]
+    const real = await startAll(server, cases, [EXTENDED_TYPES])
+    for (const [i, { dataDir }] of cases.entries()) {
+      const result = await doctor(dataDir, { server, checkHistory: true })
+      const isIncomplete = real[i]!.nodes! < real[2]!.nodes!
+      expect([result.loss, withCode(result, 'data.earlier-loss').length > 0, isHealthyResult(result)]).toEqual([
+        [],
+        isIncomplete,
+        !isIncomplete,
+      ])
+    }
+    expect(withCode(await doctor(emptied.dir, { server }), 'data.earlier-loss')).not.toEqual([])
+  },
+)

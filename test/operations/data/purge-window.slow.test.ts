@@ -106,7 +106,7 @@ test('every retained point in time restores to the same tree', {
 }, async () => {
   const random = seeded(2311)
   const counts = { purged: 0, kept: 0 }
-  const rounds = FULL ? 300 : 30
+  const rounds = FULL ? 300 : 12
   for (let i = 0; i < rounds; i++) {
     const source = SOURCES[i % SOURCES.length]!
     counts[await check(source, random, i % 3 === 2, i)]++

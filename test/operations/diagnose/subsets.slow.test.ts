@@ -2,6 +2,7 @@
  * A specific cause survives more evidence. The logs, the answers of the members and the bundles are recordings of real
  * hosts (scripts/incidents/live.ts). The health check runs on the replayed answers.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extract } from 'tar'
@@ -11,6 +12,7 @@ import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
 import { expectValid } from '../../helpers/assertions/schema.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { diagnoseFiles, diagnosePaths } from '../../helpers/fixtures/server-logs.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { LIVE_FAULTS } from '../../helpers/incidents/live-faults.ts'
@@ -21,7 +23,7 @@ vi.mock('node:dns/promises', () => ({
   lookup: (host: string) => Promise.reject(Object.assign(new Error(`ENOTFOUND ${host}`), { code: 'ENOTFOUND' })),
 }))
 
-const SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]]
+const SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]].filter(({ length }) => FULL || length !== 2)
 /** Each source adds to those before it. */
 const SOURCES = ['logs', 'client port', 'AdminServer', 'bundle'] as const
 const STARTS = /\bstart (?:the (?:missing|voters|members?|servers?)|server|it)\b/i

@@ -17,7 +17,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }))
 
 describe('damaged logs are read as far as the reader of each release line reads them', () => {
-  test.each(ORACLE_RELEASES)('%s', { timeout: 1_800_000 }, async (version) => {
+  test.each(ORACLE_RELEASES.slice(FULL ? 0 : -1))('%s', { timeout: 1_800_000 }, async (version) => {
     const random = seeded(20261124 + RELEASES.indexOf(version))
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
     const sources = fixtureLogs().filter((log) => log.version === recorded(version))

@@ -81,7 +81,7 @@ describe('salvage', () => {
   }, async () => {
     const random = seeded(2026)
     const below = (n: number) => Math.floor(random() * n)
-    for (let round = 0; round < (FULL ? 10_000 : 250); round++) {
+    for (let round = 0; round < (FULL ? 10_000 : 80); round++) {
       const fixture = fixtures[below(fixtures.length)]!
       const whole = used(readFileSync(fixture.file))
       const records = recordsOf(whole)

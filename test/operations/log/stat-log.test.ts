@@ -242,7 +242,7 @@ describe('damage', () => {
   }, async () => {
     const random = seeded(31)
     const sources = fixtureLogs().filter(({ name }) => name.includes('standalone'))
-    for (let i = 0; i < (FULL ? 3000 : 150); i++) {
+    for (let i = 0; i < (FULL ? 3000 : 50); i++) {
       const file = join(folder, 'log.700')
       copyFileSync(sources[Math.floor(random() * sources.length)]!.file, file)
       const bytes = readFileSync(file)

@@ -58,7 +58,7 @@ const snapshots = covering(fixtureSnapshots().toReversed(), ({ name, version }) 
 
 describe.each(snapshots.map((one) => [one.name, one] as const))('%s', (name, one) => {
   const bytes = readFileSync(one.file)
-  const most = FULL ? 300 : 40
+  const most = FULL ? 300 : 16
   const isPlain = !/\.(gz|snappy)$/.test(name)
 
   test('every flipped byte gives a verdict; in a plain snapshot it is damage, with a location', async () => {

@@ -9,6 +9,7 @@ import { type DiskUsage, diskUsage, type Usage } from '../../../src/znodes/disk-
 import { BASE, node, snapshot } from '../../helpers/builders/snapshot.ts'
 import { openOfflineTree } from '../../helpers/commands/open-input.ts'
 import { FIXTURES, fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
+import { sampled } from '../../helpers/runner/sample.ts'
 
 const { signal } = new AbortController()
 const common = { juteMaxbuffer: 1_048_575, signal, progress: noProgress }
@@ -113,7 +114,7 @@ test('the streamed export equals the export of the tree', { tags: ['slow'] }, as
   writeFileSync(made, snapshot(order))
   const ncdu = { file: join(folder, 'ours.ncdu'), version: '1' }
   const theirs = { file: join(folder, 'tree.ncdu'), version: '1' }
-  for (const file of [made, ...fixtureSnapshots().map((one) => one.file)]) {
+  for (const file of [made, ...sampled(fixtureSnapshots(), 10).map((one) => one.file)]) {
     const look = await openOfflineTree({ location: file, ...common })
     for (const path of ['/', '/n', '/d/d', '/app', '/app/data', '/last'].filter((one) => look.tree.lookup(one))) {
       await du(file, { path, ncdu })

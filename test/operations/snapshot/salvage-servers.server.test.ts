@@ -11,7 +11,7 @@ import { isAtLeast } from '../../../src/sandbox/releases.ts'
 import { snappy } from '../../helpers/builders/snapshot.ts'
 import { nodeRecords, plannedSalvage, salvagedRecords } from '../../helpers/commands/snapshot-salvage.ts'
 import { checksumOffsets } from '../../helpers/damage/damaged-directory.ts'
-import { FIXTURES, recorded } from '../../helpers/fixtures/fixtures.ts'
+import { FIXTURES, FULL, recorded } from '../../helpers/fixtures/fixtures.ts'
 import { ORACLE_RELEASES, startOn } from '../../helpers/oracles/zookeeper.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-salvage-servers-'))
@@ -49,7 +49,7 @@ function damagesOf(bytes: Buffer, name: string): readonly (readonly [string, Buf
   ]
 }
 
-describe.each(ORACLE_RELEASES)('%s', (version) => {
+describe.each(ORACLE_RELEASES.slice(FULL ? 0 : -1))('%s', (version) => {
   const place = join(FIXTURES, recorded(version), 'standalone')
   const data = join(place, 'data/version-2')
   const names = readdirSync(data)

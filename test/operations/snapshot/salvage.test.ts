@@ -75,7 +75,7 @@ describe('random damage', () => {
       const random = seeded(seed)
       const below = (n: number) => Math.floor(random() * n)
       const verdicts: Record<string, number> = {}
-      for (let round = 0; round < (FULL ? 2500 : 150); round++) {
+      for (let round = 0; round < (FULL ? 2500 : 50); round++) {
         const fixture = fixtures[below(fixtures.length)]!
         const plain = decompressedBytes(fixture.file)
         const records = nodeRecords(plain)

@@ -16,7 +16,7 @@ import { txnJson } from '../../../src/render/log/txn-json.ts'
 import { txnTextForm } from '../../../src/render/log/txn-text.ts'
 import { noProgress } from '../../../src/support/progress.ts'
 import { create, log, OPEN_ACL, text, txn } from '../../helpers/builders/log.ts'
-import { fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { FULL, fixtureLogs, seeded } from '../../helpers/fixtures/fixtures.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'zkops-jsonl-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -191,7 +191,7 @@ describe('unusual records', () => {
         const { fast, plain } = await bothWays(written(txns), { format: 'text', data: true, dataWidth })
         expect(fast).toBe(plain)
       }),
-      { numRuns: 200, seed: 5 },
+      { numRuns: FULL ? 200 : 50, seed: 5 },
     )
   })
 
@@ -216,7 +216,7 @@ describe('unusual records', () => {
           expect(fast).toBe(plain)
         }
       }),
-      { numRuns: 200, seed: 11 },
+      { numRuns: FULL ? 200 : 50, seed: 11 },
     )
   })
 })
