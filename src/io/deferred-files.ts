@@ -1,4 +1,5 @@
 /* Local placeholders for files of another machine. Their content is fetched when a reader opens them. */
+import type { ByteSource } from './byte-source.ts'
 
 /** `ends` is the first bytes of a log, and its last record. */
 export type Extent = 'all' | 'ends'
@@ -9,6 +10,8 @@ export interface DeferredFile {
   readonly isReadable: boolean
   /** Calls `open` while the placeholder has the content. */
   withContent<T>(extent: Extent, open: () => Promise<T>): Promise<T>
+  /** Reads an uncompressed log during its transfer. Undefined for any other file, and after the transfer. */
+  arriving(): ByteSource | undefined
 }
 
 /** The keys are normalized absolute paths. */

@@ -143,6 +143,25 @@ test('an export applies the chroot and the backup settings of the inventory', as
   })
 })
 
+test('a log is read while it arrives, and a reader that stops early ends the transfer', async () => {
+  using member = new ExecMember()
+  const txns = Array.from({ length: 80 }, (_, i) => create(BigInt(i + 1), `/n${i}`, 'd'.repeat(100_000)))
+  writeOldFile(logOf(member, 0), log(txns, 1000))
+  expect((await member.run(['log', 'dump'])).stdout).toBe((await zkops(['log', 'dump', member.config])).stdout)
+  member.before(3, 'sh -c "$1" | head -c 7000000; while printf d; do sleep 0.1; done; exit')
+  const { exitCode, stdout } = await member.run(['log', 'dump', '--limit', '3'])
+  expect([exitCode, txnCount(stdout), leftovers(member.tmp)]).toEqual([0, 3, []])
+})
+
+test('many files are fetched through an exec that forwards no input', async () => {
+  using member = new ExecMember()
+  for (let i = 1; i <= 60; i++)
+    writeOldFile(join(member.logDir, `version-2/log.${i.toString(16)}`), log([create(BigInt(i), `/${i}`)]))
+  member.before(3, 'exec </dev/null')
+  expect(txnCount((await member.run(['log', 'dump'])).stdout)).toBe(60)
+  expect(member.calls).toBe(4)
+})
+
 test('a gap at the end of a range is reported', async () => {
   using member = memberWithLogs()
   rmSync(logOf(member, 2))

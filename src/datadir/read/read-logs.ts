@@ -20,6 +20,7 @@ import {
   tailOf,
 } from '../../formats/txnlog/tail.ts'
 import { type ByteSource, openAt, openSource } from '../../io/byte-source.ts'
+import { deferredFiles } from '../../io/deferred-files.ts'
 import { isRecentlyModified } from '../../io/live-file.ts'
 import { isOpenElsewhere } from '../../io/open-files.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -123,7 +124,7 @@ export async function* readLog(
   pass: PassOptions,
   { juteMaxbuffer, signal, progress }: Omit<ReadLogsOptions, 'logPaths'>,
 ): AsyncGenerator<LogBatch | LogDone> {
-  const opened = await openSource(log.file, signal)
+  const opened = deferredFiles.get(log.file)?.arriving() ?? (await openSource(log.file, signal))
   let source: Pick<ByteSource, 'read' | 'close'> = opened
   try {
     const plain = opened.compression === 'none' && opened.sizeBytes !== undefined

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { requireReadable } from '../../config/files/read-member.ts'
+import type { JvmEnv } from '../../config/jvm-env.ts'
 import { settingOf } from '../../config/member.ts'
 import { NEWEST_RELEASE_LINE, type Release, releaseOf } from '../../config/release.ts'
 import { consumedAs } from '../../config/verdict/static-keys.ts'
@@ -39,7 +40,7 @@ export interface ServerFacts extends Pick<Layout, 'dataDir' | 'dataLogDir' | 'co
 export async function resolveServer(layout: Layout, options: ServerOptions = {}): Promise<ServerFacts> {
   const { server, jvmFlags = [], signal } = options
   const config = loadConfig(layout)
-  const properties = systemProperties(config, jvmFlags, releaseOf(NEWEST_RELEASE_LINE)!)
+  const properties = systemProperties({ config, layout }, jvmFlags, releaseOf(NEWEST_RELEASE_LINE)!)
   return {
     dataDir: layout.dataDir,
     dataLogDir: layout.dataLogDir,
@@ -47,7 +48,7 @@ export async function resolveServer(layout: Layout, options: ServerOptions = {})
     myid: resolveMyid(layout),
     role: resolveRole(layout, config, options.role),
     releases: server === undefined ? await inferReleases(layout, properties, signal) : given([server], '--server'),
-    jvmFlags: resolveJvmFlags(config, jvmFlags),
+    jvmFlags: resolveJvmFlags(config?.member.jvm ?? layout.jvm ?? null, jvmFlags),
   }
 }
 
@@ -108,9 +109,8 @@ export function resolveMyid({ dataDir }: Layout): Fact<number | null> {
   }
 }
 
-function resolveJvmFlags(config: LoadedMember | null, flags: readonly string[]): Fact<readonly string[]> {
-  const names = [...new Set([...(config?.member.flags.keys() ?? []), ...flags.map((flag) => parseProperty(flag)[0])])]
-  const jvm = config?.member.jvm ?? null
+function resolveJvmFlags(jvm: JvmEnv | null, flags: readonly string[]): Fact<readonly string[]> {
+  const names = [...new Set([...(jvm?.properties.keys() ?? []), ...flags.map((flag) => parseProperty(flag)[0])])]
   if (flags.length > 0) return given(names, jvm === null ? '--jvm-flag' : `--jvm-flag and ${jvm.file}`)
   if (jvm === null) return unknown(names, 'no launcher environment was found')
   return jvm.unknown.length === 0 ? inferred(names, jvm.file) : unknown(names, `${jvm.file} was only partly evaluated`)
@@ -118,12 +118,12 @@ function resolveJvmFlags(config: LoadedMember | null, flags: readonly string[]):
 
 /** Command-line flags override the launcher environment. Properties that are set through zoo.cfg override both. */
 export function systemProperties(
-  config: LoadedMember | null,
+  { config, layout }: { readonly config: LoadedMember | null; readonly layout: Layout },
   jvmFlags: readonly string[],
   release: Release,
 ): ReadonlyMap<string, string> {
   const properties = new Map<string, string>()
-  for (const { key, value } of config?.member.flags.values() ?? []) properties.set(key, value)
+  for (const [key, { value }] of (config?.member.jvm ?? layout.jvm)?.properties ?? []) properties.set(key, value)
   for (const flag of jvmFlags) properties.set(...parseProperty(flag))
   for (const { key, value } of config?.member.settings.values() ?? []) {
     if (consumedAs(key, release) === undefined) properties.set(`zookeeper.${key}`, value)

@@ -45,7 +45,7 @@ export function findServerPaths(
     ...directoriesByUse(release, role, layout.snapshots, layout.logs),
     config,
     role,
-    properties: systemProperties(config, jvmFlags, release),
+    properties: systemProperties({ config, layout }, jvmFlags, release),
     heapBytes: parseJvmFlags('--jvm-flag', jvmFlags).heapBytes ?? config?.member.jvm?.heapBytes ?? null,
     layout,
   }

@@ -13,16 +13,18 @@ import { type ReadLogsOptions, readLog } from '../../datadir/read/read-logs.ts'
 import { createKernel } from '../../formats/kernel/create.ts'
 import { LOG_HEADER_BYTES } from '../../formats/txnlog/header.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
+import type { ByteSource } from '../../io/byte-source.ts'
 import { deferredFiles, type Extent } from '../../io/deferred-files.ts'
 import { temporaryError, usableBytes } from '../../io/temporary-directory.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { attempt } from '../../support/attempt.ts'
 import { ascending } from '../../support/bigint.ts'
 import { interrupted, ZkopsError } from '../../support/errors.ts'
-import { noProgress } from '../../support/progress.ts'
+import { noProgress, type Progress } from '../../support/progress.ts'
 import { onShutdown } from '../../support/shutdown.ts'
 import { warn } from '../../support/warn.ts'
-import { ACCESS_HINT, BLOCK_BYTES, type ListedFile, transfer, unreadable } from './remote-files.ts'
+import { arrivingSource } from './arriving.ts'
+import { ACCESS_HINT, BLOCK_BYTES, type FileRequest, type ListedFile, transfer, unreadable } from './remote-files.ts'
 
 export interface MirrorOptions extends Omit<ReadLogsOptions, 'logPaths'> {
   /** No reader returns to a file by its path alone, so a copy may be dropped to free space. */
@@ -35,6 +37,7 @@ export class Mirror {
   readonly #options: MirrorOptions & { readonly readsAhead: boolean }
   readonly #files = new Set<ListedFile>()
   readonly #pending = new Map<ListedFile, Promise<unknown>>()
+  readonly #incoming = new Map<ListedFile, FileRequest>()
   readonly #fetched = new Map<ListedFile, Extent>()
   readonly #purged = new Set<ListedFile>()
   /** The log that a running server writes. */
@@ -83,7 +86,21 @@ export class Mirror {
       allocatedBytes: file.allocatedBytes,
       isReadable: file.isReadable,
       withContent: (extent, open) => this.#inTurn(() => this.#fetchToRead(file, extent).then(open)),
+      arriving: () => this.#arriving(file),
     })
+  }
+
+  #arriving(file: ListedFile): ByteSource | undefined {
+    if (this.#fetched.get(file) === 'all' || file.head.toString('latin1', 0, 4) !== 'ZKLG') return undefined
+    const { juteMaxbuffer, signal } = this.#options
+    const open = () => fs.promises.open(this.pathOf(file.path))
+    const complete = this.#inTurn(() => this.#fetchToRead(file, 'all', noProgress).then(open))
+    const partialUpTo = (offset: number): string | undefined => {
+      const { copy, arrivedBytes = 0 } = this.#incoming.get(file) ?? {}
+      // The last record may yet be dropped as unfinished.
+      return offset + payloadLimit(juteMaxbuffer) + BLOCK_BYTES < arrivedBytes ? copy : undefined
+    }
+    return arrivingSource(file.bytes, complete, partialUpTo, signal)
   }
 
   /** Links the earlier copy of an unchanged file, unless that is a placeholder or has been rewritten. */
@@ -106,7 +123,7 @@ export class Mirror {
   }
 
   fetchNow(files: readonly ListedFile[]): Promise<void> {
-    return this.#inTurn(() => this.#fetch(files, 'all'))
+    return this.#inTurn(() => this.#fetch(files, 'all', this.#options.progress))
   }
 
   /** Fetches a log or snapshot by the path of its copy, with the later ones. Returns false if it has been purged. */
@@ -141,8 +158,8 @@ export class Mirror {
   }
 
   /** A purged log is read as one without records, so that the newer logs are still read. */
-  async #fetchToRead(file: ListedFile, extent: Extent): Promise<void> {
-    await this.#fetch([file], extent, () => (this.#options.readsAhead ? this.#readNext(file) : []))
+  async #fetchToRead(file: ListedFile, extent: Extent, progress = this.#options.progress): Promise<void> {
+    await this.#fetch([file], extent, progress, () => (this.#options.readsAhead ? this.#readNext(file) : []))
     if (!this.#purged.has(file)) return
     if (!isLiveLogName(file.path)) throw this.#missing(file)
     warn(`${this.#missing(file).message}, so its transactions are missing.`)
@@ -168,10 +185,15 @@ export class Mirror {
   }
 
   /** Waits only for `wanted`. If a file of `ahead` fails, it is fetched again when a reader opens it. */
-  async #fetch(wanted: readonly ListedFile[], extent: Extent, ahead = (): readonly ListedFile[] => []): Promise<void> {
+  async #fetch(
+    wanted: readonly ListedFile[],
+    extent: Extent,
+    progress: Progress,
+    ahead = (): readonly ListedFile[] => [],
+  ): Promise<void> {
     const lacks = (file: ListedFile): boolean => file.isReadable && !['all', extent].includes(this.#fetched.get(file)!)
     if (!wanted.some(lacks)) return
-    this.#progress = this.#options.progress
+    this.#progress = progress
     this.#progress.start(`fetching ${wanted.find(lacks)!.path}`, undefined, 'bytes')
     try {
       await Promise.all(wanted.map((file) => this.#pending.get(file)))
@@ -204,16 +226,19 @@ export class Mirror {
     const sent = transfer(this.#server, requests, fromBlock, { signal, progress })
     return requests.map((request) => {
       const { file, copy } = request
+      if (extent === 'all') this.#incoming.set(file, request)
       const published = new Promise<boolean>((resolve, reject) => {
         request.onEnd = resolve
         sent.catch(reject)
-      }).then(async (exists) => {
-        if (!exists) {
-          this.#purged.add(file)
-          fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
-        } else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
-        this.#publish(file, copy, extent)
       })
+        .finally(() => this.#incoming.delete(file))
+        .then(async (exists) => {
+          if (!exists) {
+            this.#purged.add(file)
+            fs.truncateSync(copy, Math.min(file.head.length, LOG_HEADER_BYTES))
+          } else if (file === this.#growing && extent === 'all') await this.#dropUnfinishedRecord(file, copy)
+          this.#publish(file, copy, extent)
+        })
       const settled = published.catch(() => fs.rmSync(copy, { force: true })).then(() => this.#pending.delete(file))
       this.#pending.set(file, settled)
       return published

@@ -73,10 +73,12 @@ export async function listFiles(
   return { listedMs: 1000 * Number(details('clock')[0]), directories: details('directory'), files }
 }
 
-interface FileRequest {
+export interface FileRequest {
   readonly path: string
   /** The local file to write. What it has before the first block is kept. */
   readonly copy: string
+  /** The transfer sets it to the end of what it has written. */
+  arrivedBytes?: number
   /** Called when the file has arrived, or with false if it has been deleted. */
   readonly onEnd?: (exists: boolean) => void
 }
@@ -101,9 +103,11 @@ export async function transfer(
     descriptor = undefined
   }
   const onData = (bytes: Buffer): void => {
-    if (descriptor === undefined) throw altered()
+    // Before the first file, the loader of a long script may ask for another transport.
+    if (descriptor === undefined) return
     for (let at = 0; at < bytes.length; ) at += writeSync(descriptor, bytes, at, bytes.length - at, position + at)
     position += bytes.length
+    files[index]!.arrivedBytes = position
     progress.update(position)
   }
   const onMarker = (fields: string): void => {

@@ -1,0 +1,40 @@
+/* Reads a log while it is being transferred. */
+import { readSync } from 'node:fs'
+import type { FileHandle } from 'node:fs/promises'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import type { ByteSource } from '../../io/byte-source.ts'
+import { withQuietFile } from '../../io/quiet-open.ts'
+
+const POLL_MS = 5
+
+/** `complete` is the finished copy. Until then, `partialUpTo` returns a file that has the final bytes before an offset. */
+export function arrivingSource(
+  sizeBytes: number,
+  complete: Promise<FileHandle>,
+  partialUpTo: (offset: number) => string | undefined,
+  signal: AbortSignal,
+): ByteSource {
+  let position = 0
+  let isSettled = false
+  const settled = complete.catch(() => undefined).finally(() => (isSettled = true))
+  return {
+    compression: 'none',
+    sizeBytes,
+    async read(into) {
+      const readFrom = (descriptor: number): number => readSync(descriptor, into, 0, into.length, position)
+      await setImmediate()
+      while (!isSettled && partialUpTo(position + into.length) === undefined) await sleep(POLL_MS)
+      signal.throwIfAborted()
+      const count = isSettled
+        ? readFrom((await complete).fd)
+        : withQuietFile(partialUpTo(position + into.length)!, readFrom)
+      position += count
+      return count
+    },
+    async close() {
+      // A reader that stops early does not wait for the rest. An open copy keeps its space even if it is evicted.
+      const closed = settled.then((handle) => handle?.close())
+      if (isSettled) await closed
+    },
+  }
+}
