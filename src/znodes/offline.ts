@@ -1,10 +1,10 @@
 /* The TreeSource of a snapshot, or of a data directory at a point in time. tree/tree-index.ts numbers the znodes. */
 
-import { type OpenTree, type OpenTreeOptions, openTree } from '../datadir/read/open-tree.ts'
+import type { OpenTree, OpenTreeOptions } from '../datadir/read/open-tree.ts'
+import { openAnySize } from '../datadir/read/open-tree.ts'
 import { juteReader } from '../formats/jute/reader.ts'
 import { aclTable } from '../formats/snapshot/acls.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
-import { ANY_JUTE_MAXBUFFER, DEFAULT_JUTE_MAXBUFFER } from '../formats/txnlog/scan.ts'
 import { readAcls } from '../formats/txnlog/txn/acl.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { hex64 } from '../support/hex.ts'
@@ -126,16 +126,4 @@ function noZnode({ tree, zxid, findings }: OpenTree, path: string): ZkopsError {
   return new ZkopsError('input.no-znode', `${path} does not exist ${when}`, {
     hint: `Check the path: its nearest existing ancestor is ${ancestor}.${caveat}`,
   })
-}
-
-/** Only a record that exceeds the limit causes a second pass, so that a damaged length is still reported as such. */
-async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
-  const asksForLimit = (text = ''): boolean => /--jute-maxbuffer \d/.test(text)
-  const again = (): Promise<OpenTree> => openTree({ ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER })
-  if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
-  return openTree(options).then(
-    (opened) =>
-      opened.findings.some(({ message, remedy }) => [message, remedy].some(asksForLimit)) ? again() : opened,
-    (error) => (asksForLimit(error.message) ? again().catch(() => Promise.reject(error)) : Promise.reject(error)),
-  )
 }

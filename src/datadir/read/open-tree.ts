@@ -6,7 +6,7 @@
  *   a directory                      its newest usable snapshot at or before the point in time, and the logs after it
  */
 
-import { payloadLimit } from '../../formats/txnlog/scan.ts'
+import { ANY_JUTE_MAXBUFFER, DEFAULT_JUTE_MAXBUFFER, payloadLimit } from '../../formats/txnlog/scan.ts'
 import { follows } from '../../formats/zxid.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -94,6 +94,18 @@ export async function openTree(options: OpenTreeOptions): Promise<OpenTree> {
       ...digestMismatchFindings(proof, sources),
     ],
   }
+}
+
+/** For commands that only read. If the default limit is too low for a record, a second pass accepts any size. */
+export async function openAnySize(options: OpenTreeOptions): Promise<OpenTree> {
+  const asksForLimit = (text = ''): boolean => /--jute-maxbuffer \d/.test(text)
+  const again = (): Promise<OpenTree> => openTree({ ...options, juteMaxbuffer: ANY_JUTE_MAXBUFFER })
+  if (options.juteMaxbuffer !== DEFAULT_JUTE_MAXBUFFER) return openTree(options)
+  return openTree(options).then(
+    (opened) =>
+      opened.findings.some(({ message, remedy }) => [message, remedy].some(asksForLimit)) ? again() : opened,
+    (error) => (asksForLimit(error.message) ? again().catch(() => Promise.reject(error)) : Promise.reject(error)),
+  )
 }
 
 /** Loads a single snapshot without replaying logs. */

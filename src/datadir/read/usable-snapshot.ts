@@ -2,7 +2,7 @@ import { chunkSource } from '../../io/byte-source.ts'
 import type { Finding } from '../../support/finding.ts'
 import type { DataInput } from '../resolve/input.ts'
 import { findSnapshots, snapshotFile } from '../snapshot-files.ts'
-import { openTree } from './open-tree.ts'
+import { openAnySize } from './open-tree.ts'
 import type { ReadableSnapshot } from './read-snapshot.ts'
 import { REACHED, type TreeReach } from './tree-reach.ts'
 
@@ -23,7 +23,10 @@ export async function usableSnapshot(input: DataInput): Promise<UsableSnapshot> 
     return { snapshot: (await findSnapshots(input.location))[0]!, logs: [], reach: REACHED, findings: [] }
   // Without logs, the caller streams the file, so the tree need not fit into memory.
   const focus = input.logs.length === 0 ? { path: '/', children: false } : undefined
-  const { tree, sources, zxid, snapshot, logs, digests, findings, replay, reach } = await openTree({ ...input, focus })
+  const { tree, sources, zxid, snapshot, logs, digests, findings, replay, reach } = await openAnySize({
+    ...input,
+    focus,
+  })
   // Nothing was replayed, so use the file itself, which has the real offsets and format.
   if (snapshot !== null && replay.txns === 0) return { snapshot: snapshotFile(snapshot.file), logs, reach, findings }
   const content = {

@@ -68,8 +68,8 @@ async function tryReleases(options: Options, first: Trial, names: readonly strin
   const isSwapped = storeAt(first.serverPaths.logs).hasEpochs && !storeAt(first.serverPaths.snapshots).hasEpochs
   for (const release of names.flatMap((name) => releasesIn(releaseFor(name)).toReversed())) {
     if (release.name === SWAPS_DIRECTORIES && !isSwapped) continue
-    const { config, role } = first.serverPaths
-    const key = behaviour(loaderSettings(release, role, systemProperties(config, options.jvmFlags, release)))
+    const { role } = first.serverPaths
+    const key = behaviour(loaderSettings(release, role, systemProperties(first.serverPaths, options.jvmFlags, release)))
     if (!outcomes.has(key)) {
       const trial = await tryStart(options, release)
       // A release cannot have written a transaction type that it does not support.
