@@ -4,7 +4,6 @@ import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
 import { connectHint, exampleOf, lacksInput, memberHint, type Usage } from './first-guess.ts'
-import { memberUnsupported } from './flags/input.ts'
 import { type Invocation, redactParserError, redactSecretArguments, secretArguments } from './secret-arguments.ts'
 
 /**
@@ -119,7 +118,9 @@ function asZkopsError(thrown: unknown, { bin, command }: ErrorContext): ZkopsErr
   const error = thrown as OclifError
   if (error?.oclif?.exit === ExitCode.Usage) {
     if (error.flags?.some((flag) => /^--member(=|$)/.test(flag)) && CHANGES_FILES.test(command ?? '')) {
-      return memberUnsupported(command!.replaceAll(':', ' '))
+      return new ZkopsError('usage', `${command!.replaceAll(':', ' ')} writes files, so it cannot use --member`, {
+        hint: 'To repair a member, use "zkops data repair --member ID". To work on a copy, make one with "zkops backup create --server ID" and "zkops backup restore".',
+      })
     }
     return new ZkopsError('usage', missingText(stripOclifWrapper(error.message)), {
       hint: flagSuggestion(error) ?? help,

@@ -15,6 +15,7 @@ import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { findOpenFile, type OpenFile, processIds } from '../io/open-files.ts'
 import { systemErrorCode } from '../support/errors.ts'
+import { hasTemporaryPath } from '../support/extracted-archives.ts'
 import { hasEnded, procStat } from '../support/process-identity.ts'
 import { textOrEmpty, textOrEmptySync } from '../support/text-or-empty.ts'
 import { embeddedCandidates, isServerMain, listeningSockets, serverCommand, socketOwnerPid } from './server-process.ts'
@@ -32,6 +33,8 @@ export interface RunningServer {
  * none is visible. Takes a few milliseconds.
  */
 export async function runningServer(directory: string): Promise<RunningServer | undefined> {
+  // The pid file and the ports in a member's copy are those of another host.
+  if (hasTemporaryPath(directory)) return undefined
   const named = resolve(directory)
   const directoryPath = await realPath(named)
   // A version-2 may be a link to a directory of any name, and a data directory may be a link to a version-2.

@@ -73,6 +73,11 @@ export function refusal(
   return { code: `refused.${name}`, why: reason, counterexample }
 }
 
+/** Turns a refusal into an error, for a check that is repeated after the plan was confirmed. */
+export function throwIfRefused(refused: Refusal | null | undefined): void {
+  if (refused != null) throw new ZkopsError(refused.code as 'refused', refused.why)
+}
+
 export interface Check {
   readonly check: string
   readonly ok: boolean | null

@@ -35,7 +35,9 @@ export async function lockHolder(session: Session): Promise<LockHolder | 'unknow
   }
 }
 
-function holderOf(data: Buffer | null): LockHolder | 'unknown' {
+export const ownHolder = (kind: string): LockHolder => ({ ...journalAuthor(), kind, since: new Date().toISOString() })
+
+export function holderOf(data: Buffer | null): LockHolder | 'unknown' {
   const holder = attempt(() => JSON.parse(data?.toString() ?? '') as LockHolder | null)
   return typeof holder?.user === 'string' && typeof holder.host === 'string' ? holder : 'unknown'
 }
@@ -57,7 +59,7 @@ const MAX_ATTEMPTS = 5
  * Takes the lock for this session. Throws `refused.locked` if it is held, and `server.no-auth` if an ACL forbids it.
  */
 export async function takeLock(session: Session, kind: string): Promise<void> {
-  const data = Buffer.from(JSON.stringify({ ...journalAuthor(), kind, since: new Date().toISOString() }))
+  const data = Buffer.from(JSON.stringify(ownHolder(kind)))
   for (let i = 1; ; i++) {
     try {
       await createLockParent(session)

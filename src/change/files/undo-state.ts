@@ -33,7 +33,7 @@ export async function bundleState({ entries, directory }: Bundle): Promise<{ sta
 export async function currentBundles(root: string, states: readonly BundleState[]): Promise<readonly Bundle[]> {
   const current: Bundle[] = []
   for (const bundle of await listBundles(root).catch(() => [])) {
-    if (states.includes((await bundleState(bundle)).state) && (await findChangedSibling(bundle)) === undefined)
+    if ((await findChangedSibling(bundle)) === undefined && states.includes((await bundleState(bundle)).state))
       current.push(bundle)
   }
   return current
@@ -72,23 +72,28 @@ export async function findChangedSibling({ entries, folders }: Bundle): Promise<
   const targets = new Set(entries.map(({ target }) => target))
   for (const { folder: dir, others } of folders) {
     if ((await lstatOf(dir)) === undefined) return dir
-    const now = await listOtherFiles(dir, targets)
-    const known = new Map(others.map((one) => [one.name, one]))
-    for (const { name, bytes, mtimeMs } of now) {
-      const recorded = known.get(name)
-      if (recorded?.bytes !== bytes || !isSameTime(mtimeMs, recorded.mtimeMs)) return join(dir, name)
-      known.delete(name)
-    }
-    for (const name of known.keys()) return join(dir, name)
+    const name = changedName(others, await listOtherFiles(dir, targets))
+    if (name !== undefined) return join(dir, name)
   }
   return undefined
 }
 
-/** Equal times, allowing for a copy that has reduced the precision to microseconds, milliseconds or seconds. */
-function isSameTime(now: number, recorded: number): boolean {
-  const delta = Math.abs(now - recorded)
-  const isRoundedTo = (unit: number) => Math.abs(now - Math.round(now / unit) * unit) < 0.001
-  return delta < 0.001 || (delta < 1 && isRoundedTo(1)) || (delta < 1000 && now <= recorded && isRoundedTo(1000))
+/** The first name that differs between two listings of a directory. */
+export function changedName(recorded: BundleDirectory['others'], now: BundleDirectory['others']): string | undefined {
+  const known = new Map(recorded.map((one) => [one.name, one]))
+  for (const { name, bytes, mtimeMs } of now) {
+    const one = known.get(name)
+    if (one?.bytes !== bytes || !(isSameTime(mtimeMs, one.mtimeMs) || isSameTime(one.mtimeMs, mtimeMs))) return name
+    known.delete(name)
+  }
+  return [...known.keys()][0]
+}
+
+/** Equal times, allowing for a copy or a tool that has reduced the precision of `time`, at most to seconds. */
+function isSameTime(time: number, exact: number): boolean {
+  const delta = Math.abs(time - exact)
+  const isRoundedTo = (unit: number) => Math.abs(time - Math.round(time / unit) * unit) < 0.001
+  return delta < 0.001 || (delta < 1 && isRoundedTo(1)) || (delta < 1000 && time <= exact && isRoundedTo(1000))
 }
 
 export async function listOtherFiles(dir: string, targets: ReadonlySet<string>): Promise<BundleDirectory['others']> {

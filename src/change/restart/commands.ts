@@ -74,20 +74,24 @@ export function watchPort({ address, answer }: RollMember, trace: Trace, { found
   return watch
 }
 
+export async function isPortOpen({ address }: RollMember, { found }: RestartWork): Promise<boolean> {
+  const port = address.clientPort ?? address.securePort
+  return port !== null && (await isListening(address.host, port, PORT_MS * 10, routesOf(found.target))) === true
+}
+
+/** `isGone` is a further condition, which may throw to end the wait. */
 export async function waitForExit(
   member: RollMember,
   trace: Trace,
-  { waitMs, signal, found }: RestartWork,
+  work: RestartWork,
+  isGone?: () => Promise<boolean>,
 ): Promise<void> {
-  const routes = routesOf(found.target)
+  const { waitMs, signal } = work
   const deadline = clock.now() + waitMs
-  const port = member.address.clientPort ?? member.address.securePort
   const [pid, ...startedAt] = trace.process?.split(' ') ?? []
-  const hasExited = async () => {
-    if (pid !== undefined) return !isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
-    return port === null || (await isListening(member.address.host, port, PORT_MS * 10, routes)) !== true
-  }
-  while (!(await hasExited())) {
+  const remains = async (): Promise<boolean> =>
+    pid === undefined ? isPortOpen(member, work) : isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
+  while ((await isGone?.()) === false || (await remains())) {
     if (clock.now() > deadline) {
       throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
         hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',

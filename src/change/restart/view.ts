@@ -220,7 +220,7 @@ export const votersIn = ({ members }: RollView): readonly RollMember[] =>
   members.filter(({ role }) => role === 'participant')
 
 /** Whether the ready voters form a quorum without `id`. */
-export function hasQuorumWithout(view: RollView, id: number): boolean {
+export function hasQuorumWithout(view: RollView, id: number | null): boolean {
   const left = votersIn(view).filter((member) => member.ready && member.id !== id)
   const { membership } = view
   if (membership !== null) return isQuorum(membership, new Set(left.map((member) => BigInt(member.id))))

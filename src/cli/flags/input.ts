@@ -1,6 +1,5 @@
 /* The flags that select the offline input of a command. */
 import * as Flags from '@oclif/core/flags'
-import { ZkopsError } from '../../support/errors.ts'
 import type { PointInTime } from '../../support/point-in-time.ts'
 
 const ID = {
@@ -42,12 +41,6 @@ export interface MemberFlags {
 export function membersOf({ member, ensemble, inventory }: MemberFlags) {
   if ((member ?? ensemble ?? inventory) === undefined) return undefined
   return { ensemble, inventory, ids: member === undefined ? undefined : [member].flat() }
-}
-
-export function memberUnsupported(command: string): ZkopsError {
-  return new ZkopsError('usage', `${command} writes files, so it cannot use --member`, {
-    hint: 'Run it on the member, with its paths. To work on a copy, make one with "zkops backup create --server ID" and "zkops backup restore".',
-  })
 }
 
 export interface InputFlags extends MemberFlags {

@@ -3,13 +3,15 @@ import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
+import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { planInit } from '../../operations/data/init.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
 
 export default class DataInit extends ChangeCommand {
   static override summary = 'Create the data directories and myid of a new member.'
   static override description =
-    'Create dataDir, dataLogDir, their version-2 directories and myid. When run as root, the new files get the owner of the parent directory.\n\n--role first also creates the "initialize" marker next to the version-2 directory of the logs. With db.autocreate=false, a server without data votes only if it finds this marker.\n\nWARNING: use --role first only for the first start of a new ensemble, never for a member that joins, is replaced or returns.\n\nRefused (exit 5) if the directory already belongs to a member, or if the configuration does not list the id.'
+    'Create dataDir, dataLogDir, their version-2 directories and myid. When run as root, the new files get the owner of the parent directory. With --member, zkops stops, changes, starts and verifies that member through exec.\n\n--role first also creates the "initialize" marker next to the version-2 directory of the logs. With db.autocreate=false, a server without data votes only if it finds this marker.\n\nWARNING: use --role first only for the first start of a new ensemble, never for a member that joins, is replaced or returns.\n\nRefused (exit 5) if the directory already belongs to a member, or if the configuration does not list the id.'
   static override examples = [
     example('Preview a member that joins an ensemble.', 'new-member --myid 4 --dry-run'),
     example(
@@ -22,17 +24,31 @@ export default class DataInit extends ChangeCommand {
   static override args = { target: Args.string({ description: 'data directory to create' }) }
   static override flags = {
     ...DATA_DIR_FLAGS,
-    myid: Flags.integer({ summary: 'Server id to write to myid.', required: true, min: 0, max: 254 }),
+    myid: Flags.integer({ summary: 'Server id to write to myid (default: --member).', min: 0, max: 254 }),
     role: Flags.option({
       summary: 'first: bootstrap a new ensemble. joiner: join an existing one.',
       options: ['first', 'joiner'] as const,
       default: 'joiner' as const,
     })(),
+    ...MEMBER_CHANGE,
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags } = await this.parse(DataInit)
-    const { config, myid, role } = flags
+    const { config, myid = flags.member, role } = flags
+    if (myid === undefined) throw new ZkopsError('usage', 'missing required flag --myid, or --member')
+    const member = memberRequest(
+      flags,
+      args.target,
+      config,
+      flags['log-dir'],
+      myid === flags.member ? undefined : `--myid ${myid}`,
+    )
+    if (member !== undefined) {
+      const { planOnMember, initJob } = await import('../../operations/member/jobs.ts')
+      const job = initJob(role)
+      return this.changeFiles(await planOnMember(job, { ...member, ...this.context }), flags)
+    }
     return this.change(await planInit({ directory: args.target, config, logDir: flags['log-dir'], myid, role }), flags)
   }
 }

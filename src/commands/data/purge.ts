@@ -5,6 +5,7 @@ import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
+import { MEMBER_TARGET, memberRequest } from '../../cli/flags/member-change.ts'
 import { planPurge } from '../../operations/data/purge.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
@@ -12,7 +13,7 @@ export default class DataPurge extends ChangeCommand {
   static override summary = 'Purge old snapshots and logs without losing restorability.'
   static override description = [
     'Replace autopurge and PurgeTxnLog, which count snapshots without reading them and may delete the only valid one. --keep N keeps N valid snapshots and their logs. --keep-for keeps every point in that period restorable, except in gaps of the logs, such as a snapshot sync leaves.',
-    'Safe for cron on a live server (--execute). Only files older than the oldest kept snapshot are deleted, snapshots before logs. Files that a server did not name are never touched. The purge stops at a file that a process has open.',
+    'Safe for cron on a live server (--execute), also through exec (--member). Only files older than the oldest kept snapshot are deleted, snapshots before logs. Files that a server did not name are never touched. The purge stops at a file that a process has open.',
     'Exits with 1 if damaged snapshots or a missing log prevent the purge. Refused (exit 5) if the logs are damaged or cannot be found.',
   ].join('\n\n')
   static override examples = [
@@ -31,17 +32,17 @@ export default class DataPurge extends ChangeCommand {
     }),
     'keep-for': duration({ summary: 'Period in which every point in time stays restorable.' }),
     'jute-maxbuffer': juteMaxbuffer,
+    ...MEMBER_TARGET,
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags } = await this.parse(DataPurge)
-    const change = await planPurge({
-      directory: args.directory,
-      keep: flags.keep,
-      keepForMs: flags['keep-for'],
-      ...this.input(flags),
-    })
+    const options = { directory: args.directory, keep: flags.keep, keepForMs: flags['keep-for'], ...this.input(flags) }
+    const member = memberRequest(flags, args.directory, flags.config, flags['log-dir'])
+    const change = await (member === undefined
+      ? planPurge(options)
+      : (await import('../../operations/member/purge.ts')).planMemberPurge({ ...member, ...this.context }, options))
     if (change.blocked) process.exitCode = ExitCode.Findings
-    return this.change(checkCaller(change), flags)
+    return this.change(member === undefined ? checkCaller(change) : change, flags)
   }
 }

@@ -3,18 +3,21 @@ import { checkCaller } from '../../change/files/caller-access.ts'
 import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
-import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
+import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { DOCTOR, DOCTOR_INPUT_ARG, doctorOptions, expandJvmFlags } from '../../cli/flags/doctor.ts'
-import { memberUnsupported } from '../../cli/flags/input.ts'
 import { LOGIN, liveContext, liveOptions, RUNNING, runningOptions } from '../../cli/flags/live.ts'
+import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
+import { diagnose } from '../../operations/data/doctor/doctor.ts'
+import { memberToExamine } from '../../operations/data/doctor/member.ts'
 import { planRepair } from '../../operations/data/repair/repair.ts'
 import { refusedWhileUnsaved } from '../../operations/data/save-tree/other-remedies.ts'
 import type { Change, ChangeResult, PlanResult } from '../../support/change.ts'
+import { forbidsStop } from '../../support/finding.ts'
 
 export default class DataRepair extends ChangeCommand {
   static override summary = 'Repair a data directory as proposed by data doctor, with undo.'
   static override description =
-    'Apply a repair proposed by "zkops data doctor". Select it with --plan or --remedy (default: the first). The server must be stopped, except for data.save-tree, which makes a running server write a snapshot after its files were deleted.\n\nThe repair is simulated first. Original files are kept in zkops-undo, and "zkops data undo" restores them. If interrupted, run the same command again.\n\nWARNING: some repairs discard transactions. They are refused unless you accept the exact zxid range (--accept-loss, --confirm), or --ensemble or --connect shows that a quorum of the other members has those transactions.\n\nRepairs quarantine or rename files, or rebuild logs from verified records or from a peer. As a last resort they truncate the logs, replace a broken chain with one snapshot, or empty the member so that it resyncs. Exits with 1 if an error remains, and with 5 if the repair is refused.'
+    'Apply a repair proposed by "zkops data doctor". Select it with --plan or --remedy (default: the first). With --member, zkops stops that member if that is safe, repairs it through exec, starts it and verifies its data. With a path, the server must be stopped, except for data.save-tree, which makes it write a snapshot.\n\nThe repair is simulated first. Original files are kept in zkops-undo, and "zkops data undo" restores them. If interrupted, run the same command again.\n\nWARNING: some repairs discard transactions. They are refused unless you accept the exact zxid range (--accept-loss, --confirm), or --ensemble or --connect shows that a quorum of the other members has those transactions.\n\nRepairs quarantine or rename files, or rebuild logs from verified records or from a peer. As a last resort they truncate the logs, replace a broken chain with one snapshot, or empty the member so that it resyncs. Exits with 1 if an error remains or the member is not verified, and with 5 if the repair is refused.'
   static override examples = [
     example('Preview the first remedy.', 'broken --dry-run'),
     example('Apply a specific remedy without a prompt.', 'broken --remedy log.header-short --execute'),
@@ -33,11 +36,7 @@ export default class DataRepair extends ChangeCommand {
       summary: 'Code of the remedy in the output of data doctor, such as log.header-short.',
       helpValue: '<code>',
     }),
-    member: Flags.integer({
-      summary: "Member to save with data.save-tree, through the inventory's exec.",
-      helpValue: '<id>',
-      min: 0,
-    }),
+    ...MEMBER_CHANGE,
     ...RUNNING,
     ...LOGIN,
     ...ACCEPT_LOSS,
@@ -53,24 +52,25 @@ export default class DataRepair extends ChangeCommand {
         ...liveContext(this.signal),
         ...this.context,
       })
-    const apply = async (change: Change, typed: string | null = null): Promise<PlanResult | ChangeResult> => {
-      const result = await this.change(change, flags, typed)
-      this.setExitCodeFromChecks(result)
-      return result
+    if (flags.remedy === 'data.save-tree') return this.changeFiles(await saveTree(), flags)
+    const choice = { plan: flags.plan, remedy: flags.remedy, acceptLoss: flags['accept-loss'] }
+    const member = memberRequest(flags, args.directory, flags.config, flags['log-dir'], flags.connect)
+    if (member !== undefined) {
+      const { planOnMember, repairJob } = await import('../../operations/member/jobs.ts')
+      const given = { ...doctorOptions('', flags), ...choice, ...this.context }
+      // For a server with more in memory than in its files, the doctor's first remedy saves the tree.
+      if (flags.plan === 1) {
+        const { findings } = await diagnose({ ...given, ...(await memberToExamine(this.input(flags), undefined)) })
+        if (findings.some(forbidsStop)) return this.changeFiles(await saveTree(), flags)
+      }
+      return this.changeFiles(await planOnMember(repairJob(given), { ...member, ...this.context }), flags)
     }
-    if (flags.remedy === 'data.save-tree') return apply(await saveTree())
-    if (flags.member !== undefined) throw memberUnsupported('data repair')
     const options = { ...doctorOptions(args.directory, flags), ...this.context }
     const refused = await refusedWhileUnsaved(options)
-    if (refused !== undefined) return apply(flags.plan === 1 ? await saveTree() : refused)
-    const { change, typed } = await planRepair({
-      ...options,
-      plan: flags.plan,
-      remedy: flags.remedy,
-      acceptLoss: flags['accept-loss'],
-      live: runningOptions(flags) && { ...liveOptions(flags), config: undefined },
-    })
-    if (typed !== null && change.refused === null) checkConfirmed(flags, typed)
-    return apply(checkCaller(await checkHiddenServer(change, flags.config ?? args.directory)), typed)
+    if (refused !== undefined) return this.changeFiles(flags.plan === 1 ? await saveTree() : refused, flags)
+    const live = runningOptions(flags) && { ...liveOptions(flags), config: undefined }
+    const { change, typed } = await planRepair({ ...options, ...choice, live })
+    const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? args.directory))
+    return this.changeFiles({ ...guarded, typed }, flags)
   }
 }

@@ -2,10 +2,11 @@ import { checkCaller } from '../../change/files/caller-access.ts'
 import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
-import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
+import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
+import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { openInput } from '../../input/open.ts'
 import { planSeed } from '../../operations/data/repair/seed.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -13,7 +14,7 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class DataSeed extends ChangeCommand {
   static override summary = 'Create a missing snapshot by replaying complete logs.'
   static override description =
-    'Fix "No snapshot found, but there are log entries", caused by 3.4 data or by deleted or damaged snapshots. The logs are replayed from the first transaction and verified against their digests. This replaces snapshot.trust.empty, which also accepts incomplete logs.\n\nThe server must be stopped. Logs without digests (3.4, 3.5) require --zookeeper, which determines the initial znodes. Unreadable snapshots are quarantined.\n\nRefused (exit 5) if an intact snapshot exists, or if the logs lack the first transaction or have a gap, damage or a digest mismatch.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
+    'Fix "No snapshot found, but there are log entries", caused by 3.4 data or by deleted or damaged snapshots. The logs are replayed from the first transaction and verified against their digests. This replaces snapshot.trust.empty, which also accepts incomplete logs.\n\nWith a path, the server must be stopped. With --member, zkops stops, changes, starts and verifies that member through exec. Logs without digests (3.4, 3.5) require --zookeeper, which determines the initial znodes. Unreadable snapshots are quarantined.\n\nRefused (exit 5) if an intact snapshot exists, or if the logs lack the first transaction or have a gap, damage or a digest mismatch.\n\nFor other ways to restore data, see "Which command?" in "zkops help restore".'
   static override examples = [
     example('Preview the snapshot.', 'unseeded --zookeeper 3.8 --dry-run'),
     example('Create the snapshot without a prompt.', 'unseeded --zookeeper 3.8 --execute'),
@@ -25,12 +26,23 @@ export default class DataSeed extends ChangeCommand {
     ...DATA_DIR_FLAGS,
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release line that will load the snapshot.' }),
     'jute-maxbuffer': juteMaxbuffer,
+    ...MEMBER_CHANGE,
     ...ACCEPT_LOSS,
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { args, flags } = await this.parse(DataSeed)
     const { config } = flags
+    const member = memberRequest(flags, args.directory, config, flags['log-dir'])
+    if (member !== undefined) {
+      const { planOnMember, seedJob } = await import('../../operations/member/jobs.ts')
+      const job = seedJob({
+        server: flags.zookeeper,
+        juteMaxbuffer: flags['jute-maxbuffer'],
+        acceptLoss: flags['accept-loss'],
+      })
+      return this.changeFiles(await planOnMember(job, { ...member, ...this.context }), flags)
+    }
     const source = await openInput({ ...this.input(flags), directory: args.directory }, 'server')
     const change = await planSeed({
       location: source,
@@ -38,11 +50,7 @@ export default class DataSeed extends ChangeCommand {
       zookeeper: flags.zookeeper,
       ...this.input(flags),
     })
-    const { typed = null } = change
-    if (typed !== null && change.refused === null) checkConfirmed(flags, typed)
     const guarded = checkCaller(await checkHiddenServer(change, config ?? args.directory))
-    const result = await this.change(guarded, flags, typed)
-    this.setExitCodeFromChecks(result)
-    return result
+    return this.changeFiles({ ...guarded, typed: change.typed }, flags)
   }
 }

@@ -6,6 +6,7 @@ import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
+import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { listUndo, planUndo, type UndoListing } from '../../operations/data/repair/undo.ts'
 import { undoListText } from '../../render/data/undo.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -13,7 +14,7 @@ import type { ChangeResult, PlanResult } from '../../support/change.ts'
 export default class DataUndo extends ChangeCommand {
   static override summary = 'Undo a change to a data directory, byte for byte.'
   static override description =
-    'Undo "data repair", "data seed" or "epoch repair". Changed files are restored with their contents, modes, owners and times, and created files are removed. If interrupted, run the same command again.\n\nPass the data directory and the undo id in any order (default: the newest id), or the directory of the undo bundle. --list shows all ids.\n\nRefused (exit 5) while a server uses the directory, or if a file was modified, created or removed after the change.'
+    'Undo "data repair", "data seed" or "epoch repair". Changed files are restored with their contents, modes, owners and times, and created files are removed. If interrupted, run the same command again.\n\nPass the data directory and the undo id in any order (default: the newest id), or the directory of the undo bundle. --list shows all ids. With --member, the change is undone through exec, and the member is started only if its original files load without loss.\n\nRefused (exit 5) while a server uses the directory, or if a file was modified, created or removed after the change.'
   static override examples = [
     example('List the changes that can be undone.', '--list members/1'),
     example('Preview undoing the newest change.', 'members/1 --dry-run'),
@@ -25,14 +26,22 @@ export default class DataUndo extends ChangeCommand {
   static override flags = {
     config: DATA_DIR_FLAGS.config,
     list: Flags.boolean({ summary: 'List the changes that can be undone.' }),
+    ...MEMBER_CHANGE,
   }
 
   async run(): Promise<PlanResult | ChangeResult | UndoListing> {
     const { argv, flags } = await this.parse(DataUndo)
     const undoInput = { args: argv as string[], config: flags.config }
+    const member = memberRequest(flags, flags.config)
+    const remote = member && {
+      ...(await import('../../operations/member/jobs.ts')),
+      request: { ...member, ...this.context },
+    }
+    if (remote !== undefined && !flags.list)
+      return this.changeFiles(await remote.planOnMember(remote.undoJob(undoInput.args), remote.request), flags)
     if (!flags.list)
       return this.change(checkCaller(await checkHiddenServer(await planUndo(undoInput), flags.config)), flags)
-    const listing = await listUndo(undoInput)
+    const listing = await (remote?.listMemberUndo(remote.request) ?? listUndo(undoInput))
     this.print(undoListText(listing))
     if (listing.unreadable.length > 0) process.exitCode = ExitCode.Findings
     return listing

@@ -2,16 +2,17 @@ import { checkCaller } from '../../change/files/caller-access.ts'
 import { checkHiddenServer } from '../../change/files/unseen-server.ts'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
-import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
+import { ACCEPT_LOSS } from '../../cli/flags/accept-loss.ts'
 import { juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIRECTORIES, MULTI_DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
+import { MEMBER_CHANGE, memberRequest } from '../../cli/flags/member-change.ts'
 import { planEpochRepair } from '../../operations/data/epoch/repair.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
 
 export default class EpochRepair extends ChangeCommand {
   static override summary = "Repair currentEpoch and acceptedEpoch from a member's data."
   static override description =
-    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches. Data of an epoch above acceptedEpoch or above all other members may be foreign, and needs --accept-loss."
+    "Use this when a member refuses to start because of its epoch files. currentEpoch is set to the epoch of the last zxid, never higher, and acceptedEpoch is only raised. Pass other members' directories after the first to confirm the epoch and preserve the epochs that they accepted.\n\nThe old files are kept in zkops-undo, next to version-2. Nothing is changed if the server would fix the files itself. With --member, zkops stops, changes, starts and verifies that member through exec.\n\nRefused (exit 5) while a server uses the directory, or if the data does not establish the epoch. The snapshot and later logs must replay without damage, gaps or digest mismatches. Data of an epoch above acceptedEpoch or above all other members may be foreign, and needs --accept-loss."
   static override examples = [
     example('Preview the repair.', 'members/1 --dry-run'),
     example(
@@ -26,12 +27,19 @@ export default class EpochRepair extends ChangeCommand {
   static override flags = {
     ...MULTI_DATA_DIR_FLAGS,
     'jute-maxbuffer': juteMaxbuffer,
+    ...MEMBER_CHANGE,
     ...ACCEPT_LOSS,
     confirm: { ...ACCEPT_LOSS.confirm, summary: 'Confirmation for --accept-loss --execute: the first directory.' },
   }
 
   async run(): Promise<PlanResult | ChangeResult> {
     const { argv, flags } = await this.parse(EpochRepair)
+    const member = memberRequest(flags, ...(argv as string[]), flags.config, flags['log-dir']?.[0])
+    if (member !== undefined) {
+      const { planOnMember, epochJob } = await import('../../operations/member/jobs.ts')
+      const job = epochJob({ juteMaxbuffer: flags['jute-maxbuffer'], acceptLoss: flags['accept-loss'] })
+      return this.changeFiles(await planOnMember(job, { ...member, ...this.context }), flags)
+    }
     const change = await planEpochRepair({
       directories: argv as string[],
       config: flags.config,
@@ -40,10 +48,7 @@ export default class EpochRepair extends ChangeCommand {
       acceptLoss: flags['accept-loss'],
       ...this.context,
     })
-    if (change.typed !== undefined) checkConfirmed(flags, change.typed)
     const guarded = checkCaller(await checkHiddenServer(change, flags.config ?? (argv as string[])[0]))
-    const result = await this.change(guarded, flags, change.typed ?? null)
-    this.setExitCodeFromChecks(result)
-    return result
+    return this.changeFiles({ ...guarded, typed: change.typed }, flags)
   }
 }

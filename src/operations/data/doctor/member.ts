@@ -1,20 +1,31 @@
 /* Prepares the doctor for a member whose files are read through its `exec`. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { UNDO_DIRECTORY } from '../../../change/files/undo-bundle.ts'
 import { targetFlags } from '../../../config/inventory/target.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
+import type { MemberLocation } from '../../../input/member/open.ts'
 import { type MemberOptions, openMember } from '../../../input/open.ts'
 import { isKind } from '../../../support/errors.ts'
 import { warn } from '../../../support/warn.ts'
 
-/** Returns undefined without --member. The paths are explicit, so that printed commands select the same files. */
+/** Returns undefined without --member. */
 export async function copyToExamine(request: MemberOptions, directory: string | undefined) {
   const options = { ...request, juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER, mayBeMissing: true }
   const member = await openMember(options, [directory])
   if (member === undefined) return undefined
-  const { directory: dir, layout, remote } = member
-  const undo = join(dir, 'zkops-undo')
-  if (existsSync(undo)) warn(`${undo} is not read. If a repair was interrupted, run the doctor on the member.`)
+  const undo = join(member.directory, UNDO_DIRECTORY)
+  if (existsSync(undo)) {
+    const { files } = await (await import('../../../input/member/bundles.ts')).completeCopy(member, request.signal)
+    if (files.manifests.size === 0 && files.denied.some((path) => undo.endsWith(path)))
+      warn(`cannot read ${undo}, so an interrupted repair is not detected. Run exec as the server's user or as root.`)
+  }
+  return copyOptions(member)
+}
+
+/** The paths are explicit, so that printed commands select the same files. */
+export function copyOptions({ directory: dir, layout, remote }: MemberLocation) {
   const logDir = layout.logs === layout.snapshots ? undefined : layout.dataLogDir.value
   return { dir, config: layout.config.value ?? undefined, logDir, layout, remote }
 }

@@ -15,11 +15,14 @@ import { type OfflineChange, runningServerRefusal } from '../../../change/files/
 import { applySwap, type FileChange, prepareSwap } from '../../../change/files/swap-files.ts'
 import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
+import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
+import { withServerLimit } from '../../../datadir/resolve/record-limit.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
+import { reachOf } from '../../../datadir/startup/reach.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import {
@@ -31,15 +34,15 @@ import {
   refusedChange,
   refusedPreview,
   reversibleStep,
+  throwIfRefused,
   withNotes,
 } from '../../../support/change.ts'
-import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { ENSEMBLE_DATA, peerEpochs } from './foreign-data.ts'
-import { type EpochOptions, type MemberEpochs, readMembers } from './inspect.ts'
+import type { EpochOptions, MemberEpochs } from './inspect.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
 
 interface Target extends EpochWrite {
@@ -50,6 +53,8 @@ interface Target extends EpochWrite {
 export interface EpochRepairOptions extends EpochOptions {
   /** Repair only the first directory. The others only show which epochs the members have reached. */
   readonly firstOnly?: boolean
+  /** The first directory, if it is a member's copy. Its configuration names the paths of another host. */
+  readonly copy?: DataLocation | undefined
   readonly acceptLoss?: boolean
   /** The command that a refusal prints, if it is not `epoch repair`. */
   readonly command?: string
@@ -71,10 +76,13 @@ export interface EpochChange extends OfflineChange {
 /** Throws `input.*` when a directory or a log cannot be opened. */
 export async function planEpochRepair(options: EpochRepairOptions): Promise<EpochChange> {
   const locks: RunLocked[] = []
-  for (const { snapshots, logs } of await resolveAllServerDirectories(options.directories, options)) {
+  const members: MemberEpochs[] = []
+  for (const location of await locationsOf(options)) {
+    const { snapshots, logs } = location
     locks.push(await changeLockFor(rootOf(snapshots), [snapshots, logs]))
+    const reach = await reachOf(location, withServerLimit({ ...options, depth: 'whole' as const }, location))
+    members.push({ location, files: await readEpochFiles(snapshots), reach })
   }
-  const members = await readMembers(options, 'whole')
   const selected = members.slice(0, options.firstOnly ? 1 : undefined)
   const targets = selected.flatMap((member) => {
     const others = members.filter((other) => other !== member)
@@ -121,6 +129,12 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Epoc
   const command = `${options.command ?? commandOf(options)} --accept-loss --confirm ${quoted(typed)}`
   const why = `${objections.join('; ')}. The data may be from another ensemble: zkops data doctor proposes a quarantine or a resync. If this is a deliberate restore, to accept the loss, run: ${command}`
   return refusedPreview(plan, refusal('loss', why))
+}
+
+async function locationsOf({ copy, directories, ...options }: EpochRepairOptions): Promise<readonly DataLocation[]> {
+  if (copy === undefined) return resolveAllServerDirectories(directories, options)
+  const peers = { ...options, logDirs: options.logDirs?.slice(1) }
+  return [copy, ...(directories.length > 1 ? await resolveAllServerDirectories(directories.slice(1), peers) : [])]
 }
 
 /** Checks that the data of each repaired member is from its own ensemble. */
@@ -203,8 +217,7 @@ async function apply(targets: readonly Target[], lockedMembers: readonly LockedM
 }
 
 async function write(member: MemberEpochs, targets: readonly Target[], signal: AbortSignal): Promise<Bundle> {
-  const lateRefusal = await guard(member)
-  if (lateRefusal !== undefined) throw new ZkopsError('refused.running-server', lateRefusal.why)
+  throwIfRefused(await guard(member))
   const changes: FileChange[] = []
   for (const { file, value } of targets) {
     // Replace the target of a symbolic link, not the link.

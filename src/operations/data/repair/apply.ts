@@ -12,7 +12,7 @@ import { type Bundle, UNDO_DIRECTORY, undoCommand } from '../../../change/files/
 import { removeBundle } from '../../../change/files/undo-files.ts'
 import { SHORT_LOGS } from '../../../datadir/startup/log-refusals.ts'
 import type { ServerPaths } from '../../../datadir/startup/server-paths.ts'
-import { type Applied, type Check, LOSES_NOTHING } from '../../../support/change.ts'
+import { type Applied, type Check, LOSES_NOTHING, throwIfRefused } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { hex64 } from '../../../support/hex.ts'
 import { warningChecks } from '../access-check.ts'
@@ -20,6 +20,11 @@ import { type DoctorOptions, type Examination, examine, remainingError } from '.
 import { highestIntactZxid } from '../doctor/reached.ts'
 import type { RepairContext, RepairPlan } from './plan.ts'
 import { simulate } from './simulate.ts'
+
+export interface ApplyOptions extends DoctorOptions {
+  /** Receives the examinations before and after the repair, so that the caller need not repeat them. */
+  onExamined?(examination: Examination, reaches: bigint | null): void
+}
 
 /** The staging directory for new files. */
 export function stagingDirectory(root: string): string {
@@ -30,7 +35,7 @@ export function stagingDirectory(root: string): string {
 export async function applyPlan(
   repairPlan: RepairPlan,
   examination: Examination,
-  options: DoctorOptions,
+  options: ApplyOptions,
   { unchanged, ...work }: RepairContext & { readonly unchanged: AssertUnchanged },
 ): Promise<Applied> {
   const { serverPaths } = examination
@@ -94,27 +99,32 @@ export async function requireNoServer({
   snapshots,
   logs,
 }: Pick<ServerPaths, 'dir' | 'snapshots' | 'logs'>): Promise<void> {
-  const server = await runningServerRefusal(dir, [snapshots, logs])
-  if (server !== undefined) throw new ZkopsError('refused.running-server', server.why)
+  throwIfRefused(await runningServerRefusal(dir, [snapshots, logs]))
 }
 
 /** Applies the remaining steps of a bundle and verifies the result. */
 export async function finishBundle(
   bundle: Bundle,
-  expectedOutcome: Pick<RepairPlan, 'reaches'>,
-  options: DoctorOptions,
+  { reaches }: Pick<RepairPlan, 'reaches'>,
+  options: ApplyOptions,
 ): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
-  const { result } = await examine(options)
+  const examination = await examine(options)
+  options.onExamined?.(examination, reaches)
   return {
     stepsDone,
-    verified: [...checksOf(result, expectedOutcome), ...warningChecks(result.findings)],
+    verified: startChecks(examination.result, reaches),
     journal: bundle.directory,
     undo: undoCommand(bundle),
   }
 }
 
-function checksOf(result: Examination['result'], { reaches }: Pick<RepairPlan, 'reaches'>): readonly Check[] {
+/** Whether a server starts, reaches the zxid `reaches` and drops nothing. */
+export function startChecks(result: Examination['result'], reaches: bigint | null): readonly Check[] {
+  return [...checksOf(result, reaches), ...warningChecks(result.findings)]
+}
+
+function checksOf(result: Examination['result'], reaches: bigint | null): readonly Check[] {
   const { prediction, loss, remedies } = result
   const { server, role, outcome, message, lastZxid, nodes } = prediction
   const serves = outcome === 'serves'

@@ -30,11 +30,11 @@ import {
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { releaseFor } from '../../config/lint.ts'
-import { type DoctorOptions, type Examination, examine, remainingError, withLogDir } from '../doctor/doctor.ts'
+import { type Examination, examine, remainingError, withLogDir } from '../doctor/doctor.ts'
 import type { Proposal, RepairOperation } from '../doctor/remedy.ts'
 import { UNFINISHED, unfinishedBundles } from '../doctor/unfinished.ts'
 import { planEpochRepair } from '../epoch/repair.ts'
-import { applyPlan, finishBundle, requireNoServer, stagingDirectory } from './apply.ts'
+import { type ApplyOptions, applyPlan, finishBundle, requireNoServer, stagingDirectory } from './apply.ts'
 import { choose, losslessAlternative } from './choose.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import type { EnsembleProof } from './ensemble-proof.ts'
@@ -45,7 +45,7 @@ import { planRebuild, planResync } from './plan-replacement.ts'
 import { planTruncation } from './plan-truncation.ts'
 import { planSeed } from './seed.ts'
 
-export interface RepairOptions extends DoctorOptions {
+export interface RepairOptions extends ApplyOptions {
   /** Selects a remedy by its rank, starting at 1. */
   readonly plan?: number | undefined
   /** Selects a remedy by its code. */
@@ -69,6 +69,7 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   const { dataDir, snapshots, logs } = findServerPaths(options, releaseFor(options.server))
   const runLocked = await changeLockFor(dataDir, [snapshots, logs])
   const examination = await examine(options)
+  options.onExamined?.(examination, null)
   const unfinished = await planFinish(examination, options)
   if (unfinished !== undefined)
     return { change: { ...unfinished, apply: () => runLocked(unfinished.apply) }, typed: null }
@@ -80,17 +81,18 @@ export async function planRepair(given: RepairOptions): Promise<RepairChange> {
   const { serverPaths, settings } = examination
   const { juteMaxbuffer } = settings
   const work: RepairContext = { juteMaxbuffer, signal: options.signal, progress: options.progress }
+  const location = { directory: serverPaths.dir, snapshots: serverPaths.snapshots, logs: serverPaths.logs }
   if (chosen.operation.kind === 'epochs') {
     const { directories, logDirs } = chosen.operation
     const { live, acceptLoss } = options
     const running = live && (await (await import('./ensemble-proof.ts')).runningMembers(live, examination, work))
     const consent = { acceptLoss, running, command: commandOf(chosen, options) }
-    const change = await planEpochRepair({ ...work, ...consent, directories, logDirs, firstOnly: true })
+    const copy = options.remote && location
+    const change = await planEpochRepair({ ...work, ...consent, directories, logDirs, copy, firstOnly: true })
     return { change, typed: change.typed ?? null }
   }
   if (chosen.operation.kind === 'seed') {
     const { zookeeper } = chosen.operation
-    const location = { directory: serverPaths.dir, snapshots: serverPaths.snapshots, logs: serverPaths.logs }
     const change = await planSeed({ ...work, location, zookeeper, acceptLoss: options.acceptLoss })
     return { change, typed: change.typed ?? null }
   }
@@ -108,7 +110,9 @@ async function planOperation(
   work: RepairContext,
   options: RepairOptions,
 ): Promise<RepairPlan> {
-  const proof = await proofOf(options, work)
+  // --member always selects an ensemble, but a standalone server has no other member to query.
+  const isAlone = options.remote !== undefined && examination.serverPaths.role === 'standalone'
+  const proof = isAlone ? undefined : await proofOf(options, work)
   const dirPath = stagingDirectory(examination.serverPaths.dataDir)
   switch (operation.kind) {
     case 'quarantine':

@@ -22,7 +22,15 @@ import { removeBundle, undoObstacle, undoSwap } from '../../../change/files/undo
 import { bundleState, findChangedSibling } from '../../../change/files/undo-state.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import { serverLayout, singleLayout } from '../../../input/directories.ts'
-import { emptyPlan, idleChange, LOSES_NOTHING, makePlan, type Refusal, refusedChange } from '../../../support/change.ts'
+import {
+  emptyPlan,
+  idleChange,
+  LOSES_NOTHING,
+  makePlan,
+  type Refusal,
+  refusedChange,
+  throwIfRefused,
+} from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { plural } from '../../../support/plural.ts'
@@ -32,6 +40,8 @@ export interface UndoTarget {
   /** A bundle id, a bundle directory or the data directory, in any order. */
   readonly args: readonly string[]
   readonly config?: string | undefined
+  /** The data directory, if it needs no resolving. */
+  readonly root?: string
 }
 
 export interface UndoListing {
@@ -125,8 +135,7 @@ async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
 }
 
 async function apply(bundle: Bundle) {
-  const lateRefusal = await refusalOf(bundle)
-  if (lateRefusal !== undefined) throw new ZkopsError(lateRefusal.code as 'refused.changed', lateRefusal.why)
+  throwIfRefused(await refusalOf(bundle))
   const stepsDone = await undoSwap(bundle)
   const { state } = await bundleState(bundle)
   const detail = `the SHA-256 checksums match the originals (${plural(bundle.entries.length, 'file')})`
@@ -135,7 +144,7 @@ async function apply(bundle: Bundle) {
 }
 
 /** Resolves the arguments to a data directory and a bundle id. No id means the newest bundle. */
-async function resolveUndoTarget({ args, config }: UndoTarget): Promise<{ directory: string; id?: string }> {
+async function resolveUndoTarget({ args, config, root }: UndoTarget): Promise<{ directory: string; id?: string }> {
   let directory = config
   let id: string | undefined
   const pathArguments = args.filter((arg) => !isBundleId(arg))
@@ -159,7 +168,7 @@ async function resolveUndoTarget({ args, config }: UndoTarget): Promise<{ direct
   const own = rootOf(directory ?? '.')
   const isOwn = directory === undefined || existsSync(join(own, UNDO_DIRECTORY))
   return {
-    directory: isOwn ? own : singleLayout(serverLayout({ directory })).dataDir.value,
+    directory: root ?? (isOwn ? own : singleLayout(serverLayout({ directory })).dataDir.value),
     ...(id === undefined ? {} : { id }),
   }
 }

@@ -1,0 +1,198 @@
+/*
+ * Changes the files of one member: stop, put, start and verify.
+ *
+ * The member is started only on files that are all old or all new, and only if their simulated start succeeds. The files
+ * show how far an interrupted run got, so the same command continues it. Its journal only tells a completed put from one
+ * that has not begun, and blocks no other change.
+ */
+import { join } from 'node:path'
+import { isSameEnsemble } from '../../ensemble/identity.ts'
+import type { Target } from '../../ensemble/inventory/target.ts'
+import type { Baseline } from '../../ensemble/restart/compare.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
+import { type Applied, type Check, type Plan, type Refusal, throwIfRefused } from '../../support/change.ts'
+import { clock } from '../../support/clock.ts'
+import { isCode, isKind } from '../../support/errors.ts'
+import { journalName, listJournals } from '../ensemble/find.ts'
+import { type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
+import { withOptionalLock } from '../ensemble/lock-znode.ts'
+import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
+import { takeBaseline } from '../restart/baseline.ts'
+import type { RestartWork } from '../restart/env.ts'
+import { lockSession } from '../restart/lock.ts'
+import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
+import { type FileEdits, hasEdits } from './edits.ts'
+import { forgetfulStartRefusal } from './gates.ts'
+import { type DataHost, inspectHost } from './host.ts'
+import { requireNoChange, withLease } from './lease.ts'
+import { commitEdits, stageEdits } from './put.ts'
+import { isRunning, restartedError, type Service, startMember, stopMember } from './service.ts'
+
+/** A change that has been applied to a copy of the member's files. */
+export interface Rehearsal {
+  readonly edits: FileEdits
+  /** Whether a server starts without loss from the old files, and from the new ones. */
+  readonly startsBefore: boolean
+  readonly startsAfter: boolean
+  /** The new files may lack acknowledged writes, so the member may start only while the others serve. */
+  readonly needsQuorum: boolean
+}
+
+export interface MemberWork<R extends Rehearsal> extends RestartWork {
+  readonly plan: Plan
+  readonly member: RollMember
+  /** Undefined if zkops cannot stop and start the member, as for a held pod. */
+  readonly service: Service | undefined
+  readonly rehearsal: R
+  /** Whether the member is to serve afterwards. */
+  readonly starts: boolean
+  /** Judges the stop again, just before it. */
+  stopRefusal(view: RollView): Promise<Refusal | null>
+  /** Plans on the files of the stopped member, unless `rehearsal` still holds. Throws `refused.*` if more would be lost. */
+  replan(fingerprint: string): Promise<R>
+  /** `started` is undefined if the member was left stopped. */
+  verify(
+    rehearsal: R,
+    started: { readonly view: RollView; readonly baseline: Baseline } | undefined,
+  ): Promise<readonly Check[]>
+}
+
+const POLL_MS = 200
+
+const directory = (): string => join(journalsDirectory(), 'members')
+
+async function openJournals(target: Target, id: number): Promise<readonly Journal[]> {
+  return (await listJournals(directory())).filter(
+    (one) => one.data === id && isSameEnsemble(one, journalName(target)) && progressOf(one).outcome === null,
+  )
+}
+
+/** Whether an interrupted run of this command has completed its put. `bundleIds` are those on the member. */
+export async function wasPut(target: Target, id: number, kind: string, bundleIds: readonly string[]): Promise<boolean> {
+  const entries = (await openJournals(target, id)).flatMap((one) => (one.plan.kind === kind ? one.entries : []))
+  return entries.some((entry) => entry.event === 'begin' && entry.evidence?.bundles === bundleIds.join())
+}
+
+/** Throws `refused.*` and `stopped.*` if nothing has changed. */
+export function applyToMember<R extends Rehearsal>(work: MemberWork<R>): Promise<Applied> {
+  const { plan, member, found, observer, rehearsal, signal } = work
+  const name = journalName(found.target)
+  const change: OnlineChange<Journal> = {
+    head: { kind: 'member', ...name, plan, data: member.id },
+    resumed: null,
+    scope: { lock: name.ensemble, directory: directory() },
+    signal,
+    // The lock znode needs a quorum that outlasts the stop.
+    withLock: (run) =>
+      hasQuorumWithout(observer.first, member.id)
+        ? withOptionalLock({ connect: () => lockSession(work), kind: plan.kind, signal }, run)
+        : run({ session: null, keep: async () => {} }),
+  }
+  const { edits } = rehearsal
+  return runChange(change, (run) =>
+    hasEdits(edits)
+      ? withLease(edits, plan.kind, signal, (host) => runSteps(work, host, run))
+      : runSteps(work, edits.host, run),
+  )
+}
+
+async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost, run: Run): Promise<Applied> {
+  const { plan, service, observer, progress, signal } = work
+  const before = await observer.poll()
+  const member = before.members.find(({ id }) => id === work.member.id) ?? work.member
+  const numberOf = (action: string): number => plan.steps.find((step) => step.action === action)?.n ?? 0
+  let { rehearsal } = work
+  const baseline = work.starts
+    ? await takeBaseline(member, before, { survey: rehearsal.edits.survey, newConfig: undefined }, work)
+    : {}
+  let view: RollView | undefined
+
+  const stop: ChangeStep = {
+    async gate() {
+      if (numberOf('stop') === 0) return null
+      throwIfRefused(await work.stopRefusal(await observer.poll()))
+      progress.step(`stopping ${member.name}`)
+      const act = async () => void (await stopMember(member, before, { service: service!, host }, work))
+      return { n: numberOf('stop'), detail: service!.stop.text, run: act }
+    },
+  }
+  const put: ChangeStep = {
+    async gate() {
+      if (!hasEdits(rehearsal.edits)) return null
+      if (member.ready && hasQuorumWithout(before, member.id)) await waitForElection(work)
+      const files = await inspectHost(host, signal)
+      rehearsal = await work.replan(files.fingerprint)
+      if (rehearsal.edits.files.fingerprint !== files.fingerprint) throw restartedError(member)
+      const edits = { ...rehearsal.edits, host, files }
+      progress.step(`changing the files of ${member.name}`)
+      await stageEdits(edits, signal)
+      if (await isRunning(member, host, work)) throw restartedError(member)
+      return {
+        n: numberOf('stop') + 1,
+        detail: 'put the files',
+        evidence: { bundles: edits.bundleIds.join() },
+        atomic: true,
+        run: async () => void (await commitEdits(edits, signal)),
+        async after() {
+          if (!(await isRunning(member, host, work))) return
+          // The server may have read some files before they were replaced.
+          await service?.stop.run(signal)
+          throw restartedError(member)
+        },
+      }
+    },
+  }
+  const start: ChangeStep = {
+    async gate() {
+      if (!work.starts || !rehearsal.startsAfter) return null
+      const commands = numberOf('start') === 0 ? [] : [service!.start]
+      const now = await observer.poll()
+      if (rehearsal.needsQuorum && commands.length > 0) throwIfRefused(forgetfulStartRefusal(now, member))
+      // Another operator may have begun a change while this plan was waiting for its confirmation.
+      if (commands.length > 0 && host.lease === undefined) await requireNoChange(rehearsal.edits, signal)
+      return {
+        n: numberOf('start') || numberOf('verify'),
+        detail: `start ${member.name}`,
+        async run() {
+          view = await startMember(member, now, commands, work)
+          return undefined
+        },
+      }
+    },
+  }
+
+  const halt = await run.steps([stop, put, start])
+  const journal = rehearsal.edits.swap?.kind === 'undo' ? null : (rehearsal.edits.swap?.bundle.directory ?? null)
+  if (halt === null) {
+    const verified = await work.verify(rehearsal, view && { view, baseline })
+    for (const open of await openJournals(work.found.target, member.id))
+      await (await resumeJournal(open)).end('done', plan.kind)
+    return { stepsDone: plan.steps.length, verified, journal, undo: null }
+  }
+  const { error, index, step } = halt
+  // A supervisor that has started the member needs no help, and only the commit can leave a mixture.
+  const isRestarted = isCode(error, 'stopped.not-gone')
+  const isUnchanged = index === 1 && !isRestarted && (step === undefined || isKind(error, 'refused'))
+  const mayRestore =
+    isUnchanged && member.answer !== null && rehearsal.startsBefore && !isCode(error, 'refused.busy', 'refused.moved')
+  const restored =
+    mayRestore && (await startMember(member, await observer.poll(), [service!.start], work).catch(nullOnFailure))
+  const state = isUnchanged ? `No file was changed, and ${member.name} ${restored ? 'runs again' : 'is stopped'}.` : []
+  const hint = [state, error.hint ?? [], 'To continue, run the same command again.'].flat().join(' ')
+  const stepsDone = [0, numberOf('stop'), (numberOf('start') || numberOf('verify')) - 1][index]!
+  return {
+    stepsDone,
+    verified: [],
+    journal: index === 2 ? journal : null,
+    undo: null,
+    stopped: { code: error.code, why: error.message, hint, ...(step && { step }) },
+  }
+}
+
+/** The other members have to serve before they can be checked for the writes of a stopped leader. */
+async function waitForElection({ observer, member, waitMs, signal }: MemberWork<Rehearsal>): Promise<void> {
+  for (const deadline = clock.now() + waitMs; clock.now() < deadline; await clock.sleep(POLL_MS, signal)) {
+    const view = await observer.poll()
+    if (view.leaders.length === 1 && hasQuorumWithout(view, member.id)) return
+  }
+}

@@ -1,0 +1,81 @@
+/* Whether the ensemble allows one member to be stopped for a change to its files, and to be started afterwards. Pure. */
+import { type Ensemble, similarity } from '../../config/ensemble.ts'
+import { type StopVerdict, stopWarning } from '../../ensemble/stop/verdict.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import { ACCEPT_DOWNTIME, DOWNTIME } from '../restart/rollout.ts'
+import { hasQuorumWithout, type RollMember, type RollView, syncCountMismatch, votersIn } from '../restart/view.ts'
+
+export interface StopRequest {
+  readonly member: RollMember
+  /** Its host shows that no server process runs. */
+  readonly isAbsent: boolean
+  readonly files: StopVerdict
+  readonly accept: readonly string[]
+  /** The flags that select the member, each after a space. */
+  readonly flags: string
+}
+
+/** Whether the other members serve, and would go on without this one. */
+export const othersServe = (view: RollView, id: number): boolean =>
+  view.leaders.length <= 1 && hasQuorumWithout(view, id) && syncCountMismatch(view) === undefined
+
+/** A member that does not respond may still serve, unless its host or its closed port shows otherwise. */
+function mayServe({ member: { answer, state, unreached }, isAbsent }: StopRequest, view: RollView): boolean {
+  if (answer !== null) return state !== 'looking' && state !== 'read-only'
+  return !isAbsent && (unreached || state !== 'down' || view.members.some(({ ready }) => ready))
+}
+
+export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {
+  const { member, files, accept, flags } = request
+  const { id, name } = member
+  const [serves, isSpare] = [mayServe(request, view), othersServe(view, id)]
+  if (files.answer === 'no' && (!isSpare || (serves && files.isOnlyCopy))) return unsavedRefusal(name, files, flags)
+  if (!serves || isSpare || member.role === 'observer') return null
+  if (view.leaders.length > 1) return refusal('two-leaders', `multiple leaders: servers ${view.leaders.join(' and ')}`)
+  const mismatch = syncCountMismatch(view)
+  if (mismatch !== undefined) return refusal('not-synced', mismatch)
+  const missing = votersIn(view).filter((one) => !one.ready && one.id !== id)
+  if (missing.length > 0) {
+    const names = missing.map((one) => one.name).join(' and ')
+    return refusal(
+      'degraded',
+      `the quorum needs ${name}, because ${names} cannot be seen to serve. Repair ${names} first`,
+    )
+  }
+  if (files.answer === 'unknown') {
+    return refusal('unknown-fact', `cannot check whether ${name} has more in memory than in its files: ${files.why}`)
+  }
+  if (accept.includes(DOWNTIME)) return null
+  const why = `ZooKeeper is unavailable while ${name} is stopped. ${ACCEPT_DOWNTIME}`
+  return refusal(member.state === 'standalone' ? 'standalone' : 'no-spare', why)
+}
+
+export function unsavedRefusal(name: string, files: StopVerdict, flags: string): Refusal | null {
+  if (files.answer !== 'no') return null
+  const { problem, remedy } = stopWarning(name, files, flags)
+  return refusal('forgetful', `${problem}. ${remedy}`)
+}
+
+/** A voter that lacks writes which it has acknowledged could elect a leader that lacks them too. */
+export function forgetfulStartRefusal(view: RollView, { id, name, role }: RollMember): Refusal | null {
+  if (role === 'observer' || votersIn(view).length <= 1 || hasQuorumWithout(view, id)) return null
+  const risk = `${name} may lack writes that it has acknowledged, and could elect a leader that lacks them too`
+  const advice =
+    'Repair the others first, and pass --no-start to change only the files. If a majority is lost, see: zkops help recover'
+  return refusal('no-leader', `the other members have no quorum. ${risk}. ${advice}`)
+}
+
+/** Another ensemble has a server with the same id. `configured` is the server list on the host that `exec` reaches. */
+export function otherEnsembleRefusal(
+  { membership }: RollView,
+  id: number,
+  configured: Ensemble | undefined,
+): Refusal | null {
+  if (membership === null || configured === undefined) return null
+  const scores = [...configured.servers].map((entry) =>
+    similarity({ ...configured, servers: new Map([entry]) }, membership),
+  )
+  if (scores.includes(1) || !scores.includes(-1)) return null
+  const why = `the exec command of server ${id} reaches a server whose configuration lists none of the members`
+  return refusal('wrong-member', `${why}. Correct exec or config in zkops.yaml`)
+}

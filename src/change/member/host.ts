@@ -1,0 +1,141 @@
+/*
+ * Runs the functions of templates/exec/put.sh on a member, and reads what a copy of its files does not show. The output of
+ * templates/exec/entries.sh has these sections:
+ *
+ *   host UID SECONDS FINGERPRINT REAL_DATADIR
+ *   entries DIRECTORY                  lines of "MODE UID GID SIZE DEVICE MODIFIED|NAME" follow
+ *   link PATH, manifest BUNDLE, lease  the content follows
+ *   problem TEXT, denied DIRECTORY, locked PID
+ */
+import { constants } from 'node:fs'
+import { basename, dirname, resolve } from 'node:path'
+import type { Executor } from '../../net/remote/command.ts'
+import { type Section, utf8 } from '../../net/remote/frame.ts'
+import { lastLines } from '../../net/remote/run.ts'
+import { packagedScript, runScript, type ScriptOptions } from '../../net/remote/script.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { type BundleDirectory, type Content, LEFTOVER } from '../files/undo-bundle.ts'
+
+/** A member's two data directories, and the way to reach them. */
+export interface DataHost {
+  readonly executor: Executor
+  readonly dataDir: string
+  readonly dataLogDir: string
+  /** The content of the lease, once it is held. */
+  readonly lease?: string
+}
+
+export interface Attributes {
+  readonly uid: number
+  readonly gid: number
+  readonly mode: number
+}
+
+export interface HostEntry extends Attributes, Pick<Content, 'kind' | 'bytes'> {
+  readonly device: string
+  readonly mtimeMs: number
+}
+
+export interface HostFiles {
+  /** The user of `exec`. */
+  readonly uid: number
+  readonly nowMs: number
+  /** Equal as long as no data file and no undo bundle has changed. */
+  readonly fingerprint: string
+  readonly realDataDir: string
+  /** By path. Only a link to one of the listed directories is followed. */
+  readonly entries: ReadonlyMap<string, HostEntry>
+  readonly links: ReadonlyMap<string, string>
+  /** The content of bundle.json, by the directory of its bundle. */
+  readonly manifests: ReadonlyMap<string, string>
+  readonly lease: string | undefined
+  /** The pid of a zkops process on the member that is changing the directory. */
+  readonly lockedBy: string | undefined
+  /** The directories that the user of `exec` cannot write. */
+  readonly denied: readonly string[]
+  readonly problem: string | undefined
+}
+
+export interface HostScript extends Pick<ScriptOptions, 'input' | 'timeoutMs'> {
+  readonly lines: readonly string[]
+}
+
+const TIMEOUT_MS = 300_000
+const EXIT_CODES = { 3: 'refused.moved', 4: 'refused.busy', 5: 'stopped.purge' } as const
+const ENTRY = /^([0-9a-f]+) (\d+) (\d+) (\d+) (\d+) (\S+) ([\d:]+)(\.\d+)?[^|]*\|(.*)$/gm
+
+/** One shell command, in which every word stays text. */
+export const call = (...words: readonly (string | number)[]): string => words.map((word) => quoted(`${word}`)).join(' ')
+
+/** The arguments of the shell functions for an owner and a mode. */
+export const ownerAndMode = ({ uid, gid, mode }: Attributes): readonly string[] => [`${uid}:${gid}`, mode.toString(8)]
+
+/** Stops at the first command that fails. Throws `refused.moved`, `refused.busy`, `stopped.*` and the failures of `exec`. */
+export async function runOnHost(host: DataHost, script: HostScript, signal: AbortSignal): Promise<readonly Section[]> {
+  const { executor, dataDir, dataLogDir, lease = '' } = host
+  const { lines, input, timeoutMs = TIMEOUT_MS } = script
+  const program = [packagedScript('put'), 'set -e', ...lines].join('\n')
+  const result = await runScript(executor, program, { args: [lease, dataDir, dataLogDir], input, timeoutMs, signal })
+  // Without the script's exit code, it is unknown how far it got, so the failure must not count as a refusal.
+  if (result.failure !== undefined)
+    throw new ZkopsError('stopped.command', result.failure.message, { hint: result.failure.hint })
+  if (result.exitCode === 0) return result.sections
+  const message = `cannot change the files of server ${executor.id}: ${lastLines(result.stderr)}`
+  throw new ZkopsError(EXIT_CODES[result.exitCode as keyof typeof EXIT_CODES] ?? 'stopped.output', message)
+}
+
+export async function inspectHost(host: DataHost, signal: AbortSignal): Promise<HostFiles> {
+  return parseHostFiles(await runOnHost(host, { lines: ['set +e', packagedScript('entries')] }, signal))
+}
+
+export function parseHostFiles(sections: readonly Section[]): HostFiles {
+  const all = (kind: string): readonly Section[] => sections.filter((one) => one.kind === kind)
+  const texts = (kind: string): Map<string, string> =>
+    new Map(all(kind).map(({ detail, body }) => [detail, utf8(body).replace(/\n$/, '')]))
+  const [uid, seconds, fingerprint = '', ...path] = all('host')[0]?.detail.split(' ') ?? []
+  return {
+    uid: Number(uid),
+    nowMs: 1000 * Number(seconds),
+    fingerprint,
+    realDataDir: path.join(' '),
+    entries: new Map(all('entries').flatMap(entriesOf)),
+    links: texts('link'),
+    manifests: texts('manifest'),
+    lease: texts('lease').get(''),
+    lockedBy: all('locked')[0]?.detail,
+    denied: all('denied').map(({ detail }) => detail),
+    problem: all('problem')[0]?.detail,
+  }
+}
+
+function entriesOf({ detail: directory, body }: Section): readonly (readonly [string, HostEntry])[] {
+  return [...utf8(body).matchAll(ENTRY)].map(([, hex, uid, gid, size, device, day, time, fraction = '0', name]) => {
+    const bits = Number.parseInt(hex!, 16)
+    const type = bits & constants.S_IFMT
+    const kind = type === constants.S_IFDIR ? 'directory' : type === constants.S_IFLNK ? 'link' : 'file'
+    const mtimeMs = Date.parse(`${day}T${time}Z`) + 1000 * Number(fraction)
+    const attributes = { uid: Number(uid), gid: Number(gid), mode: bits & 0o7777, device: device!, mtimeMs }
+    return [resolve(directory, name!), { kind, bytes: kind === 'directory' ? 0 : Number(size), ...attributes }]
+  })
+}
+
+/** The entry at a path, or else at its nearest ancestor that exists. */
+export function nearestEntry(files: HostFiles, path: string): HostEntry | undefined {
+  return files.entries.get(path) ?? (path === '/' ? undefined : nearestEntry(files, dirname(path)))
+}
+
+/** What `listOtherFiles` would return on the member. */
+export function otherFiles(
+  { entries }: HostFiles,
+  directory: string,
+  targets: ReadonlySet<string>,
+): BundleDirectory['others'] {
+  return [...entries]
+    .filter(([path]) => dirname(path) === directory && !targets.has(path) && !LEFTOVER.test(basename(path)))
+    .map(([path, { kind, bytes, mtimeMs }]) => ({
+      name: basename(path),
+      bytes,
+      mtimeMs: kind === 'directory' ? 0 : mtimeMs,
+    }))
+}

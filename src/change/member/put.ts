@@ -1,0 +1,169 @@
+/*
+ * Repeats on a member what ../files/ has done to its copy:
+ *
+ * 1. The undo bundle and the new files are staged under hidden names, each on the file system of its target, and their
+ *    checksums are verified there. A failure removes them.
+ * 2. One script checks that nothing has changed, publishes the bundle and renames the files. It needs no space. If it is
+ *    interrupted, each file is old or new, and the bundle shows what is left.
+ */
+import { randomBytes } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { sha256 } from '../../support/sha256.ts'
+import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
+import { deltaOf } from './delta.ts'
+import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
+import { type Attributes, call, type HostScript, nearestEntry, otherFiles, ownerAndMode, runOnHost } from './host.ts'
+
+/** More bytes than these are sent on standard input, which takes an `exec` of its own. */
+const INLINE_BYTES = 256
+const TRANSFER_TIMEOUT_MS = 6 * 3_600_000
+/** The scripts of a killed run may still be writing, so each run has its own names. */
+const RUN = randomBytes(4).toString('hex')
+
+const temporaryOf = (path: string): string => join(dirname(path), `.zkops-${RUN}-${basename(path)}`)
+const partialOf = ({ directory, id }: Bundle): string => join(dirname(directory), `.${id}.partial-${RUN}`)
+
+/** Changes no visible file. The host of `edits` must hold the lease. Throws as `runOnHost`. */
+export async function stageEdits(edits: FileEdits, signal: AbortSignal): Promise<void> {
+  const { host, swap, markers, owner } = edits
+  const parts = swap?.kind === 'create' ? await bundleScripts(swap, edits) : []
+  const lines = [
+    ...parts.flatMap((part) => (part.input === undefined ? part.lines : [])),
+    ...pendingFiles(edits).flatMap((file) => {
+      const source = swap!.kind === 'create' ? join(partialOf(swap!.bundle), file.name) : file.source
+      return file.kind === 'directory'
+        ? []
+        : duplicate(source, temporaryOf(file.target), file, lengthOf(edits, file.target))
+    }),
+    ...markers.flatMap(({ path, content }) => writeText(temporaryOf(path), content, { ...owner, mode: 0o644 })),
+  ]
+  const begin = ['staging', ...(parts.length === 0 ? [] : [call('mkdir', '-p', partialOf(swap!.bundle))])]
+  for (const script of [...parts.filter(({ input }) => input !== undefined), { lines }]) {
+    await runOnHost(host, { ...script, lines: [...begin, ...script.lines], timeoutMs: TRANSFER_TIMEOUT_MS }, signal)
+  }
+}
+
+/** A `refused.*` error means that nothing has changed. */
+export async function commitEdits(edits: FileEdits, signal: AbortSignal): Promise<void> {
+  const { host, files, swap, markers } = edits
+  const lines = [
+    'renew',
+    call('unchanged', files.fingerprint),
+    ...(swap === undefined ? [] : swapLines(swap, edits)),
+    ...markers.flatMap(({ path }) => [call('place', temporaryOf(path), path), call('flush', dirname(path))]),
+  ]
+  await runOnHost(host, { lines }, signal)
+}
+
+/** A file that has left an existing bundle is already in position. */
+function pendingFiles({ swap, files }: FileEdits): ReturnType<typeof incomingFiles> {
+  return swap === undefined
+    ? []
+    : incomingFiles(swap).filter(({ source }) => swap.kind === 'create' || files.entries.has(source))
+}
+
+function swapLines({ kind, bundle }: Swap, edits: FileEdits): readonly string[] {
+  const { id, directory, entries, folders } = bundle
+  const pending = pendingFiles(edits)
+  const outgoing = entries.filter(
+    ({ target, old, fresh }) => (kind === 'undo' ? old : fresh) === null && edits.files.entries.has(target),
+  )
+  const renames = [
+    ...pending.map(({ kind, source, target }) =>
+      call('place', kind === 'directory' ? source : temporaryOf(target), target),
+    ),
+    ...outgoing.map(({ target, old }) =>
+      old?.kind === 'directory' ? call('mv', target, join(directory, old.name)) : call('rm', target),
+    ),
+    call('flush', directory, ...folders.map(({ folder }) => folder)),
+  ]
+  const flush = call('flush', dirname(directory))
+  if (kind === 'undo') {
+    const times = folders.map(({ folder, mtimeMs }) => call('set_time', folder, (mtimeMs / 1000).toFixed(6)))
+    return [...renames, ...times, call('mv', directory, join(dirname(directory), `.${id}.removed`)), flush]
+  }
+  const publish = kind === 'create' ? [call('mv', partialOf(bundle), directory), flush] : []
+  return [...publish, ...renames, ...pending.map(({ source }) => call('rm', source))]
+}
+
+async function bundleScripts(swap: Swap, edits: FileEdits): Promise<readonly HostScript[]> {
+  const { bundle } = swap
+  const partial = partialOf(bundle)
+  const saved = bundle.entries.flatMap(({ target, old }) =>
+    old === null || old.kind === 'directory'
+      ? []
+      : duplicate(target, join(partial, old.name), old, lengthOf(edits, join(bundle.directory, old.name))),
+  )
+  const lines = [
+    ...saved,
+    ...writeText(join(partial, BUNDLE_FILE), manifestOf(bundle, edits), { ...edits.owner, mode: 0o600 }),
+    call('own', partial, ...ownerAndMode({ ...edits.owner, mode: 0o700 })),
+    call('flush', partial),
+  ]
+  return [...(await Promise.all(incomingFiles(swap).map((file) => newFileScript(file, bundle, edits)))), { lines }]
+}
+
+/** Builds a new file from the old file that it has most in common with. */
+async function newFileScript(
+  file: ReturnType<typeof incomingFiles>[number],
+  bundle: Bundle,
+  edits: FileEdits,
+): Promise<HostScript> {
+  const { root, files } = edits
+  const { target } = file
+  const staged = join(partialOf(bundle), file.name)
+  const renamed = bundle.entries.find(({ old }) => old?.sha256 === file.sha256 && !target.endsWith('Epoch'))
+  if (renamed !== undefined) return { lines: [duplicate(renamed.target, staged, file, lengthOf(edits, target))] }
+  const originals = bundle.entries.filter(({ old }) => old?.kind === 'file')
+  const namesake = originals.filter((one) => one.target === target)
+  const { from, head, sent, tail, tailFrom } = (namesake.length > 0 ? namesake : originals)
+    .map(({ target: from, old }) => ({ from, ...deltaOf(root + target, root + join(bundle.directory, old!.name)) }))
+    .reduce((best, one) => (one.sent < best.sent ? one : best), { from: '', ...deltaOf(root + target) })
+  const read = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
+  const isInline = sent <= INLINE_BYTES
+  const inline = isInline && sent > 0 ? [...(await buffer(read()))] : []
+  const pieces = [
+    ...(head === 0 ? [] : [call('head', '-c', head, from)]),
+    isInline ? call('printf', inline.map((byte) => `\\${byte.toString(8)}`).join('')) : call('head', '-c', sent),
+    ...(tail === 0 ? [] : [`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`]),
+  ]
+  const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }
+  const lines = [
+    `{ ${pieces.join('; ')}; } >${call(staged)}`,
+    call('complete_file', staged, file.bytes, file.sha256),
+    call('own', staged, ...ownerAndMode(attributes)),
+    call('flush', staged),
+  ]
+  return { lines, input: isInline ? undefined : read }
+}
+
+/** The copy's manifest, with the owners, modes and times of the member. */
+function manifestOf({ kind, time, entries, folders }: Bundle, { host, files }: FileEdits): string {
+  const targets = new Set(entries.map(({ target }) => target))
+  const own = entries.map((entry) => {
+    if (entry.old === null) return entry
+    const { mode, uid, gid, mtimeMs } = files.entries.get(entry.target)!
+    return { ...entry, old: { ...entry.old, mode, uid, gid, mtimeMs } }
+  })
+  const directories = folders.map(({ folder }) => ({
+    folder,
+    mtimeMs: files.entries.get(folder)!.mtimeMs,
+    others: otherFiles(files, folder, targets),
+  }))
+  return bundleText({ root: files.realDataDir, kind, time, entries: own, folders: directories }, host.dataDir)
+}
+
+function duplicate(source: string, path: string, content: Content, length: number): string {
+  return call('duplicate', source, path, length, content.bytes, content.sha256)
+}
+
+function writeText(path: string, text: string, attributes: Attributes): readonly string[] {
+  return [
+    `${call('printf', '%s', text)} >${call(path)}`,
+    call('verify', path, sha256(text)),
+    call('own', path, ...ownerAndMode(attributes)),
+    call('flush', path),
+  ]
+}

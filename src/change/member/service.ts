@@ -1,0 +1,77 @@
+/* Stops a member for a change to its files, checks that it stays stopped, and starts it. */
+import type { MemberAction } from '../../ensemble/member-actions.ts'
+import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { isStopped } from '../../net/platform/stopped.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { isPortOpen, restartAgain, runAction, waitForExit } from '../restart/commands.ts'
+import type { RestartWork } from '../restart/env.ts'
+import { watchStart } from '../restart/failed-start.ts'
+import { lostSince } from '../restart/gates.ts'
+import { traceOf } from '../restart/trace.ts'
+import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
+import type { DataHost } from './host.ts'
+
+export interface Service {
+  readonly stop: MemberAction
+  readonly start: MemberAction
+}
+
+/** Throws `stopped.*`. If the command stops another member, that one is started again. */
+export async function stopMember(
+  member: RollMember,
+  before: RollView,
+  { service, host }: { readonly service: Service; readonly host: DataHost },
+  work: RestartWork,
+): Promise<void> {
+  const { observer, signal } = work
+  const [trace, watch] = [await traceOf(member), watchStart(member, undefined, work)]
+  // A member that is down is stopped too, because its supervisor may be about to start it.
+  await runAction(service.stop, member.answer === null, signal)
+  await waitForExit(member, trace, work, async () => {
+    const view = await observer.poll()
+    const other = lostSince(before, view, member.id).find(({ state }) => state === 'down')
+    const hasStopped =
+      member.answer !== null && view.members.some(({ id, answer }) => id === member.id && answer === null)
+    if (other !== undefined && !hasStopped) {
+      await service.start.run(signal)
+      throw new ZkopsError('stopped.command', `${other.name} went down after the stop command of ${member.name}`, {
+        hint: `The start command was run to reverse that. Check ${other.name}, and correct stop in zkops.yaml.`,
+      })
+    }
+    if (!(await hasProcess(host, signal))) return true
+    if (await watch.isNew()) throw restartedError(member)
+    return false
+  })
+}
+
+/** Waits until the member serves. If too few members run for a quorum, it only has to respond. Throws `stopped.*`. */
+export function startMember(
+  member: RollMember,
+  view: RollView,
+  commands: readonly MemberAction[],
+  work: RestartWork,
+): Promise<RollView> {
+  const members = view.members.map((one) => ({ ...one, ready: one.answer !== null || one.id === member.id }))
+  const outage = !hasQuorumWithout({ ...view, members }, null)
+  return restartAgain({ ...member, ready: false, answer: null }, view, { ...work, outage }, commands)
+}
+
+/** Whether a server runs on the member's files, or may do so. */
+export async function isRunning(member: RollMember, host: DataHost, work: RestartWork): Promise<boolean> {
+  return (await Promise.all([hasProcess(host, work.signal), isPortOpen(member, work)])).includes(true)
+}
+
+async function hasProcess({ executor, dataDir, dataLogDir }: DataHost, signal: AbortSignal): Promise<boolean> {
+  const isContainerStopped = await isStopped(executor, signal)
+  if (isContainerStopped) return false
+  const { survey, failure } = await surveyHost({ ...executor, reachesStopped: false }, { signal, dataDir, dataLogDir })
+  // A container that is neither stopped nor open to `exec` is about to restart.
+  if (failure !== undefined && isContainerStopped === undefined) throw failure
+  return failure !== undefined || survey?.process !== undefined
+}
+
+export function restartedError({ name }: RollMember): ZkopsError {
+  return new ZkopsError('stopped.not-gone', `${name} was started by something else during the change`, {
+    hint: 'Pause its supervisor, or set stop in zkops.yaml to a command of that supervisor.',
+  })
+}

@@ -1,0 +1,91 @@
+/* Completes a member's copy with its undo bundles and broken links, so that the local code finds what it would find there. */
+import { existsSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { BUNDLE_FILE, type Bundle, listBundles } from '../../change/files/undo-bundle.ts'
+import { mapPaths, resolveBundlePath } from '../../change/files/undo-paths.ts'
+import { changedName, findChangedSibling, listOtherFiles } from '../../change/files/undo-state.ts'
+import type { MemberCopy } from '../../change/member/edits.ts'
+import { type HostFiles, inspectHost, otherFiles } from '../../change/member/host.ts'
+import type { MemberLocation, RemoteCopy } from './open.ts'
+import { asUnreachable } from './remote-files.ts'
+
+const NO_BYTES = Buffer.alloc(0)
+
+/** Throws `refused.executor`, `server.*` and `input.*`. */
+export async function completeCopy({ layout, remote }: MemberLocation, signal: AbortSignal): Promise<MemberCopy> {
+  const { root, survey, server, mirror } = remote
+  const [dataDir, dataLogDir] = [layout.dataDir, layout.dataLogDir].map(({ value }) => value.slice(root.length))
+  const host = { executor: server, dataDir: dataDir!, dataLogDir: dataLogDir! }
+  const files = await inspectHost(host, signal).catch((error) => Promise.reject(asUnreachable(error)))
+  const copy = { root, host, survey, files: isListed(files, remote) ? files : { ...files, fingerprint: '' } }
+  for (const directory of files.manifests.keys()) mirror.addDirectory(directory)
+  for (const [path, target] of files.links) addBrokenLink(mirror.pathOf(path), target)
+  for (const [directory, text] of files.manifests) {
+    // A damaged manifest is reported by its reader.
+    const manifest = await manifestForCopy(text, copy, remote).catch(() => text)
+    mirror.addFile(join(directory, BUNDLE_FILE), Buffer.from(manifest))
+  }
+  // The state of a bundle is in the checksums of its targets.
+  for (const bundle of await listBundles(layout.dataDir.value)) {
+    if ((await findChangedSibling(bundle)) !== undefined) continue
+    const targets = new Set(bundle.entries.map(({ target }) => target))
+    await mirror.fetchNow(remote.listing.files.filter(({ path }) => targets.has(mirror.pathOf(path))))
+  }
+  return copy
+}
+
+/** Fetches the old and new files of a bundle in the copy. Only finishing or undoing it needs them. */
+export async function fetchBundle(
+  { directory }: Bundle,
+  { entries }: HostFiles,
+  { mirror }: RemoteCopy,
+): Promise<void> {
+  const saved = [...entries].filter(
+    ([path]) => dirname(mirror.pathOf(path)) === directory && !path.endsWith(BUNDLE_FILE),
+  )
+  for (const [path, { kind }] of saved) if (kind === 'directory') mirror.addDirectory(path)
+  const files = saved
+    .filter(([, { kind }]) => kind === 'file')
+    .map(([path, entry]) => ({
+      ...entry,
+      path,
+      allocatedBytes: 0,
+      modifiedMs: entry.mtimeMs,
+      isReadable: true,
+      head: NO_BYTES,
+      tail: NO_BYTES,
+    }))
+  for (const file of files) mirror.addDeferred(file, false)
+  await mirror.fetchNow(files)
+}
+
+/** Whether nothing was written between the listing that the copy was made from and the inspection. */
+function isListed({ entries }: HostFiles, { listing }: RemoteCopy): boolean {
+  const listed = new Map(listing.files.map((file) => [file.path, file]))
+  return [...entries].every(([path, { kind, bytes, mtimeMs }]) => {
+    if (kind !== 'file' || !/\/version-2\/[^./][^/]*$/.test(path)) return true
+    return listed.get(path)?.bytes === bytes && Math.abs(listed.get(path)!.modifiedMs - mtimeMs) < 1
+  })
+}
+
+/** A link that leads to a file on this machine is left out. */
+function addBrokenLink(path: string, target: string): void {
+  if (existsSync(path) || !existsSync(dirname(path))) return
+  symlinkSync(target, path)
+  if (existsSync(path)) rmSync(path)
+}
+
+/** The copy lacks hidden files and exact times, so the member's own listing decides whether a directory has changed. */
+async function manifestForCopy(text: string, { host, files }: MemberCopy, { mirror }: RemoteCopy): Promise<string> {
+  const manifest: Bundle = JSON.parse(text)
+  const onMember = mapPaths(manifest, (path) => resolveBundlePath(host.dataDir, path))
+  const inCopy = mapPaths(onMember, (path) => mirror.pathOf(path))
+  const targetsOf = ({ entries }: Bundle): ReadonlySet<string> => new Set(entries.map(({ target }) => target))
+  const folders = inCopy.folders.map(async (one, i) => {
+    const changed = changedName(one.others, otherFiles(files, onMember.folders[i]!.folder, targetsOf(onMember)))
+    const others = existsSync(one.folder) ? await listOtherFiles(one.folder, targetsOf(inCopy)) : []
+    return { ...one, others: changed === undefined ? others : [...others, { name: changed, bytes: -1, mtimeMs: 0 }] }
+  })
+  const root = manifest.root === files.realDataDir ? realpathSync(mirror.pathOf(host.dataDir)) : manifest.root
+  return JSON.stringify({ ...inCopy, root, folders: await Promise.all(folders) })
+}

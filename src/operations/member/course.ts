@@ -1,0 +1,131 @@
+/* Decides whether a change to a member stops and starts its server, and what is left for the operator. Pure. */
+import { hasEdits } from '../../change/member/edits.ts'
+import { forgetfulStartRefusal } from '../../change/member/gates.ts'
+import type { Service } from '../../change/member/service.ts'
+import { downtimeNotes, type RollMember, type RollView } from '../../change/restart/view.ts'
+import type { MemberAction } from '../../ensemble/member-actions.ts'
+import type { PodHold } from '../../net/platform/pod-hold.ts'
+import { type Check, type Refusal, refusal } from '../../support/change.ts'
+import type { RehearsedJob } from './rehearse.ts'
+
+export const SERVES = 'the member serves'
+
+export interface Situation extends RehearsedJob {
+  readonly kind: string
+  readonly view: RollView
+  readonly member: RollMember
+  readonly pod: PodHold | undefined
+  readonly service: Service | undefined
+  /** False with --no-start. */
+  readonly starts: boolean
+  /** The flags that select the member, each after a space. */
+  readonly flags: string
+}
+
+/** What happens to the server around the change of its files. */
+export interface Course {
+  readonly stop: MemberAction | undefined
+  readonly start: MemberAction | undefined
+  readonly verifies: boolean
+  readonly notes: readonly string[]
+}
+
+/** A plan that waits for consent has steps, but has not been applied to the copy. */
+export const changesFiles = ({ edits, plan }: RehearsedJob): boolean => hasEdits(edits) || plan.steps.length > 0
+
+const runs = ({ member, edits }: Situation): boolean => member.answer !== null || edits.survey.process !== undefined
+
+const startProblem = ({ after }: Situation): string | undefined => after?.checks.find(({ ok }) => ok === false)?.detail
+
+/** A repair also starts a member whose files need no change, because it succeeds only if the member serves. */
+function shouldServe(situation: Situation): boolean {
+  const { kind, member, starts, startsAfter, isResumed, refused } = situation
+  if (!starts || !(startsAfter || refused !== null)) return false
+  return changesFiles(situation) || isResumed || (kind === 'data repair' && !member.ready)
+}
+
+export function courseOf(situation: Situation): Course {
+  const { view, member, pod, service, refused } = situation
+  const changes = changesFiles(situation)
+  const verifies = shouldServe(situation) && !pod?.isHeld
+  const problem = changes && refused === null ? startProblem(situation) : undefined
+  return {
+    stop: changes ? service?.stop : undefined,
+    start: verifies && (changes || !runs(situation)) ? service?.start : undefined,
+    verifies,
+    notes: [
+      ...(changes && member.ready ? downtimeNotes(view, [member.id]) : []),
+      ...(problem === undefined ? [] : [`${member.name} stays stopped: ${problem}`]),
+    ],
+  }
+}
+
+export function courseRefusal(situation: Situation): Refusal | null {
+  const { kind, view, member, pod, service, starts, needsQuorum } = situation
+  const { id, name } = member
+  const changes = changesFiles(situation)
+  const problem = startProblem(situation)
+  if (problem !== undefined && (changes ? member.ready && starts && kind !== 'data undo' : kind === 'data repair')) {
+    const advice = changes ? 'To stop it anyway, pass --no-start' : 'No remedy applies'
+    return refusal('no-help', `${name} would not start cleanly. ${advice}. The simulated start shows: ${problem}`)
+  }
+  const needsStart = shouldServe(situation) && (changes || !runs(situation))
+  if (needsStart && !view.members.some((one) => one.id === id)) {
+    return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
+  }
+  if (needsStart && situation.isEmpty && view.members.length === 1 && kind !== 'data init') {
+    const advice =
+      'Check its mount, or restore a backup (zkops help restore). To change only its files, pass --no-start'
+    return refusal('no-help', `${name} would start with an empty tree, and no other member has the data. ${advice}`)
+  }
+  const forgetful = needsStart && needsQuorum ? forgetfulStartRefusal(view, member) : null
+  if (forgetful !== null) return forgetful
+  if (pod !== undefined) {
+    if (changes && !pod.isHeld) {
+      const why = `the pod of ${name} must be held without its server. Hold it, and repeat this command. To hold it, run: `
+      return refusal('running-server', why + pod.hold.join(' && '))
+    }
+    return needsStart && !changes && pod.isHeld ? refusal('other-command', releaseText(situation)) : null
+  }
+  if (service !== undefined || !(needsStart || (changes && runs(situation)))) return null
+  const manual = runs(situation) ? '' : ', or pass --no-start'
+  return refusal(
+    'no-executor',
+    `cannot stop and start ${name}. Set stop and start in zkops.yaml (zkops help inventory)${manual}`,
+  )
+}
+
+function releaseText({ member, pod, flags }: Situation): string {
+  const release = pod!.release.length === 0 ? '' : ` To release it, run: ${pod!.release.join(' && ')}`
+  return `the files of ${member.name} are ready, and its pod is held. Release it, and verify it with "zkops data repair${flags}".${release}`
+}
+
+/** The checks of a member that the change leaves stopped. An undo is complete although it restores the damage. */
+export function stoppedChecks(situation: Situation): readonly Check[] {
+  const { kind, member, pod, service, starts, startsAfter, after, flags } = situation
+  const isUndo = kind === 'data undo'
+  const checks = isUndo
+    ? [{ check: 'contents', ok: true, detail: 'the SHA-256 checksums match the originals' }]
+    : (after?.checks ?? [])
+  const stopped = `${member.name} was left stopped`
+  if (!startsAfter)
+    return [...checks, { check: SERVES, ok: null, detail: `${stopped}, because its files have a fault` }]
+  const next = service === undefined ? '' : `; to start and verify it, run: zkops data repair${flags}`
+  return [
+    ...checks,
+    { check: SERVES, ok: starts ? false : null, detail: pod === undefined ? stopped + next : releaseText(situation) },
+  ]
+}
+
+/** The user has confirmed `planned`. The plan for the files of the stopped server must have no other remedy or loss. */
+export function replanRefusal(planned: RehearsedJob, now: RehearsedJob): Refusal | null {
+  const what = 'the files changed after the plan was made'
+  if (now.typed != null && now.typed !== planned.typed)
+    return refusal('loss', `${what}, and ${now.typed} would now be lost`)
+  if (now.refused !== null) return now.refused
+  const isSame =
+    now.plan.base.remedy === planned.plan.base.remedy && now.plan.loses.uncounted === planned.plan.loses.uncounted
+  if (changesFiles(now) && (!isSame || (planned.startsAfter && !now.startsAfter)))
+    return refusal('changed', `${what}, and need another remedy`)
+  return null
+}

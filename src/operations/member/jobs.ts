@@ -1,0 +1,116 @@
+/* Points the planners of the offline commands at a member's copy. */
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { isBundleId, listBundles } from '../../change/files/undo-bundle.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
+import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
+import { fetchBundle } from '../../input/member/bundles.ts'
+import { emptyPlan, refusal, refusedChange } from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import { examine } from '../data/doctor/doctor.ts'
+import { repairCommand } from '../data/doctor/remedy.ts'
+import { unfinishedBundles } from '../data/doctor/unfinished.ts'
+import { planEpochRepair } from '../data/epoch/repair.ts'
+import { type InitOptions, planInit } from '../data/init.ts'
+import { runningMembers } from '../data/repair/ensemble-proof.ts'
+import { planRepair, type RepairOptions } from '../data/repair/repair.ts'
+import { planSeed } from '../data/repair/seed.ts'
+import { listUndo, planUndo, type UndoListing } from '../data/repair/undo.ts'
+import { type JobChange, type MemberJob, type MemberRequest, openCopy } from './rehearse.ts'
+
+export { planOnMember } from './prepare.ts'
+
+type Given = Partial<RepairOptions>
+type WithLimit = Given & { readonly juteMaxbuffer: number }
+
+const RESYNC = 'data.resync'
+
+/** An interrupted change is finished before anything else, whichever command began it. */
+function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
+  return {
+    kind,
+    options: given,
+    async plan(member, options) {
+      const [bundle] = await unfinishedBundles(options.dir)
+      if (bundle === undefined) return plan(member, options)
+      await fetchBundle(bundle, member.files, member.location.remote)
+      return repair(options)
+    },
+  }
+}
+
+async function repair(options: RepairOptions): Promise<JobChange> {
+  const { change, typed } = await planRepair(options)
+  return { ...change, typed }
+}
+
+/** A resync also creates what a replaced disk lacks. It has to be requested, because the disk may only be unmounted. */
+export function repairJob(given: Given): MemberJob {
+  return finishingFirst('data repair', given, async ({ host, survey, location: { layout } }, options) => {
+    const { id } = host.executor
+    const next = nextStartOf(id, survey)
+    const hasPeers =
+      typeof next === 'string' ? options.role === 'quorum' : next.list !== null && next.list?.servers.size !== 1
+    const myid = join(options.dir, 'myid')
+    const lacksId = !existsSync(myid) && (!existsSync(layout.snapshots) || readdirSync(layout.snapshots).length === 0)
+    if (hasPeers && options.remedy === RESYNC) {
+      for (const store of [layout.snapshots, layout.logs]) mkdirSync(store, { recursive: true })
+      if (lacksId) writeFileSync(myid, `${id}\n`)
+    } else if (hasPeers && (lacksId || !existsSync(layout.dataLogDir.value))) {
+      const empty = lacksId ? host.dataDir : host.dataLogDir
+      const why = `${empty} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
+      return refusedChange(emptyPlan('data repair', { directory: options.dir }), refusal('other-command', why))
+    }
+    return repair(options)
+  })
+}
+
+export function epochJob(given: WithLimit): MemberJob {
+  return finishingFirst('epoch repair', given, async ({ location }, options) => {
+    const work = withServerLimit({ ...options, juteMaxbuffer: given.juteMaxbuffer }, location)
+    const running = await runningMembers(options.live!, await examine(options), work)
+    return planEpochRepair({ ...work, config: undefined, directories: [options.dir], copy: location, running })
+  })
+}
+
+export function seedJob(given: WithLimit): MemberJob {
+  return finishingFirst('data seed', given, ({ location }, options) => {
+    const work = withServerLimit({ ...options, juteMaxbuffer: given.juteMaxbuffer }, location)
+    return planSeed({
+      ...work,
+      location: { ...location, snapshots: location.layout.snapshots },
+      zookeeper: given.server,
+    })
+  })
+}
+
+/** The plan lists the directories and files with the owners on the member, so those of the copy are dropped. */
+export function initJob(role: InitOptions['role']): MemberJob {
+  return {
+    kind: 'data init',
+    async plan({ host }, { dir: directory, logDir }) {
+      const change = await planInit({ directory, logDir, myid: host.executor.id, role })
+      if (change.refused === null) await change.apply()
+      return { ...change, plan: { ...change.plan, steps: [] }, findings: [] }
+    },
+  }
+}
+
+/** `args` may name a bundle by its id or by its path on the member. Throws `usage` for any other path. */
+export function undoJob(args: readonly string[]): MemberJob {
+  const ids = args.map((arg) => basename(arg))
+  const path = args.find((_, i) => !isBundleId(ids[i]!))
+  if (path !== undefined) throw new ZkopsError('usage', `cannot use both --member and "${path}": pass one of them`)
+  return {
+    kind: 'data undo',
+    async plan({ files, location }, { dir }) {
+      const bundle = (await listBundles(dir)).findLast(({ id }) => id === (ids[0] ?? id))
+      if (bundle !== undefined) await fetchBundle(bundle, files, location.remote)
+      return planUndo({ args: ids, root: dir })
+    },
+  }
+}
+
+export async function listMemberUndo(request: MemberRequest): Promise<UndoListing> {
+  return listUndo({ args: [], root: (await openCopy(request)).location.directory })
+}

@@ -1,0 +1,139 @@
+/* Turns an offline command with --member into a change that stops, changes, starts and verifies that member. */
+import { basename } from 'node:path'
+import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
+import { listBundles } from '../../change/files/undo-bundle.ts'
+import { undoSwap } from '../../change/files/undo-files.ts'
+import { applyToMember, type MemberWork } from '../../change/member/apply.ts'
+import { editRefusal } from '../../change/member/edits.ts'
+import { othersServe } from '../../change/member/gates.ts'
+import { leaseRefusal } from '../../change/member/lease.ts'
+import { knownServers } from '../../change/restart/rollout.ts'
+import { actionMember, observerOf } from '../../change/restart/view.ts'
+import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
+import { podHold } from '../../net/platform/pod-hold.ts'
+import {
+  type Applied,
+  emptyPlan,
+  idleChange,
+  refusedChange,
+  refusedPreview,
+  throwIfRefused,
+} from '../../support/change.ts'
+import { ZkopsError } from '../../support/errors.ts'
+import type { Finding } from '../../support/finding.ts'
+import { defaultWaitMs, envOf } from '../roll/env.ts'
+import { changesFiles, courseOf, courseRefusal, replanRefusal, stoppedChecks } from './course.ts'
+import { memberPlan } from './plan.ts'
+import { identityRefusal, idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
+import {
+  type JobChange,
+  type MemberJob,
+  type MemberRequest,
+  openCopy,
+  type RehearsedJob,
+  rehearse,
+} from './rehearse.ts'
+import { verifyMember } from './verify.ts'
+
+/** After a confirmation that took longer, the other members are checked again for the discarded writes. */
+const PROOF_LIFETIME_MS = 60_000
+
+/** Throws `usage`, `input.*`, `refused.*` and `server.*`. */
+export async function planOnMember(job: MemberJob, request: MemberRequest): Promise<JobChange> {
+  const { id, live, accept, signal, progress } = request
+  const found = await findTargetToChange(live)
+  // The member is queried before its files are read, so that they must contain the zxid that it reports.
+  const observer = await observerOf(found, signal)
+  const copy = await openCopy(request)
+  const { executor, dataDir } = copy.host
+  const view = observer.first
+  const member = [...view.members, ...knownServers(view)].find((one) => one.id === id)
+  if (member === undefined) throw new ZkopsError('usage', `server ${id} is not a member of ${found.target.ensemble}`)
+  const bytes = copy.location.remote.listing.files.reduce((sum, file) => sum + file.allocatedBytes, 0)
+  const waitMs = request.waitMs ?? defaultWaitMs(view, found.target, bytes)
+  const base = await envOf({
+    found,
+    observer,
+    members: [member],
+    waitMs,
+    accept,
+    exec: undefined,
+    to: undefined,
+    signal,
+    progress,
+  })
+  const env: MemberEnv = { ...base, member, flags: `${found.target.flags} --member ${id}` }
+  const unusable = leaseRefusal(copy.files, dataDir) ?? (await identityRefusal(copy, env))
+  if (unusable !== null) return refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
+
+  const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id) }
+  const rehearsal = await rehearse(job, copy, request, now)
+  const rehearsedMs = Date.now()
+  const pod = await podHold(executor, signal)
+  const service = pod === undefined ? env.actions.stopAndStart(actionMember(member)) : undefined
+  const situation = {
+    ...rehearsal,
+    kind: job.kind,
+    view,
+    member,
+    pod,
+    service,
+    starts: request.starts,
+    flags: env.flags,
+  }
+  const course = courseOf(situation)
+  const plan = memberPlan(job.kind, member, rehearsal, course)
+  const changes = changesFiles(rehearsal)
+  const findings = [...found.findings, ...rehearsal.findings.map(withoutManualStart(rehearsal))]
+  const refused =
+    (await (changes ? memberStopRefusal(view, rehearsal, env) : idleRefusal(job.kind, rehearsal, env))) ??
+    rehearsal.refused ??
+    (changes ? editRefusal(rehearsal.edits) : null) ??
+    courseRefusal(situation)
+  if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
+  if (plan.steps.length === 0) return idleChange(plan, findings)
+  if (course.stop !== undefined) await requireReachableAfterStop(executor, copy.survey, signal)
+
+  let hasStarted = false
+  const work: MemberWork<RehearsedJob> = {
+    ...env,
+    plan,
+    service,
+    rehearsal,
+    starts: course.verifies,
+    bootMs: waitMs,
+    outage: false,
+    stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
+    async replan(fingerprint) {
+      const isCurrent = !now.responds && fingerprint === copy.files.fingerprint
+      if (isCurrent && !(rehearsal.needsQuorum && Date.now() - rehearsedMs > PROOF_LIFETIME_MS)) return rehearsal
+      progress.step(`checking the files of ${member.name} again`)
+      // The old files return to the first copy, so that the unchanged ones are not fetched during the stop.
+      const { swap } = rehearsal.edits
+      const bundle = (await listBundles(copy.location.directory)).find((one) => one.id === swap?.bundle.id)
+      if (swap?.kind === 'create') await undoSwap(bundle!)
+      const again = await rehearse(job, await openCopy(request, rehearsal.remote), request, { ...now, responds: false })
+      throwIfRefused(replanRefusal(rehearsal, again) ?? editRefusal(again.edits))
+      return again
+    },
+    async verify(rehearsed, started) {
+      hasStarted = started !== undefined
+      if (started === undefined) return stoppedChecks({ ...situation, ...rehearsed })
+      return [...rehearsed.after!.checks, ...(await verifyMember(id, rehearsed, started, env))]
+    },
+  }
+  const apply = async (): Promise<Applied> => {
+    const applied = await applyToMember(work)
+    const isUndoable = applied.journal !== null && !hasStarted
+    return { ...applied, undo: isUndoable ? `zkops data undo ${basename(applied.journal!)}${env.flags}` : null }
+  }
+  return { plan, refused: null, findings, typed: rehearsal.typed, apply }
+}
+
+/** A resync that is proven to lose nothing needs no warning here, because the start has its own gate. */
+function withoutManualStart({ typed }: RehearsedJob): (finding: Finding) => Finding {
+  return (finding) => {
+    const { remedy: _, ...rest } = finding
+    return finding.code === 'data.resync' ? { ...rest, severity: typed == null ? 'info' : 'warning' } : finding
+  }
+}

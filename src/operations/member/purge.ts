@@ -1,0 +1,54 @@
+/* Purges a member's files through its `exec`. The server keeps running, and nothing is written, so the disk may be full. */
+import { dirname } from 'node:path'
+import { accessRefusal } from '../../change/member/edits.ts'
+import { call, runOnHost } from '../../change/member/host.ts'
+import { leaseRefusal, requireNoChange } from '../../change/member/lease.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
+import { type Applied, makePlan, refusedPreview } from '../../support/change.ts'
+import { type PurgeChange, type PurgeOptions, planPurge } from '../data/purge.ts'
+import { onMember } from './plan.ts'
+import { type MemberRequest, openCopy } from './rehearse.ts'
+
+type Retention = Pick<PurgeOptions, 'keep' | 'keepForMs' | 'juteMaxbuffer'>
+
+/** Throws as `planPurge` and `openCopy` do. */
+export async function planMemberPurge(
+  request: MemberRequest,
+  { keep, keepForMs, juteMaxbuffer }: Retention,
+): Promise<PurgeChange> {
+  const { signal, progress } = request
+  const copy = await openCopy(request)
+  const { root, host, files, location } = copy
+  const change = await planPurge(
+    withServerLimit({ keep, keepForMs, juteMaxbuffer, signal, progress, opened: location }, location),
+  )
+  const plan = makePlan(onMember(change.plan, root))
+  const targets = plan.steps.map(({ target }) => target)
+  if (targets.length === 0) return { ...change, plan }
+  const denied = files.denied.find((path) => targets.some((target) => dirname(target) === path))
+  const refused = leaseRefusal(files, host.dataDir) ?? (denied === undefined ? null : accessRefusal(copy, denied))
+  if (refused !== null) return refusedPreview(plan, refused, change.findings)
+  const listed = new Map(location.remote.listing.files.map((file) => [file.path, file]))
+  const asListed = (path: string): readonly string[] => [
+    path,
+    `${listed.get(path)!.bytes} ${Math.floor(listed.get(path)!.modifiedMs / 1000)}`,
+  ]
+  const anchor = plan.base.anchor as string
+  const apply = async (): Promise<Applied> => {
+    await requireNoChange(copy, signal)
+    const lines = [
+      call('begin_purge', ...asListed(anchor)),
+      ...targets.map((path) => call('purge', ...asListed(path))),
+      call('flush', ...new Set(targets.map((path) => dirname(path)))),
+    ]
+    await runOnHost(host, { lines }, signal)
+    const detail = `${anchor} and the logs after it were read in full before the purge`
+    return {
+      stepsDone: targets.length,
+      verified: [{ check: 'the window', ok: true, detail }],
+      journal: null,
+      undo: null,
+    }
+  }
+  return { ...change, plan, apply }
+}

@@ -1,0 +1,75 @@
+/* Gathers the evidence about the ensemble and its hosts for the gates of change/member/. */
+import type { MemberCopy } from '../../change/member/edits.ts'
+import { otherEnsembleRefusal, stopRefusal, unsavedRefusal } from '../../change/member/gates.ts'
+import type { RestartEnv } from '../../change/restart/env.ts'
+import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
+import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
+import { evidenceOf, surveyRunning } from '../../ensemble/stop/observe.ts'
+import { judgeStop, type StopVerdict } from '../../ensemble/stop/verdict.ts'
+import { verifyExecutors } from '../../ensemble/verify-executors.ts'
+import { type Refusal, refusal } from '../../support/change.ts'
+import type { Progress } from '../../support/progress.ts'
+import type { RehearsedJob } from './rehearse.ts'
+import { sameDataCheck } from './verify.ts'
+
+export interface MemberEnv extends RestartEnv {
+  /** The member when the change was planned. */
+  readonly member: RollMember
+  /** The flags that select it, each after a space. */
+  readonly flags: string
+  readonly progress: Progress
+}
+
+/** Opening the files has ruled out another myid. Without a myid, the host has to identify the member. */
+export async function identityRefusal({ survey }: MemberCopy, env: MemberEnv): Promise<Refusal | null> {
+  const { member, observer, actions, accept, signal } = env
+  const next = nextStartOf(member.id, survey)
+  const foreign = otherEnsembleRefusal(
+    observer.first,
+    member.id,
+    typeof next === 'string' ? undefined : (next.list ?? undefined),
+  )
+  if (foreign !== null || survey.dataDir?.myid === member.id || observer.first.members.length === 1) return foreign
+  const members = [...new Set([...observer.first.members, member])].map((one) => ({
+    ...actionMember(one),
+    up: one.answer !== null,
+  }))
+  return (await verifyExecutors({ actions, members, ids: [member.id], purpose: 'stop', accept, signal })).refused
+}
+
+/** The other hosts are surveyed only if the member has more in memory than in its files. */
+async function filesVerdict(view: RollView, { edits, before }: RehearsedJob, env: MemberEnv): Promise<StopVerdict> {
+  const { member, found, signal } = env
+  const own = {
+    ...evidenceOf(member.id, member.answer, edits.survey),
+    votes: member.role === 'participant',
+    loaded: before?.loaded,
+  }
+  if (judgeStop(own).answer !== 'no') return judgeStop(own)
+  const all = view.overview.members.map((one) => surveyRunning(one, found.target, { includeLocal: true, signal }))
+  return judgeStop(own, await Promise.all(all), view.membership)
+}
+
+export async function memberStopRefusal(
+  view: RollView,
+  rehearsed: RehearsedJob,
+  env: MemberEnv,
+): Promise<Refusal | null> {
+  const member = view.members.find(({ id }) => id === env.member.id) ?? env.member
+  const isAbsent = rehearsed.edits.survey.state === 'absent'
+  return stopRefusal(view, { ...env, member, isAbsent, files: await filesVerdict(view, rehearsed, env) })
+}
+
+/** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */
+export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: MemberEnv): Promise<Refusal | null> {
+  const { member, observer, flags } = env
+  if (!member.ready) return null
+  const view = observer.first
+  const unsaved = unsavedRefusal(member.name, await filesVerdict(view, rehearsed, env), flags)
+  const hasPeers = view.members.some(({ id, ready }) => ready && id !== member.id)
+  if (unsaved !== null || kind !== 'data repair' || rehearsed.refused !== null || !hasPeers) return unsaved
+  const { ok, detail } = await sameDataCheck(member.id, await observer.poll(), env)
+  return ok
+    ? null
+    : refusal('no-help', `the files of ${member.name} need no repair, but its data is not verified: ${detail}`)
+}

@@ -1,0 +1,165 @@
+/* Fetches a member's files, applies a change to the copy with the local code, and simulates the start before and after. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { listBundles } from '../../change/files/undo-bundle.ts'
+import { type Rehearsal, wasPut } from '../../change/member/apply.ts'
+import { editsOf, type MemberCopy } from '../../change/member/edits.ts'
+import type { LiveOptions, Target } from '../../ensemble/inventory/target.ts'
+import type { Loaded } from '../../ensemble/stop/files.ts'
+import { DEFAULT_JUTE_MAXBUFFER } from '../../formats/txnlog/scan.ts'
+import { completeCopy } from '../../input/member/bundles.ts'
+import { type MemberLocation, openMembers, type RemoteCopy } from '../../input/member/open.ts'
+import { ACCESS_HINT, unreadable } from '../../input/member/remote-files.ts'
+import { type Change, type Check, emptyPlan, idleChange } from '../../support/change.ts'
+import type { Progress } from '../../support/progress.ts'
+import { type Examination, examine } from '../data/doctor/doctor.ts'
+import { copyOptions } from '../data/doctor/member.ts'
+import type { Prediction } from '../data/doctor/prediction.ts'
+import { loadedBy } from '../data/doctor/running.ts'
+import { hasQuarantinedLogs, unfinishedBundles } from '../data/doctor/unfinished.ts'
+import { startChecks } from '../data/repair/apply.ts'
+import type { RepairOptions } from '../data/repair/repair.ts'
+
+export interface MemberRequest {
+  readonly id: number
+  readonly live: LiveOptions
+  /** False leaves the member stopped. */
+  readonly starts: boolean
+  readonly waitMs: number | undefined
+  readonly accept: readonly string[]
+  readonly signal: AbortSignal
+  readonly progress: Progress
+}
+
+export interface OpenedMember extends MemberCopy {
+  readonly location: MemberLocation
+}
+
+export interface JobChange extends Change {
+  /** The text that the user must type to accept a loss. */
+  readonly typed?: string | null | undefined
+}
+
+/** One of the commands that change a data directory. */
+export interface MemberJob {
+  readonly kind: string
+  /** The flags of the command that also apply to the simulated start. */
+  readonly options?: Partial<RepairOptions>
+  /** `options` select the copy for the doctor and for `planRepair`. */
+  plan(member: OpenedMember, options: RepairOptions): Promise<JobChange>
+}
+
+/** What a simulated start shows. The tree itself is not kept. */
+interface Outlook extends Pick<Prediction, 'lastZxid' | 'nodes'> {
+  readonly checks: readonly Check[]
+  readonly loaded: Loaded | undefined
+}
+
+export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
+  readonly remote: RemoteCopy
+  /** An interrupted run has already changed the files. */
+  readonly isResumed: boolean
+  /** The server would start without data, and is not the first member of a new ensemble. */
+  readonly isEmpty: boolean
+  /** Undefined for a member that does not respond, unless the planner has simulated that start. */
+  readonly before: Outlook | undefined
+  readonly after: Outlook | undefined
+}
+
+interface Circumstances {
+  readonly target: Target
+  readonly responds: boolean
+  readonly othersServe: boolean
+}
+
+/** The files are fetched when they are read. Throws `usage`, `input.*`, `refused.executor` and `server.*`. */
+export async function openCopy(
+  { id, live, signal, progress }: MemberRequest,
+  reuse?: RemoteCopy,
+): Promise<OpenedMember> {
+  const selection = { ensemble: live.ensemble, inventory: live.inventory, ids: [id] }
+  const options = {
+    juteMaxbuffer: DEFAULT_JUTE_MAXBUFFER,
+    mayEvict: false,
+    mayBeMissing: true,
+    reuse,
+    signal,
+    progress,
+  }
+  const location = (await openMembers(selection, options))[0]!
+  return { ...(await completeCopy(location, signal)), location }
+}
+
+export async function rehearse(
+  job: MemberJob,
+  member: OpenedMember,
+  request: MemberRequest,
+  now: Circumstances,
+): Promise<RehearsedJob> {
+  const { id, live, signal, progress } = request
+  const { location } = member
+  const { directory, layout, remote } = location
+  const hidden = remote.listing.files.find(({ path, isReadable }) => !isReadable && path.includes('/version-2/'))
+  if (hidden !== undefined) throw unreadable(remote.server, hidden.path, 'permission denied', ACCESS_HINT)
+  await remote.fetchAll()
+  let latest: Outlook | undefined
+  const options: RepairOptions = {
+    ...{ server: undefined, jvmFlags: [], peers: [], acceptLoss: false, live, signal, progress },
+    ...job.options,
+    ...copyOptions(location),
+    onExamined(examination, reaches) {
+      latest = outlookOf(examination, reaches)
+    },
+  }
+  const simulate = async (): Promise<Outlook | undefined> =>
+    existsSync(directory) ? outlookOf(await examine(options)) : undefined
+  const bundles = await listBundles(directory)
+  const isInterrupted = (await unfinishedBundles(directory)).length > 0
+  const isPut =
+    !isInterrupted &&
+    (await wasPut(
+      now.target,
+      id,
+      job.kind,
+      bundles.map((bundle) => bundle.id),
+    ))
+  if (isPut) latest = await simulate()
+  const isResumed = isPut && (starts(latest) || job.kind === 'data undo')
+  const { apply, ...planned }: JobChange = isResumed
+    ? idleChange(emptyPlan(job.kind, { directory }))
+    : await job.plan(member, options)
+  const before = latest ?? (now.responds ? await simulate() : undefined)
+  const isApplied = planned.refused === null && planned.plan.steps.length > 0
+  latest = isApplied ? undefined : before
+  const edits = await editsOf(member, bundles, isApplied ? (await apply()).journal : null)
+  if (edits.directories.length > 0) {
+    // The survey shows the directories before they are created and given to the server's user.
+    const survey = { ...remote.survey, dataDir: undefined }
+    latest = outlookOf(await examine({ ...options, remote: { ...remote, survey } }))
+  }
+  const after = latest ?? (planned.refused === null ? await simulate() : undefined)
+  const isEmpty =
+    BigInt.asIntN(64, after?.lastZxid ?? 1n) <= 0n && !existsSync(join(layout.dataLogDir.value, 'initialize'))
+  // Without a quorum to prove it and without consent, a new change has discarded no transaction.
+  const mayHaveDiscarded = (now.othersServe || edits.swap?.kind !== 'create') && (await hasQuarantinedLogs(directory))
+  return {
+    ...planned,
+    typed: planned.typed?.replace(member.root, ''),
+    edits,
+    remote,
+    isResumed,
+    isEmpty,
+    before,
+    after,
+    startsBefore: starts(before),
+    startsAfter: starts(after),
+    needsQuorum: planned.typed == null && (isEmpty || mayHaveDiscarded),
+  }
+}
+
+const starts = (outlook: Outlook | undefined): boolean => outlook?.checks.every(({ ok }) => ok !== false) ?? false
+
+function outlookOf(examination: Examination, reaches: bigint | null = null): Outlook {
+  const { lastZxid, nodes } = examination.result.prediction
+  return { lastZxid, nodes, checks: startChecks(examination.result, reaches), loaded: loadedBy(examination) }
+}

@@ -1,0 +1,68 @@
+/* The checks of a member that was started on changed files. */
+import { compareWith } from '../../change/restart/baseline.ts'
+import type { RestartEnv } from '../../change/restart/env.ts'
+import type { RollView } from '../../change/restart/view.ts'
+import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
+import { idOf } from '../../net/observe/model.ts'
+import type { Check } from '../../support/change.ts'
+import { hex64 } from '../../support/hex.ts'
+import { compareMembers } from '../../znodes/members/compare.ts'
+import { checkMemberData, checkResultFor } from '../../znodes/members/gate.ts'
+import { SERVES } from './course.ts'
+import type { RehearsedJob } from './rehearse.ts'
+
+export async function verifyMember(
+  id: number,
+  { after, edits }: RehearsedJob,
+  { view, baseline }: { readonly view: RollView; readonly baseline: Baseline },
+  env: RestartEnv,
+): Promise<readonly Check[]> {
+  const member = view.members.find((one) => one.id === id)!
+  if (!member.ready) {
+    const others = view.members.filter(({ answer }) => answer === null).map(({ name }) => name)
+    // The first member of a new ensemble cannot have a quorum.
+    const isFirst = edits.markers.some(({ path }) => path.endsWith('/initialize'))
+    const detail = `${member.name} runs, but has no quorum while ${others.join(' and ')} cannot be seen to run`
+    return [{ check: SERVES, ok: isFirst ? null : false, detail }]
+  }
+  // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
+  const isAlone = view.members.filter(({ ready }) => ready).length === 1
+  const zxid = BigInt.asIntN(64, after?.lastZxid ?? 0n)
+  const data = isAlone ? { zxid: hex64(zxid < 0n ? 0n : zxid), znodes: after?.nodes ?? 0, isExact: true } : undefined
+  const compared = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
+  return [
+    { check: SERVES, ok: true, detail: `${member.name} is ${member.state}` },
+    ...(isAlone ? checkOf('no data is missing', compared.data) : [await sameDataCheck(id, view, env)]),
+    ...checkOf('the client ports work', compared.ports),
+    ...checkOf('clients can log in', compared.login),
+  ]
+}
+
+function checkOf(check: string, comparison: Comparison | undefined): readonly Check[] {
+  if (comparison === undefined) return []
+  if (comparison.answer === 'yes') return [{ check, ok: true, detail: 'tried after the start' }]
+  return [{ check, ok: comparison.answer === 'no' ? false : null, detail: comparison.why }]
+}
+
+/** If counts and digests do not decide, the trees are read. An unknown answer fails the check. */
+export async function sameDataCheck(
+  id: number,
+  view: RollView,
+  { found: { target }, signal }: RestartEnv,
+): Promise<Check> {
+  const members = view.overview.members.filter((one) =>
+    view.members.some((member) => member.ready && member.id === idOf(one)),
+  )
+  const request = { target, members, leaving: [], joiningOrPromoted: [], signal }
+  const sampled = await checkMemberData(request)
+  const { answer, detail, differing } =
+    sampled.answer === 'unknown'
+      ? checkResultFor(await compareMembers(members, { target, depth: { path: '/', shallow: false }, signal }), request)
+      : sampled
+  const isAnother = differing.length > 0 && !differing.includes(id)
+  return {
+    check: isAnother ? 'warning' : "the member has the ensemble's data",
+    ok: answer === 'yes' || isAnother,
+    detail,
+  }
+}
