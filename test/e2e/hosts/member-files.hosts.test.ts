@@ -45,4 +45,25 @@ describeOnHosts("a member's files", () => {
     )
     expect(await site.operator.must('ls /tmp')).not.toContain('zkops-member')
   })
+
+  test.runIf(FULL)("the JVM flags of a container's environment apply", async () => {
+    const { official } = DEPLOYMENTS
+    const env = { ...official.container.env, JVMFLAGS: '-Djute.maxbuffer=8388608' }
+    await using site = await deploySite({ ...official, container: { ...official.container, env } })
+    const prod = site.ensembles[0]!
+    await site.operator.must('head -c 3000000 /dev/urandom >/tmp/large')
+    const readers = ['data doctor', 'snapshot du', 'snapshot verify --at latest', 'log verify', 'data ls --verify']
+    for (const args of [
+      prod.init,
+      'znode create /large --file /tmp/large --jute-maxbuffer 8MiB --execute',
+      ...readers.map((name) => `${name} --member 2`),
+      'data compare --ensemble main',
+      'epoch check --ensemble main',
+      'config lint --ensemble main --fail-on never',
+    ]) {
+      const { exitCode, stdout, stderr } = await prod.zkops(args)
+      expect(exitCode, `${args}\n${stdout}${stderr}`).toBe(0)
+      expect(stdout, args).not.toMatch(/JVM flags +unknown|not checked: .*JVM flags/)
+    }
+  })
 })
