@@ -2,11 +2,11 @@
 
 import { accessSync, constants, lstatSync, realpathSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { fileSystemOf } from '../io/disk-size.ts'
 import { isReadOnly } from '../io/mounts.ts'
 import { attempt } from '../support/attempt.ts'
 import { type Refusal, refusal } from '../support/change.ts'
 import { systemErrorCode, writeFailure } from '../support/errors.ts'
+import { fileSystemOf } from '../support/free-space.ts'
 import { groupBy } from '../support/group.ts'
 import { reservedBytesFor } from './access/space.ts'
 

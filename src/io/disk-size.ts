@@ -1,4 +1,4 @@
-import { fstatSync, type Stats, type StatsFs, statfsSync } from 'node:fs'
+import { fstatSync, type Stats } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { deferredFiles } from './deferred-files.ts'
 
@@ -15,12 +15,6 @@ const BLOCK_BYTES = 512
 
 /** The space that a file takes on its disk; 0 for a missing one. */
 export const allocatedBytesOf = (stat: Stats | undefined): number => (stat?.blocks ?? 0) * BLOCK_BYTES
-
-/** The free space excludes what is reserved for root. Throws a system error. */
-export function fileSystemOf(path: string): StatsFs & { readonly freeBytes: number; readonly totalBytes: number } {
-  const figures = statfsSync(path)
-  return { ...figures, freeBytes: figures.bavail * figures.bsize, totalBytes: figures.blocks * figures.bsize }
-}
 
 /** `-` is standard input. Returns undefined for a pipe or a missing file. */
 export async function diskSize(file: string): Promise<DiskSize | undefined> {

@@ -1,31 +1,16 @@
 import { randomBytes } from 'node:crypto'
-import { constants, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { resolve } from 'node:path'
 import { systemErrorCode, writeFailure, ZkopsError } from '../support/errors.ts'
-import { isAccessible } from '../support/file-status.ts'
+import { temporaryParent } from '../support/free-space.ts'
 import { cleanUpAfterExit } from '../support/watchdog.ts'
-import { fileSystemOf } from './disk-size.ts'
 
 /** A directory that is deleted by `remove`, when zkops exits, or by the watchdog if zkops is killed. */
 export interface TemporaryDirectory {
   readonly directory: string
   remove(): Promise<void>
-}
-
-/** Small files and other programs need some space too. */
-const RESERVE_BYTES = 1 << 20
-
-/** How much may be written to a temporary directory. */
-export const usableBytes = (directory: string): number => fileSystemOf(directory).freeBytes - RESERVE_BYTES
-
-/** The first temporary directory with space for `bytes`, or else the one with the most. Memory is the last resort. */
-export function temporaryParent(bytes = 0): string {
-  const isUsable = (path: string): boolean => isAccessible(`${path}/`, constants.W_OK) && usableBytes(path) > 0
-  const disks = [resolve(tmpdir()), '/var/tmp', '/tmp'].filter(isUsable)
-  const fitting = disks.find((path) => usableBytes(path) > bytes)
-  return fitting ?? disks.sort((a, b) => usableBytes(b) - usableBytes(a))[0] ?? '/dev/shm'
 }
 
 export const TMPDIR_HINT = 'Set TMPDIR to a writable directory with space for the uncompressed data, and retry.'

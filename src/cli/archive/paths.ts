@@ -1,11 +1,11 @@
 /* Resolves ARCHIVE and ARCHIVE/PATH to extracted files. */
 
-import { existsSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { temporaryDirectory } from '../../io/temporary-directory.ts'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { archiveFormat } from '../../support/archive-format.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { systemErrorCode, writeFailure, ZkopsError } from '../../support/errors.ts'
 import { type ExtractedArchive, registerArchive } from '../../support/extracted-archives.ts'
+import { temporaryParent } from '../../support/free-space.ts'
 import type { Progress } from '../../support/progress.ts'
 import { PLAIN_WORD } from '../../support/shell-words.ts'
 import { sizeBytes } from '../../support/size.ts'
@@ -42,14 +42,25 @@ async function extract(file: string, signal: AbortSignal, progress: Progress): P
   if (bytes === undefined) {
     throw new ZkopsError('usage', `invalid ZKOPS_ARCHIVE_LIMIT "${limit}": expected a size such as 200GiB`)
   }
-  const temporary = await temporaryDirectory('zkops-archive-')
   // The archive's name replaces this path in printed commands, so both must need the same quoting.
-  const directory = join(temporary.directory, PLAIN_WORD.test(file) ? 'contents' : 'quoted contents')
+  const directory = join(temporaryDirectory(), PLAIN_WORD.test(file) ? 'contents' : 'quoted contents')
   const archive = { file, format: archiveFormat(file)!, directory }
   registerArchive(archive)
   progress.start(`extracting ${file}`)
   await extractArchive(archive, { ...ARCHIVE_LIMITS, bytes }, signal).finally(() => progress.finish())
   return directory
+}
+
+function temporaryDirectory(): string {
+  const parent = temporaryParent()
+  try {
+    const directory = mkdtempSync(resolve(parent, 'zkops-archive-'))
+    process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+    return directory
+  } catch (error) {
+    const message = `cannot extract an archive into ${parent}: ${writeFailure(systemErrorCode(error) ?? 'EIO')}`
+    throw new ZkopsError('input.unreadable', message, { cause: error, hint: 'Set TMPDIR to a writable directory.' })
+  }
 }
 
 export const ARCHIVE_LIMITS: ArchiveLimits = { bytes: 64 * 2 ** 30, entries: 100_000 }

@@ -7,8 +7,8 @@
 
 import { closeSync, ftruncateSync, futimesSync, mkdirSync, openSync, symlinkSync, writeSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
-import { fileSystemOf } from '../../io/disk-size.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { fileSystemOf } from '../../support/free-space.ts'
 import { exactSizeText } from '../../support/size.ts'
 
 export interface ArchiveLimits {

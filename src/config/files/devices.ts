@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
-import { fileSystemOf } from '../../io/disk-size.ts'
+import { fileSystemOf } from '../../support/free-space.ts'
 import type { DirectoryFacts } from '../rules/facts.ts'
 import { backingDisks, isRotational } from './disks.ts'
 

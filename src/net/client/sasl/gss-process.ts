@@ -3,12 +3,13 @@
  * the environment, which ssh and other programs that zkops starts must not inherit. A call that waits for a KDC also
  * cannot be cancelled, and would delay the exit of zkops.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ZkopsError } from '../../../support/errors.ts'
+import { temporaryParent } from '../../../support/free-space.ts'
 
 /** Tokens are base64-encoded, as the package expects. */
 export type GssRequest =
@@ -122,7 +123,7 @@ function spawnProgram({ environment, overrides }: GssOptions): ChildProcess {
 }
 
 function unlinkedFile(text: string): number {
-  const directory = mkdtempSync(join(tmpdir(), 'zkops-krb5-'))
+  const directory = mkdtempSync(join(temporaryParent(), 'zkops-krb5-'))
   try {
     writeFileSync(join(directory, 'krb5.conf'), text)
     return openSync(join(directory, 'krb5.conf'), 'r')
