@@ -4,7 +4,7 @@ import { ZkopsCommand } from '../cli/base-command.ts'
 import { example } from '../cli/example.ts'
 import { exitCodeOfFindings } from '../cli/exit-codes.ts'
 import { html } from '../cli/flags/html.ts'
-import { LIVE, liveOptions, RUNNING } from '../cli/flags/live.ts'
+import { LIVE, liveOptions, RUNNING, stateFile } from '../cli/flags/live.ts'
 import { time } from '../cli/flags/time.ts'
 import { writeHtmlReport } from '../datadir/write/write-page.ts'
 import type { CollectedBundle } from '../operations/diagnose/collect/collect.ts'
@@ -62,10 +62,7 @@ export default class Diagnose extends ZkopsCommand {
       helpValue: '<file.tar.gz>',
       dependsOn: ['collect'],
     }),
-    state: Flags.string({
-      summary: 'State file in which health check keeps its results between runs.',
-      helpValue: '<file>',
-    }),
+    state: stateFile,
     ...CONNECTION,
     ensemble: RUNNING.ensemble,
     connect: RUNNING.connect,

@@ -7,6 +7,7 @@ import { adler32 } from '../formats/checksum/adler32.ts'
 import { FIELD } from '../formats/txnlog/fields.ts'
 import { LOG_HEADER_BYTES, LOG_MAGIC, readLogHeader } from '../formats/txnlog/header.ts'
 import { openQuietly } from '../io/quiet-open.ts'
+import { throwFileError } from '../support/attempt.ts'
 import { fileError } from '../support/errors.ts'
 
 export interface LogEnds {
@@ -28,12 +29,7 @@ const END_MARK = 0x42
  * Throws `input.*`.
  */
 export async function logEnds(file: string, limit: number): Promise<LogEnds | undefined> {
-  let handle: FileHandle
-  try {
-    handle = await openQuietly(file, 'ends')
-  } catch (error) {
-    throw fileError(error, file)
-  }
+  const handle = await openQuietly(file, 'ends').catch(throwFileError(file))
   try {
     const { size } = await handle.stat()
     const head = await readRange(handle, 0, LOG_HEADER_BYTES + FIELD.zxid + 8)

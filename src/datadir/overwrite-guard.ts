@@ -1,5 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { readAndClose } from '../support/read-file.ts'
 
 /**
  * Allows overwriting only an empty file or previous zkops output, recognized by the prefix `start`. `what` names the
@@ -13,12 +14,8 @@ export async function refuseForeignOverwrite(file: string, start: string, what: 
     if (systemErrorCode(error) === 'ENOENT') return
     throw error
   }
-  try {
-    const { bytesRead, buffer } = await handle.read(Buffer.alloc(start.length), 0, start.length)
-    if (bytesRead === 0 || buffer.toString('latin1') === start) return
-  } finally {
-    await handle.close()
-  }
+  const head = await readAndClose(handle, start.length, null)
+  if (head.length === 0 || head.toString('latin1') === start) return
   throw new ZkopsError('refused.target-exists', `${file} already exists and is not a ${what}`, {
     file,
     hint: 'Specify a different file.',

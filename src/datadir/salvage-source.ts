@@ -15,18 +15,13 @@ export interface CompressionDamage extends CompressedLoss {
   readonly why: string
 }
 
-export interface SalvageSource {
-  readonly compression: Compression
-  readonly sizeBytes: number | undefined
+export interface SalvageSource extends Pick<ByteSource, 'compression' | 'sizeBytes' | 'read' | 'close'> {
   /** The offsets after which data is missing. The list grows during reading. */
   readonly breaks: readonly number[]
   /** The ranges of the compressed file that cannot be decompressed. The list grows during reading. */
   readonly damages: readonly CompressionDamage[]
-  /** Fills the start of `into` and returns the byte count, or 0 at the end. Throws `input.unreadable`. */
-  read(into: Uint8Array): Promise<number>
-  /** Random access, for uncompressed files only. Returns fewer bytes at the end. Throws `input.unreadable`. */
+  /** Random access, for uncompressed files only. */
   readonly readAt?: ByteSource['readAt']
-  close(): Promise<void>
 }
 
 type Read = SalvageSource['read']

@@ -8,6 +8,7 @@ import type { RelayPool } from '../net/relay/pool.ts'
 import type { Executor } from '../net/remote/command.ts'
 import { execTimeoutMs } from '../net/remote/time-limit.ts'
 import type { Route, Routes } from '../net/transport.ts'
+import { getOrInsert } from '../support/group.ts'
 import { type HostPort, unbracketed } from '../support/host-port.ts'
 import { warn } from '../support/warn.ts'
 import { isPlainHost } from './network/script.ts'
@@ -30,9 +31,7 @@ const routesCache = new WeakMap<RoutedTarget['servers'], Routes>()
 export function routesOf(target: RoutedTarget): Routes | null {
   const { servers, executor } = target
   if (executor === undefined && servers.every(({ exec }) => exec === null)) return null
-  const routes = routesCache.get(servers) ?? createRoutes(target)
-  routesCache.set(servers, routes)
-  return routes
+  return getOrInsert(routesCache, servers, () => createRoutes(target))
 }
 
 const mayRelay = ({ exec, via }: RoutedServer): boolean => exec !== null && via !== 'direct'
@@ -68,8 +67,7 @@ function createRoutes(target: RoutedTarget): Routes {
       const isFallback = server.via !== 'exec'
       if (isFallback && !pools.get(key)?.isRunning && !(await isUnresolved(host))) return null
       const { RelayPool } = await import('../net/relay/pool.ts')
-      const pool = pools.get(key) ?? new RelayPool(server, host, execTimeoutMs(target.timeoutMs))
-      pools.set(key, pool)
+      const pool = getOrInsert(pools, key, () => new RelayPool(server, host, execTimeoutMs(target.timeoutMs)))
       return routeOver(pool, address.port, isFallback, target.executor === undefined)
     },
   }

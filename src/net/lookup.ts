@@ -6,6 +6,7 @@
 import type { LookupAddress } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import type { LookupFunction } from 'node:net'
+import { getOrInsert } from '../support/group.ts'
 
 /** The original value. Child processes, including servers, must not inherit the override below. */
 export const RES_OPTIONS: string | undefined = process.env.RES_OPTIONS
@@ -32,9 +33,7 @@ const lookups = new Map<string, Promise<readonly LookupAddress[]>>()
 
 /** Returns the addresses in the resolver's order, and throws its errors. */
 export function addressesOf(host: string): Promise<readonly LookupAddress[]> {
-  const pending = lookups.get(host) ?? startLookup(host)
-  lookups.set(host, pending)
-  return pending
+  return getOrInsert(lookups, host, () => startLookup(host))
 }
 
 /** A slow result is cached briefly, because one check opens several connections to each member. */

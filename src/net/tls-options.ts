@@ -1,5 +1,6 @@
 import { isIP } from 'node:net'
 import { type ConnectionOptions, createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { getOrInsert } from '../support/group.ts'
 import type { TlsMaterial } from './exchange.ts'
 import { trustedCas } from './trusted-cas.ts'
 
@@ -23,7 +24,5 @@ const contexts = new Map<string, SecureContext>()
 
 export function systemContext(options: SecureContextOptions = {}): SecureContext {
   const key = JSON.stringify(options)
-  const context = contexts.get(key) ?? createSecureContext({ ...options, ca: trustedCas() })
-  contexts.set(key, context)
-  return context
+  return getOrInsert(contexts, key, () => createSecureContext({ ...options, ca: trustedCas() }))
 }

@@ -6,6 +6,7 @@
  * has what another quorum acknowledged), a change that is never committed, or an outage (no quorum).
  */
 
+import { getOrInsert } from '../support/group.ts'
 import {
   disjointQuorums,
   fatalLoss,
@@ -90,9 +91,7 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   const universe = universeOf([from, ...steps.flatMap((step) => ('to' in step ? [step.to] : []))])
   const systems = new Map<Membership, QuorumSystem>()
   const systemOf = (membership: Membership): QuorumSystem => {
-    let system = systems.get(membership)
-    if (system === undefined) systems.set(membership, (system = quorumSystem(membership, universe)))
-    return system
+    return getOrInsert(systems, membership, () => quorumSystem(membership, universe))
   }
   const all = (1 << universe.length) - 1
   const running = all & ~membersOf(universe, plan.down)

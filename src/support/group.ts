@@ -26,3 +26,14 @@ export function runsOf<T>(items: Iterable<T>, isGroupable: (item: T) => boolean)
 export function distinctBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[] {
   return [...new Map(items.map((item) => [keyOf(item), item])).values()]
 }
+
+/** Like `Map.prototype.getOrInsertComputed`, which Node 20 lacks. */
+export function getOrInsert<K, V>(
+  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
+  key: K,
+  create: () => NoInfer<V>,
+): V {
+  let value = map.get(key)
+  if (value === undefined) map.set(key, (value = create()))
+  return value
+}

@@ -1,5 +1,6 @@
 /* Bounded readers for small files. The limit also holds for pipes and devices, whose size is not known in advance. */
 import { closeSync, createReadStream, fstatSync, openSync, readSync } from 'node:fs'
+import type { FileHandle } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
 import { fileError, ZkopsError } from './errors.ts'
 import { type SizeLimit, tooLarge } from './limits.ts'
@@ -71,4 +72,12 @@ export function decodeText(bytes: Buffer, file: string): string {
     throw new ZkopsError('input.malformed', `${file} is encoded in UTF-32`, { file, hint: 'Save the file as UTF-8.' })
   }
   return new TextDecoder(encodingOf(bytes)).decode(bytes)
+}
+
+/** Reads up to `length` bytes at `position`, and closes the file. */
+export async function readAndClose(handle: FileHandle, length: number, position: number | null): Promise<Buffer> {
+  const { buffer, bytesRead } = await handle
+    .read(Buffer.alloc(length), 0, length, position)
+    .finally(() => handle.close())
+  return buffer.subarray(0, bytesRead)
 }

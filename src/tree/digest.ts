@@ -23,9 +23,6 @@ export type MismatchCause =
   | 'fuzzy-snapshot'
   | 'undigested-history'
 
-/** The digest of a new, empty tree in every release. */
-export const FRESH_DIGEST = 1_371_985_504n
-
 /**
  * Tests causes 1 to 3 for a tree that should have the signed digest `expected`, and adjusts the tree if one matches.
  * `before` is the zxid before the transaction that carries the digest.

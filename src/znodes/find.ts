@@ -3,7 +3,7 @@
  * pass all other tests, in one sequential pass over each file.
  */
 import { createContext, Script } from 'node:vm'
-import { aclPattern } from '../formats/snapshot/filter.ts'
+import { aclPattern, byReference } from '../formats/snapshot/filter.ts'
 import { NODE_KINDS, type NodeKind, nodeKind } from '../formats/snapshot/owner.ts'
 import { textOf } from '../formats/txnlog/filter.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
@@ -98,7 +98,7 @@ export function cheapTest<Handle>(
   const kinds = criteria.kind === undefined ? undefined : new Set(criteria.kind)
   const wantedOwner = owner === undefined ? undefined : BigInt.asIntN(64, owner)
   const glob = criteria.path === undefined ? undefined : pathGlob(criteria.path)
-  const matchesAcl = criteria.acl === undefined ? undefined : cachedAclMatcher(source, criteria.acl)
+  const matchesAcl = criteria.acl === undefined ? undefined : byReference(aclPattern(criteria.acl))
   const hasTimeFilter = olderThan !== undefined || newerThan !== undefined
   return (node) => {
     if (wantedOwner !== undefined && scan.owner(node) !== wantedOwner) return false
@@ -106,24 +106,13 @@ export function cheapTest<Handle>(
     const length = minBytes === undefined && maxBytes === undefined ? 0 : scan.dataBytes(node)
     if (minBytes !== undefined && length < minBytes) return false
     if (maxBytes !== undefined && length > maxBytes) return false
-    if (matchesAcl !== undefined && !matchesAcl(scan.aclRef(node))) return false
+    if (matchesAcl !== undefined && !matchesAcl(source.acls, scan.aclRef(node))) return false
     if (hasTimeFilter) {
       const mtime = Number(scan.mtime(node))
       if (olderThan !== undefined && mtime > olderThan.getTime()) return false
       if (newerThan !== undefined && mtime < newerThan.getTime()) return false
     }
     return glob === undefined || glob(scan.path(node))
-  }
-}
-
-/** Caches the result for each ACL, because many znodes share few ACLs. */
-function cachedAclMatcher({ acls }: Pick<TreeSource, 'acls'>, pattern: string): (ref: bigint) => boolean {
-  const passes = aclPattern(pattern)
-  const cache = new Map<bigint, boolean>()
-  return (ref) => {
-    let result = cache.get(ref)
-    if (result === undefined) cache.set(ref, (result = passes(acls.list(ref))))
-    return result
   }
 }
 

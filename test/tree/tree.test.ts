@@ -6,7 +6,6 @@ import { encodeTxn } from '../../src/formats/txnlog/encode.ts'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
-import { FRESH_DIGEST } from '../../src/tree/digest.ts'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { loadFresh, loadSnapshot } from '../../src/tree/load.ts'
 import { RULE, rulesOf } from '../../src/tree/rules.ts'
@@ -14,6 +13,9 @@ import { createTree, type Tree } from '../../src/tree/tree.ts'
 import { create, OPEN_ACL, text, txn } from '../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
+
+/** The digest of a new, empty tree in every release. */
+const FRESH_DIGEST = 1_371_985_504n
 
 const LIMIT = 2_097_150
 const KERNELS = [

@@ -1,5 +1,6 @@
 /* The values and znode names that Solr 6 to 9 write. */
 import { inflateSync } from 'node:zlib'
+import { attempt } from '../../support/attempt.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { type Format, integerOrNull, type JsonObject, jsonFormat, jsonObject, stringOrNull } from '../application.ts'
 import { compareText } from '../node.ts'
@@ -52,12 +53,8 @@ export const STATE: Format<ReadonlyMap<string, StoredCollection>> = {
 
 function decompressed(bytes: Uint8Array): Uint8Array {
   if (bytes[0] !== ZLIB_HEADER) return bytes
-  try {
-    // zlib ignores the eight bytes of sizes that Solr appends.
-    return inflateSync(bytes, { maxOutputLength: MAX_STATE_BYTES })
-  } catch {
-    return bytes
-  }
+  // zlib ignores the eight bytes of sizes that Solr appends.
+  return attempt(() => inflateSync(bytes, { maxOutputLength: MAX_STATE_BYTES })) ?? bytes
 }
 
 function parseShard(name: string, shard: JsonObject): StoredShard | null {

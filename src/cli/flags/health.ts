@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { REPO } from './backup.ts'
 import { duration, znodePath } from './common.ts'
 import { html } from './html.ts'
-import { LIVE } from './live.ts'
+import { LIVE, stateFile } from './live.ts'
 
 const list = (summary: string, helpValue: string) =>
   Flags.string({ summary, helpValue, multiple: true, delimiter: ',' })
@@ -37,10 +37,7 @@ export const HEALTH = {
     summary:
       'Check disks, memory and files of members on this machine. --no-local also disables checks through "exec" in zkops.yaml.',
   }),
-  state: Flags.string({
-    summary: 'State file in which health check keeps its results between runs.',
-    helpValue: '<file>',
-  }),
+  state: stateFile,
   warn: list('Warning threshold, such as avg-latency=80ms, open-files=60% or outstanding=off.', '<rule=value>'),
   critical: list('Critical threshold, in the same form as --warn.', '<rule=value>'),
   only: list('Rules to apply; no-answer, no-quorum and tls-mismatch always apply.', '<rule>'),

@@ -113,3 +113,8 @@ export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDEN
     tlsServername: flags['tls-servername'],
   }
 }
+
+export const stateFile = Flags.string({
+  summary: 'State file in which health check keeps its results between runs.',
+  helpValue: '<file>',
+})

@@ -1,10 +1,9 @@
-import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
-import { LIVE, liveOptions } from '../../cli/flags/live.ts'
+import { LIVE, liveOptions, stateFile } from '../../cli/flags/live.ts'
 import type { ForecastResult } from '../../operations/health/forecast/forecast.ts'
 import { forecast } from '../../operations/health/forecast/run.ts'
 import { forecastText } from '../../render/health/forecast.ts'
@@ -29,10 +28,7 @@ export default class HealthForecast extends ZkopsCommand {
     config: { ...LIVE.config, summary: 'Configuration file that lists the servers, or the settings of DIRECTORY.' },
     'log-dir': DATA_DIR_FLAGS['log-dir'],
     'jute-maxbuffer': juteMaxbuffer,
-    state: Flags.string({
-      summary: 'State file in which health check keeps its results between runs.',
-      helpValue: '<file>',
-    }),
+    state: stateFile,
     interval: duration({ summary: 'Time between the two samples (default: 10s if there is no health check state).' }),
     'warn-before': duration({
       summary: 'Warning threshold for the time remaining; 7d for the zxid.',

@@ -5,6 +5,7 @@ import { isJks, readJks } from '../../formats/keystore/jks.ts'
 import { legacyCipherOf } from '../../formats/keystore/legacy-cipher.ts'
 import { readPkcs12 } from '../../formats/keystore/pkcs12.ts'
 import type { StoredKey } from '../../formats/keystore/private-key.ts'
+import { getOrInsert } from '../../support/group.ts'
 
 type StoreKind = 'PEM' | 'PKCS12' | 'JKS'
 
@@ -134,9 +135,7 @@ function storeOf(kind: StoreKind, { chains, trusted, others, hasKey }: StoreCont
   const byFingerprint = new Map<string, X509Certificate>()
   const read = (encoded: Uint8Array): X509Certificate => {
     const certificate = readCertificate(encoded)
-    const cached = byFingerprint.get(certificate.fingerprint256)
-    byFingerprint.set(certificate.fingerprint256, cached ?? certificate)
-    return cached ?? certificate
+    return getOrInsert(byFingerprint, certificate.fingerprint256, () => certificate)
   }
   try {
     const all = [...chains.flat(), ...others].map(read)

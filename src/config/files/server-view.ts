@@ -4,6 +4,7 @@ import { closeSync, constants, openSync, readFileSync, readSync, statSync } from
 import { dirname } from 'node:path'
 import { systemErrorCode } from '../../support/errors.ts'
 import { isAccessible } from '../../support/file-status.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, type SizeLimit, tooLarge } from '../../support/limits.ts'
 import type { Resolved } from '../java/inet.ts'
 import { type PropertiesFile, parseProperties } from '../java/properties.ts'
@@ -34,13 +35,10 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
     flags,
     unresolved,
     properties(path) {
-      let file = files.get(path)
-      if (file === undefined) {
+      return getOrInsert(files, path, () => {
         const bytes = known?.get(path) ?? readBytes(pathOverrides?.get(path) ?? path)
-        file = typeof bytes === 'string' ? bytes : parseProperties(bytes)
-        files.set(path, file)
-      }
-      return file
+        return typeof bytes === 'string' ? bytes : parseProperties(bytes)
+      })
     },
     myid(dataDir) {
       const path = `${dataDir}/myid`

@@ -2,6 +2,7 @@
  * Predicts whether a server accepts a configuration file, and its error message if not, by following
  * QuorumPeerConfig.parse step by step. Other files and name lookups are accessed through ServerView.
  */
+import { getOrInsert } from '../../support/group.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
 import { anySocketAddress, inetAddress, type Resolved, type SocketAddress, socketAddress } from '../java/inet.ts'
 import { lastEntries, type PropertiesFile } from '../java/properties.ts'
@@ -104,13 +105,10 @@ const ORDERED = new WeakMap<PropertiesFile, Pairs>()
 
 /** Returns the entries in Java's iteration order. The result is cached, because it is the same for every release. */
 function pairsOf(file: PropertiesFile): Pairs {
-  let pairs = ORDERED.get(file)
-  if (pairs === undefined) {
+  return getOrInsert(ORDERED, file, () => {
     const entries = lastEntries(file)
-    pairs = propertiesOrder(entries.keys()).map((key) => [key, entries.get(key)!.value] as const)
-    ORDERED.set(file, pairs)
-  }
-  return pairs
+    return propertiesOrder(entries.keys()).map((key) => [key, entries.get(key)!.value] as const)
+  })
 }
 
 function dynamicPairs(path: string, view: ServerView): Pairs {

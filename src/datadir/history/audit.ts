@@ -14,6 +14,7 @@ import { type AuditRecord, parseAuditLine } from '../../formats/audit/line.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import { readLines } from '../../io/lines.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { ZnodeEvent } from './znode-events.ts'
 
@@ -132,9 +133,5 @@ function differs(a: Pick<Actor, 'user' | 'ip'>, b: Pick<Actor, 'user' | 'ip'>): 
 }
 
 function getOrCreateList<Key>(map: Map<Key, Actor[]>, key: Key): Actor[] {
-  const list = map.get(key)
-  if (list !== undefined) return list
-  const created: Actor[] = []
-  map.set(key, created)
-  return created
+  return getOrInsert(map, key, () => [])
 }

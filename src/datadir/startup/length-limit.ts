@@ -1,5 +1,6 @@
 /* Faults that involve jute.maxbuffer: intact records above the limit, and values that the server cannot use. */
 import { integerProperty } from '../../config/java/values.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { mainPath, textOf } from '../../formats/txnlog/filter.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import type { LogEnd, RecordBatch } from '../../formats/txnlog/scan.ts'
@@ -9,7 +10,7 @@ import type { JudgeOptions } from './judge-snapshot.ts'
 import type { NamedLog } from './listing.ts'
 import type { Start } from './predict.ts'
 import type { LoaderSettings } from './settings.ts'
-import { batchesOf, txnAt } from './unread-logs.ts'
+import { batchesOf } from './unread-logs.ts'
 
 const MAXBUFFER = 'jute.maxbuffer'
 const EXTRA_SIZE = 'zookeeper.jute.maxbuffer.extrasize'

@@ -9,9 +9,10 @@ import { STOP, type StopKind } from '../../formats/kernel/stop.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import { zxidAt } from '../../formats/txnlog/scan.ts'
 import { epochOf, follows } from '../../formats/zxid.ts'
-import { openAt } from '../../io/byte-source.ts'
+import { openQuietly } from '../../io/quiet-open.ts'
 import type { Finding } from '../../support/finding.ts'
 import { noProgress } from '../../support/progress.ts'
+import { readAndClose } from '../../support/read-file.ts'
 import type { LogFile } from '../log-files.ts'
 import { type LogDone, type ReadLogsOptions, readLogFiles } from '../read/read-logs.ts'
 import { type IntactRecords, intactRecordsAfter } from './intact-records.ts'
@@ -57,7 +58,7 @@ export async function isReplaced(
   if (lastZxid === null || later[0]?.nameZxid !== lastZxid + 1n) return false
   // Without an intact record to compare, only a leader's epoch shows that the zxid was not assigned again.
   if (skipped === null && epochOf(lastZxid) === 0n) return false
-  const header = skipped && (await headerOf(log.file, skipped, options.signal))
+  const header = skipped && (await headerOf(log.file, skipped))
   let previous = lastZxid
   let isSame = false
   for await (const part of readLogFiles(createKernel(), later, {}, { ...options, progress: noProgress })) {
@@ -75,9 +76,6 @@ export async function isReplaced(
 }
 
 /** The session, request number, time and type identify a transaction. A leader may send it without its digest. */
-async function headerOf(file: string, { offset }: IntactRecords, signal: AbortSignal): Promise<Buffer> {
-  const header = Buffer.alloc(FIELD.body - FIELD.session)
-  const source = await openAt(file, offset + FIELD.session, signal)
-  await source.read(header).finally(() => source.close())
-  return header
+async function headerOf(file: string, { offset }: IntactRecords): Promise<Buffer> {
+  return readAndClose(await openQuietly(file), FIELD.body - FIELD.session, offset + FIELD.session)
 }

@@ -13,15 +13,15 @@
 
 import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { FIELD } from '../../formats/txnlog/fields.ts'
-import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
-import { endFindings, type Tail, tailOf } from '../../formats/txnlog/tail.ts'
+import { type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
+import { endFindings, tailOf } from '../../formats/txnlog/tail.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { maxOf } from '../../support/bigint.ts'
-import type { Finding } from '../../support/finding.ts'
 import { adoptCharset } from '../../tree/digest.ts'
 import { REPLAY } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { startReading } from '../read/decompressed.ts'
+import type { LogDone } from '../read/read-logs.ts'
 import { logsFrom } from '../snapshot-files.ts'
 import type { JudgeOptions, Leak } from './judge-snapshot.ts'
 import { leakedReplay } from './leaked-replay.ts'
@@ -40,14 +40,10 @@ import { rootQuotaRefusal } from './root-quota.ts'
 import { type ZxidGap, zxidCheck } from './zxid-check.ts'
 
 /** A log that was opened. */
-export interface ReadLog {
+export interface ReadLog extends Omit<LogDone, 'kind'> {
   readonly log: NamedLog
-  readonly end: LogEnd
-  readonly tail: Tail
   readonly records: number
   readonly firstZxid: bigint | null
-  readonly lastZxid: bigint | null
-  readonly findings: readonly Finding[]
   /** None of the log's applied records has a digest, although earlier records did. */
   readonly dropsDigests: boolean
 }

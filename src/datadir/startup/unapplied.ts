@@ -1,8 +1,9 @@
 /* Finds transactions that are replayed at startup but have no effect, because they fail or an older one undoes them. */
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import type { JudgeOptions } from './judge-snapshot.ts'
 import type { Loss } from './loss.ts'
 import type { Start } from './predict.ts'
-import { batchesOf, txnAt } from './unread-logs.ts'
+import { batchesOf } from './unread-logs.ts'
 import { type LostWrite, WriteAudit } from './write-audit.ts'
 
 const MAX_RANGES = 1000

@@ -2,10 +2,8 @@
 
 import { readSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
 import { LOG_MAGIC } from '../../formats/txnlog/header.ts'
 import { type LogEnd, type RecordBatch, scanLog, zxidAt } from '../../formats/txnlog/scan.ts'
-import type { Txn } from '../../formats/txnlog/types.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { withQuietFile } from '../../io/quiet-open.ts'
 import { maxOf } from '../../support/bigint.ts'
@@ -127,9 +125,4 @@ export async function* batchesOf(
   } finally {
     await source.close()
   }
-}
-
-export function txnAt({ bytes, table }: RecordBatch, row: number): Txn {
-  const payload = table[2 * row]! + 12
-  return decodeTxn(bytes, payload, payload + table[2 * row + 1]!)
 }

@@ -5,6 +5,7 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../formats/txnlog/types.ts'
+import { getOrInsert } from '../../support/group.ts'
 import type { Stat } from '../../tree/kernel/tree-kernel.ts'
 import type { Tree } from '../../tree/tree.ts'
 import type { Start } from './predict.ts'
@@ -104,9 +105,7 @@ export class WriteAudit {
 
   private missing(write: LostWrite): void {
     if ((this.deletions?.get(write.path) ?? -1n) > write.zxid) return
-    const writes = this.absent.get(write.path)
-    if (writes === undefined) this.absent.set(write.path, [write])
-    else writes.push(write)
+    getOrInsert(this.absent, write.path, () => []).push(write)
   }
 
   private deleted(path: string, zxid: bigint): void {

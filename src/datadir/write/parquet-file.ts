@@ -6,6 +6,7 @@ import type { ParquetOutput, RowGroup } from '../../formats/parquet/types.ts'
 import { syncDirectory } from '../../io/replace-file.ts'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
 import { limitHeapGrowth } from '../../support/heap-growth.ts'
+import { readAndClose } from '../../support/read-file.ts'
 import { resolveRealPath } from '../target-checks.ts'
 import { type OpenParquetOutput, parquetOutput } from './parquet-output.ts'
 
@@ -86,12 +87,7 @@ async function checkTarget(file: string, target: string): Promise<void> {
 }
 
 async function isExport(file: string, size: number): Promise<boolean> {
-  const handle = await open(file, 'r')
-  try {
-    const length = Math.min(size, TAIL_BYTES)
-    const tail = (await handle.read(Buffer.alloc(length), 0, length, size - length)).buffer.toString('latin1')
-    return tail.endsWith('PAR1') && tail.includes(CREATED_BY)
-  } finally {
-    await handle.close()
-  }
+  const length = Math.min(size, TAIL_BYTES)
+  const tail = (await readAndClose(await open(file, 'r'), length, size - length)).toString('latin1')
+  return tail.endsWith('PAR1') && tail.includes(CREATED_BY)
 }

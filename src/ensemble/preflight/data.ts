@@ -1,5 +1,4 @@
 /* Whether a member's data directories and disks let it start and rejoin. It applies the rules of datadir/startup/. Pure. */
-
 import { posix } from 'node:path'
 import type { Release } from '../../config/release.ts'
 import { type AccessVerdict, judgeReads, judgeWrites, type StartEvidence } from '../../datadir/access/obstacles.ts'
@@ -7,21 +6,17 @@ import { accessCommands } from '../../datadir/access/remedies.ts'
 import { mixedDirectories } from '../../datadir/startup/directory-checks.ts'
 import { type DirectoryListing, logsIn, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { directoriesByUse, loaderSettings, needsSnapshot, type Role } from '../../datadir/startup/settings.ts'
-import type { MemberResponse } from '../../net/observe/model.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { type CommandTarget, memberCommand } from '../member-command.ts'
-import { pathInUse } from '../stop/directories.ts'
+import { pathInUse, type SurveyedServer } from '../stop/directories.ts'
 import type { StopVerdict } from '../stop/verdict.ts'
 import { epochStartOf } from '../survey/epochs.ts'
 import type { Directory, Survey } from '../survey/model.ts'
 import { type CheckItem, checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
 import { type NextStart, predatesConfig, propertiesOf } from './next-start.ts'
 
-export interface DataEvidence {
-  readonly id: number
-  readonly answer: MemberResponse | null
+export interface DataEvidence extends SurveyedServer {
   readonly release: Release
-  readonly survey: Survey
   /** A string says why the configuration of the next start is unknown. */
   readonly next: NextStart | string
 }

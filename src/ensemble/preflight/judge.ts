@@ -1,5 +1,4 @@
 /* Checks whether a member will start, rejoin and serve, using only the survey of its host. Pure. */
-
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'

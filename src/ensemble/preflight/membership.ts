@@ -3,21 +3,16 @@ import { isQuorum, votersOf } from '../../config/ensemble.ts'
 import { isOn } from '../../config/member.ts'
 import type { Release } from '../../config/release.ts'
 import type { Membership } from '../../net/observe/membership.ts'
-import type { MemberResponse } from '../../net/observe/model.ts'
 import { findSplitBrain } from '../../quorum/rolling-change.ts'
 import { isCode } from '../../support/errors.ts'
 import { SETUP_GAPS } from '../../support/setup-gaps.ts'
 import { nameList } from '../network/text.ts'
 import { checkItem, no, type Outcome, passIfExamined, unknown } from './answer.ts'
+import type { MemberEvidence } from './judge.ts'
 import type { NextStart } from './next-start.ts'
 import { completeVotingView, listChange, quorumList } from './server-lists.ts'
 
-interface MembershipEvidence {
-  readonly id: number
-  readonly answer: MemberResponse | null
-  readonly release: Release
-  readonly expected: Membership | null
-}
+type MembershipEvidence = Pick<MemberEvidence, 'id' | 'answer' | 'release' | 'expected'>
 
 const RESTORE = 'Restore the entries'
 

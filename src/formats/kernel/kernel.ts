@@ -1,16 +1,13 @@
 import type { LineWriter } from './lines.ts'
 import type { StopKind } from './stop.ts'
 import type { WasmMemory } from './webassembly.ts'
+import type { Memory } from './window.ts'
 
 /**
  * Frames records in the kernel's memory. Input is read directly into `bytes()`, so nothing is copied. All positions are
  * indices into that memory. Both implementations give the same results.
  */
-export interface Kernel {
-  /** The memory; a new object after `reserve`. */
-  bytes(): Uint8Array
-  /** Grows the memory to at least `size` bytes. Returns false if that fails; the limit is 4 GiB. */
-  reserve(size: number): boolean
+export interface Kernel extends Memory {
   /**
    * Frames up to `capacity` records in [from, to) that a server would accept, and returns their count. `limit` is the
    * maximum payload size in bytes.

@@ -1,3 +1,6 @@
+import { attempt, attemptUnless } from '../../support/attempt.ts'
+import { getOrInsert } from '../../support/group.ts'
+
 /** The part of the API that is used. TypeScript declares WebAssembly only in its DOM library. */
 interface WebAssemblyApi {
   readonly Module: new (bytes: Uint8Array) => object
@@ -17,13 +20,7 @@ const api = (): WebAssemblyApi | undefined => (globalThis as { WebAssembly?: Web
 /** Returns undefined if WebAssembly or its SIMD instructions are missing (`node --jitless`). */
 export function compile(base64: string): object | undefined {
   const wasm = api()
-  if (wasm === undefined) return undefined
-  try {
-    if (!compiled.has(base64)) compiled.set(base64, new wasm.Module(Buffer.from(base64, 'base64')))
-  } catch {
-    return undefined
-  }
-  return compiled.get(base64)
+  return wasm && attempt(() => getOrInsert(compiled, base64, () => new wasm.Module(Buffer.from(base64, 'base64'))))
 }
 
 /** The exports of a new instance; undefined where the module does not compile, or its memory cannot be reserved. */
@@ -32,12 +29,7 @@ export function instantiate<Exports>(
   imports: Readonly<Record<string, object>> = {},
 ): Exports | undefined {
   const module = compile(base64)
-  try {
-    return module && (new (api()!.Instance)(module, imports).exports as Exports)
-  } catch (error) {
-    if (error instanceof RangeError) return undefined
-    throw error
-  }
+  return attemptUnless(RangeError, () => module && (new (api()!.Instance)(module, imports).exports as Exports))
 }
 
 /** A module's growable memory, and a table in that memory. */

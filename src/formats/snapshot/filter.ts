@@ -38,7 +38,7 @@ export function nodeFilter({ path, kinds, owner, acl }: NodeFilter): (batch: Nod
 }
 
 /** Caches the result by reference, because many znodes share few ACLs. */
-function byReference(acl: (list: AclList | undefined) => boolean): (acls: AclTable, ref: bigint) => boolean {
+export function byReference(acl: (list: AclList | undefined) => boolean): (acls: AclTable, ref: bigint) => boolean {
   const cache = new Map<bigint, boolean>()
   return (acls, ref) => {
     let passes = cache.get(ref)

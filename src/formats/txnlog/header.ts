@@ -18,11 +18,11 @@ export function readLogHeader(bytes: Uint8Array): LogHeader {
   return { magic: view.getInt32(0), version: view.getInt32(4), dbId: view.getBigInt64(8) }
 }
 
-export function writeLogHeader(dbId = 0n): Uint8Array {
+export function writeLogHeader(dbId = 0n, magic = LOG_MAGIC, version = 2): Uint8Array {
   const bytes = new Uint8Array(LOG_HEADER_BYTES)
   const view = new DataView(bytes.buffer)
-  view.setInt32(0, LOG_MAGIC)
-  view.setInt32(4, 2)
+  view.setInt32(0, magic)
+  view.setInt32(4, version)
   view.setBigInt64(8, dbId)
   return bytes
 }

@@ -45,12 +45,8 @@ export interface CreateContainerTxn {
   readonly parentCversion: number
 }
 
-export interface CreateTtlTxn {
+export interface CreateTtlTxn extends Omit<CreateContainerTxn, 'kind'> {
   readonly kind: 'createTTL'
-  readonly path: Text
-  readonly data: Uint8Array | null
-  readonly acl: AclList
-  readonly parentCversion: number
   /** Milliseconds. */
   readonly ttlMs: bigint
 }

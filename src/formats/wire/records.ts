@@ -10,17 +10,12 @@ import { isAscii } from 'node:buffer'
 import { FormatError } from '../errors.ts'
 import type { JuteReader } from '../jute/reader.ts'
 import type { JuteWriter } from '../jute/writer.ts'
+import type { NodeStat } from '../snapshot/node.ts'
 
 /** A znode's stat as clients see it. Times are in milliseconds. */
-export interface ZnodeStat {
-  readonly czxid: bigint
-  readonly mzxid: bigint
-  readonly pzxid: bigint
+export interface ZnodeStat extends Omit<NodeStat, 'ctimeMs' | 'mtimeMs'> {
   readonly ctime: bigint
   readonly mtime: bigint
-  readonly version: number
-  readonly cversion: number
-  readonly aversion: number
   /** Signed, as stored. */
   readonly ephemeralOwner: bigint
   readonly dataLength: number

@@ -3,7 +3,6 @@
  *
  * The logs are read first, because they determine the release and role that the doctor and lint assume.
  */
-
 import { assumeRelease } from '../../config/newer-release.ts'
 import { nearestRelease } from '../../config/release.ts'
 import type { CommandTarget } from '../../ensemble/member-command.ts'

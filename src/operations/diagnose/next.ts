@@ -1,5 +1,4 @@
 /* The command to run after each finding from the logs. */
-
 import { nearestRelease } from '../../config/release.ts'
 import { type CommandTarget, memberCommand } from '../../ensemble/member-command.ts'
 import { REPAIR_A_POD } from '../../net/platform/model.ts'

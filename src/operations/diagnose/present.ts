@@ -1,5 +1,4 @@
 /* The state of the ensemble at the time of the health check, which is used to reassess the problems in the logs. */
-
 import type { MemberState } from '../../net/observe/model.ts'
 import type { CollectedMember } from './collect/result.ts'
 import type { LogFinding } from './log-findings.ts'

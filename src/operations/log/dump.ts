@@ -8,6 +8,7 @@
  * The renderer decodes payloads with the decoder attached to each batch. The output of a decoder program is awaited in
  * advance, so its batches have one record each.
  */
+import type { HistoryWindow } from '../../datadir/history/read-history.ts'
 import type { LogFile } from '../../datadir/log-files.ts'
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { coverageTracker } from '../../datadir/read/log-coverage.ts'
@@ -163,11 +164,7 @@ function endOf(done: LogDone, isLast: boolean, passed: readonly Finding[]): Dump
 }
 
 /** The filter flags of the command line. */
-export interface DumpSelection {
-  readonly fromZxid?: bigint | undefined
-  readonly toZxid?: bigint | undefined
-  readonly since?: Date | undefined
-  readonly until?: Date | undefined
+export interface DumpSelection extends HistoryWindow {
   readonly path?: string | undefined
   readonly type?: readonly string[] | undefined
   readonly session?: bigint | undefined

@@ -1,11 +1,12 @@
 import { isUtf8 } from 'node:buffer'
+import { textOf } from '../../formats/txnlog/filter.ts'
 
 /**
  * Decodes bytes like Java's `new String(bytes, UTF_8)`. Malformed input becomes U+FFFD by the rules of sun.nio.cs.UTF_8
  * (malformedN), which differ from those of web decoders: an encoded surrogate gives one replacement, not three.
  */
 export function javaText(bytes: Uint8Array): string {
-  if (isUtf8(bytes)) return utf8(bytes)
+  if (isUtf8(bytes)) return textOf(bytes)
   const parts: string[] = []
   let start = 0
   let at = 0
@@ -15,16 +16,12 @@ export function javaText(bytes: Uint8Array): string {
       at += length
       continue
     }
-    parts.push(utf8(bytes.subarray(start, at)), '\ufffd')
+    parts.push(textOf(bytes.subarray(start, at)), '\ufffd')
     at += malformedLength(bytes, at)
     start = at
   }
-  parts.push(utf8(bytes.subarray(start)))
+  parts.push(textOf(bytes.subarray(start)))
   return parts.join('')
-}
-
-function utf8(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8')
 }
 
 /** Length of the well-formed character at `at`, or 0. */

@@ -1,4 +1,5 @@
 import type * as StringWidth from 'string-width'
+import { getOrInsert } from '../../support/group.ts'
 import { requireLibrary } from '../../support/require-library.ts'
 
 /** ASCII, Latin letters, and the punctuation, arrows, operators, lines and shapes that zkops prints: one column each. */
@@ -25,9 +26,7 @@ export function displayWidth(text: string): number {
 function runWidth(run: string): number {
   // Initializing string-width takes about 60 ms.
   library ??= requireLibrary<typeof StringWidth>('string-width')
-  const width = runWidths.get(run) ?? library.default(run)
-  runWidths.set(run, width)
-  return width
+  return getOrInsert(runWidths, run, () => library!.default(run))
 }
 
 export function widest(texts: readonly string[]): number {

@@ -1,4 +1,5 @@
 import type { FileDiff } from '../../change/files/file-diff.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { printable, type Style } from '../common/style.ts'
 
 /** The lines that change, as in a unified diff without context. */
@@ -17,9 +18,7 @@ function* changes(before: readonly string[], after: readonly string[], style: St
   const added = (line: string) => `${style.color.green(`+${printable(line)}`)}\n`
   const positions = new Map<string, { readonly at: number[]; used: number }>()
   for (const [i, line] of after.entries()) {
-    const occurrences = positions.get(line)
-    if (occurrences === undefined) positions.set(line, { at: [i], used: 0 })
-    else occurrences.at.push(i)
+    getOrInsert(positions, line, () => ({ at: [], used: 0 })).at.push(i)
   }
   const next = (line: string, from: number): number | undefined => {
     const occurrences = positions.get(line)

@@ -1,4 +1,5 @@
 import type { Kernel } from '../../formats/kernel/kernel.ts'
+import type { NodeStat } from '../../formats/snapshot/node.ts'
 
 /** The location of a value. Its bytes are never copied, and are read from file `source` when needed. */
 export interface ValueLocation {
@@ -10,17 +11,11 @@ export interface ValueLocation {
 }
 
 /** The stat of a znode as stored (StatPersisted); 64-bit values are signed. */
-export interface Stat {
-  readonly czxid: bigint
-  readonly mzxid: bigint
+export interface Stat extends Omit<NodeStat, 'ctimeMs' | 'mtimeMs'> {
   readonly ctime: bigint
   readonly mtime: bigint
-  readonly version: number
   /** The number of child creations. Clients see twice this value minus the number of children. */
   readonly cversion: number
-  readonly aversion: number
-  readonly ephemeralOwner: bigint
-  readonly pzxid: bigint
 }
 
 export interface TreeCounts {

@@ -1,9 +1,9 @@
 /* Collects the confirmed differences: the evidence for the verdict, and a bounded sample for the report. */
 
-import { isUtf8 } from 'node:buffer'
 import { aclSummary } from '../../change/znodes/acl.ts'
 import { isFound, type LiveZnode, record, type Tally, tally, type ZnodeStat } from '../../change/znodes/model.ts'
 import { secretIn } from '../../formats/payload/secrets.ts'
+import { dataValue } from '../../support/data-value.ts'
 import { isWithin, parentPath } from '../../support/znode-path.ts'
 import { hasExclusiveWrite, type TreeTally, treeTally } from '../../tree/verdict/znodes.ts'
 import { type ConfirmedDifference, checksumOf, isUnreadableCopy, type Round, type ZnodePart } from './copies.ts'
@@ -106,6 +106,5 @@ function reportedValue(data: LiveZnode['data'], secret: boolean): Pick<MemberCop
   if (data === null) return { data }
   if (secret) return { redacted: true }
   if (data.length > MAX_REPORTED_VALUE_BYTES) return { sha256: checksumOf(data) }
-  const encoding = isUtf8(data) ? 'utf8' : 'base64'
-  return { data: { encoding, value: Buffer.from(data).toString(encoding) } }
+  return { data: dataValue(data) }
 }

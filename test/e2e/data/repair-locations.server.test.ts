@@ -1,5 +1,4 @@
 /* Data directories in all kinds of places: links, mounts, full and read-only disks, other users. */
-
 import {
   chmodSync,
   chownSync,

@@ -1,5 +1,4 @@
 /* Incidents on real servers. They share one ensemble, so each diagnosis also sees the earlier, repaired ones. */
-
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { withMemberCommands } from '../../../src/operations/diagnose/next.ts'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'

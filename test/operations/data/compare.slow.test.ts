@@ -1,5 +1,4 @@
 /* Directories of real members of one ensemble, whole and with what nights do to them. */
-
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'

@@ -2,7 +2,6 @@
  * A specific cause survives more evidence. The logs, the answers of the members and the bundles are recordings of real
  * hosts (scripts/incidents/live.ts). The health check runs on the replayed answers.
  */
-
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { extract } from 'tar'

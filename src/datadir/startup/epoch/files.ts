@@ -8,6 +8,7 @@ import { JavaError, parseInt64 } from '../../../config/java/values.ts'
 import { openQuietly } from '../../../io/quiet-open.ts'
 import { attemptUnless } from '../../../support/attempt.ts'
 import { systemErrorCode } from '../../../support/errors.ts'
+import { readAndClose } from '../../../support/read-file.ts'
 
 export type EpochValue =
   | { readonly state: 'missing' }
@@ -70,13 +71,7 @@ const REASONS: Readonly<Record<string, string>> = { EACCES: 'Permission denied',
 const MAX_BYTES = 4096
 
 async function readPrefix(file: string): Promise<Uint8Array> {
-  const handle = await openQuietly(file)
-  try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(MAX_BYTES), 0, MAX_BYTES, 0)
-    return buffer.subarray(0, bytesRead)
-  } finally {
-    await handle.close()
-  }
+  return readAndClose(await openQuietly(file), MAX_BYTES, 0)
 }
 
 export function numberIn(epoch: EpochValue): bigint | null {

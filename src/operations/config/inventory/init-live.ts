@@ -13,6 +13,7 @@ import { routesOf } from '../../../ensemble/routes.ts'
 import { type RunningConfig, type RunningMember, runningConfig } from '../../../ensemble/running-config.ts'
 import { locateDirectories } from '../../../ensemble/survey/locate.ts'
 import { isListening } from '../../../net/listening.ts'
+import { portFrom } from '../../../net/observe/query.ts'
 import { execTimeoutMs } from '../../../net/remote/time-limit.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
@@ -113,8 +114,8 @@ function withReportedSettings(
     ...server,
     ports: {
       ...ports,
-      client: ports.client ?? portOf(settings.get('clientPort')) ?? endpoint.clientPort,
-      secure: portOf(settings.get('secureClientPort')) ?? endpoint.securePort,
+      client: ports.client ?? portFrom(settings.get('clientPort')) ?? endpoint.clientPort,
+      secure: portFrom(settings.get('secureClientPort')) ?? endpoint.securePort,
       admin: adminPort ?? undefined,
     },
     dataDir: directoryOf(settings.get('dataDir')),
@@ -126,7 +127,7 @@ function withReportedSettings(
 function legacyServers(members: readonly RunningMember[]): readonly InventoryServer[] {
   return members.flatMap((member): InventoryServer[] => {
     const { id, host, settings } = member
-    const [quorum, election] = [portOf(settings.get('quorumPort')), portOf(settings.get('electionPort'))]
+    const [quorum, election] = [portFrom(settings.get('quorumPort')), portFrom(settings.get('electionPort'))]
     if (id === null || quorum === null) return []
     const server: InventoryServer = {
       id,
@@ -149,10 +150,6 @@ function legacyServers(members: readonly RunningMember[]): readonly InventorySer
     }
     return [withReportedSettings(server, member)]
   })
-}
-
-function portOf(text: string | undefined): number | null {
-  return text !== undefined && /^[1-9]\d{0,4}$/.test(text) ? Number(text) : null
 }
 
 /** The server reports the version-2 subdirectory, not the configured directory. */

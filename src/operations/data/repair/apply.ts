@@ -2,7 +2,6 @@
  * Applies a repair. New files are written outside version-2, checked by a simulated start, and then swapped in
  * together (change/files/swap-files.ts).
  */
-
 import { rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { AssertUnchanged } from '../../../change/files/change-lock.ts'

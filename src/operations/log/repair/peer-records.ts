@@ -2,16 +2,11 @@
 
 import type { LogBatch } from '../../../datadir/read/read-logs.ts'
 import { openRanges, type RangeReader } from '../../../io/range-reader.ts'
-import type { Piece } from './drafts.ts'
+import type { LogDraft } from './drafts.ts'
 import type { RecordLocation } from './runs.ts'
 
 /** Records that fill a gap or extend the end of a log. */
-export interface Fill {
-  readonly pieces: readonly Piece[]
-  readonly records: number
-  readonly firstZxid: bigint
-  readonly lastZxid: bigint
-}
+export type Fill = Omit<LogDraft, 'name'>
 
 export interface RangePiece {
   readonly kind: 'range'

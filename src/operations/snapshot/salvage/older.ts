@@ -18,6 +18,7 @@ import { textOf } from '../../../formats/txnlog/filter.ts'
 import { readAcls, writeAcls } from '../../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
 import { isCode } from '../../../support/errors.ts'
+import { getOrInsert } from '../../../support/group.ts'
 import { rowOf } from '../../../tree/tree.ts'
 import { type BuildProof, proofOf, restoreRisks } from '../build/proof.ts'
 import { endOfNode, openRuns } from './content.ts'
@@ -171,9 +172,7 @@ export function missingRows({ restored }: OlderReplay, { survey }: Intact, seen:
     const range = seen[parent] || kernel.parentOf(parent) === 0 ? open.get(parent) : rangeOf.get(parent)
     if (range === undefined) continue
     rangeOf.set(row, range)
-    const rangeRows = rows.get(range)
-    if (rangeRows === undefined) rows.set(range, [row])
-    else rangeRows.push(row)
+    getOrInsert(rows, range, () => []).push(row)
   }
   return rows
 }
