@@ -166,11 +166,16 @@ export function dataText(
   return `${(decoded && decodedText(decoded, dataWidth)) ?? rawText(value, dataWidth)} ${bytes(value)}`
 }
 
+/** A shortened value shows this many bytes even in hexadecimal. */
+export const minShownBytes = (width: number): number => Math.floor((width - 1) / 2)
+
 /** Returns an offset shortly before the first difference, or 0 if the beginnings of the values show a difference. */
 function excerptStart(value: Uint8Array, other: Uint8Array, width: number): number {
   if (rawText(value, width) !== rawText(other, width)) return 0
   const differs = value.findIndex((byte, i) => byte !== other[i])
-  const from = Math.max(0, (differs < 0 ? value.length : differs) - Math.floor(width / 3))
+  const common = differs < 0 ? value.length : differs
+  if (common < minShownBytes(width)) return 0
+  const from = Math.max(0, common - Math.floor(width / 3))
   // A UTF-8 character must not be split.
   return isUtf8(value) ? value.subarray(0, from + 1).findLastIndex((byte) => byte >> 6 !== 0b10) : from
 }

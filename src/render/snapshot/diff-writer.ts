@@ -1,10 +1,12 @@
 /* Writes the lines of `snapshot diff` in order. The kernel formats ordinary znodes, and diff.ts formats the rest. */
+
 import { isSecretPath } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.ts'
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { OnPair } from '../../operations/snapshot/diff/fast-compare.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
+import { minShownBytes } from '../log/txn-text.ts'
 import { changedAclText, changeLine, type SnapshotDiffOptions } from './diff.ts'
 import { nodeAclFields } from './json.ts'
 import { nodeAclText } from './text.ts'
@@ -37,6 +39,9 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
     if (pair.isFull) flush()
     buffered = pair
     const isChanged = left !== 0 && right !== 0
+    const showsValues = isChanged && format === 'text' && width > 0 && (fields & DIFFERS.data) !== 0
+    // The kernel shows only the beginning of a value.
+    if (showsValues && beginAlike(pair, minShownBytes(width))) return false
     if (isChanged && format === 'text' && (fields & DIFFERS.acl) === 0) return pair.write(format, fields, width, 0, 0)
     if (pair.reserveTexts()) for (const cache of aclCaches) cache.clear()
     const leftAcl = left && aclCaches[isChanged ? 2 : 0]!.address(pair, left, before)
@@ -52,6 +57,14 @@ export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): C
       write(line(change))
     },
   }
+}
+
+function beginAlike(pair: NodePair, length: number): boolean {
+  const left = pair.pathEnd(pair.left)
+  const right = pair.pathEnd(pair.right)
+  if (Math.min(pair.view.getInt32(left), pair.view.getInt32(right)) < length) return false
+  for (let i = 4; i < 4 + length; i++) if (pair.bytes[left + i] !== pair.bytes[right + i]) return false
+  return true
 }
 
 /** Caches the kernel memory address of each formatted ACL, by ACL reference, for one side of the diff. */
