@@ -1,0 +1,82 @@
+/*
+ * Repairs a member from the operator's host while a client writes. The servers, ssh, sudo and BusyBox are real, and systemd
+ * and Docker are stand-ins. pods.hosts.test.ts does the same for a pod.
+ */
+import { expect, test } from 'vitest'
+import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
+import { deployDocker, shareSshConnections } from '../../helpers/hosts/containers.ts'
+import { damageLog } from '../../helpers/hosts/damage.ts'
+import { deployEnsemble, type HostEnsemble } from '../../helpers/hosts/ensemble.ts'
+import type { Host } from '../../helpers/hosts/host.ts'
+import { describeOnHosts } from '../../helpers/hosts/suite.ts'
+import { until } from '../../helpers/hosts/until.ts'
+import { startWitness, type Witness } from '../../helpers/hosts/witness.ts'
+
+type Damage = 'log' | 'currentEpoch' | 'acceptedEpoch'
+
+const [DATA, LOGS] = ['/var/lib/zookeeper', '/var/lib/zookeeper-log']
+const LIMIT = { timeout: 900_000 }
+
+async function startClient(ensemble: HostEnsemble): Promise<Witness> {
+  await shareSshConnections(ensemble)
+  return startWitness(ensemble.network, ensemble.ids)
+}
+
+/** Damages server 1, restarts it, and waits until the shell command `hasFailed` succeeds on its host. */
+async function crash({ host, operator, serving }: HostEnsemble, damage: Damage, hasFailed: string): Promise<void> {
+  if (damage === 'log') await damageLog(host(1), LOGS, (script) => operator.must(script, { user: 'admin' }))
+  else await host(1).must(`: >${DATA}/version-2/${damage}`)
+  await host(1).must('systemctl restart zookeeper')
+  await until('the start has failed', async () => (await host(1).run(hasFailed)).exitCode === 0)
+  await serving(2, 3)
+}
+
+/** Runs the command that the diagnosis prints. */
+async function repair({ zkops, operator, host, mode, starts, ids }: HostEnsemble, witness: Witness): Promise<void> {
+  const { findings }: DiagnoseResult = JSON.parse((await zkops('diagnose --collect --json')).stdout)
+  expect(findings[0]).toMatchObject({ next: 'zkops data repair --ensemble prod --member 1' })
+  await operator.must(`${findings[0]!.next} --execute`, { user: 'admin' })
+  expect([await mode(1), await starts(2), await starts(3)]).toEqual(['follower', 1, 1])
+  expect(await host(1).must(`find ${DATA} ${LOGS} ! -user zookeeper -o -name '.*'`)).toBe('')
+  expect(await witness.writes(120_000, 1)).toBe(true)
+  for (const id of ids) expect((await witness.read(id)).lost).toEqual([])
+}
+
+describeOnHosts('a member returns, and no acknowledged write is lost', () => {
+  test('through ssh, on a nearly full volume', LIMIT, async () => {
+    const prepare = async (host: Host): Promise<void> => {
+      await host.must(`cd ${DATA} && mount -t tmpfs -o size=200m volume ${DATA} && cp -a . ${DATA}`)
+    }
+    // With the default preallocation, each log takes 64 MiB if a copy fills its holes.
+    const properties = { preAllocSize: undefined }
+    await using ensemble = await deployEnsemble({
+      prepare,
+      properties,
+      inventory: { stop: undefined, start: undefined },
+    })
+    const witness = await startClient(ensemble)
+    await ensemble.host(1).must(`fallocate -l 196M ${DATA}/filler`, { user: 'zookeeper' })
+    for (const damage of FULL ? (['currentEpoch', 'log'] as const) : (['currentEpoch'] as const)) {
+      await crash(ensemble, damage, '! systemctl is-active zookeeper')
+      await repair(ensemble, witness)
+    }
+  })
+
+  test.each(FULL ? (['busybox', 'bash'] as const) : (['busybox'] as const))(
+    'on Docker, with %s',
+    LIMIT,
+    async (image) => {
+      await using ensemble = await deployDocker(image)
+      const witness = await startClient(ensemble)
+      const damages: readonly Damage[] = image === 'busybox' ? ['log', 'acceptedEpoch'] : ['acceptedEpoch', 'log']
+      await ensemble.host(1).must('touch /run/container/restarts')
+      await crash(ensemble, damages[0]!, 'docker inspect zk | grep restarting')
+      await repair(ensemble, witness)
+      if (!FULL) return
+      await ensemble.host(1).must('rm /run/container/restarts')
+      await crash(ensemble, damages[1]!, `docker inspect zk | grep '"exited", "ExitCode": 1,'`)
+      await repair(ensemble, witness)
+    },
+  )
+})
