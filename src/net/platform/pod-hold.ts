@@ -12,11 +12,14 @@ import { containerName, type KubeConfig, type Pod, type StatefulSet } from './po
 
 export interface PodHold {
   readonly isHeld: boolean
+  /** The container has exited and does not run, so holding the pod stops no server. */
+  readonly hasCrashed: boolean
   /** Shell lines, to be run in order. After an interruption, all can be repeated from the first. */
   readonly hold: readonly string[]
   readonly release: readonly string[]
 }
 
+const EPHEMERAL = ['emptyDir', 'ephemeral', 'configMap', 'secret', 'projected', 'downwardAPI']
 const ANNOTATION = 'held.zkops/'
 /** Older versions of BusyBox reject "infinity". */
 const SLEEP = ['sleep', '2147483647']
@@ -33,9 +36,32 @@ export async function podHold(executor: Executor, signal: AbortSignal): Promise<
   }
   const pod: Pod = container.name.includes('/') ? {} : await get('get', 'pod', container.name)
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet')
+  if (owner !== undefined && !keepsData(pod, containerName(pod, container), executor)) {
+    throw new ZkopsError(
+      'refused.executor',
+      `cannot hold pod ${container.name}: its data is not on a persistent volume`,
+      {
+        hint: 'Deleting the pod erases its data. Do so only while all other members serve.',
+      },
+    )
+  }
   // Inside a cluster, kubectl has no context.
   const config = await get('config', 'view', '--minify').catch(() => ({}))
   return holdOf(container, pod, owner && (await get('get', 'statefulset', owner.name)), config)
+}
+
+/** Whether the data outlasts the pod. If its directories are unknown, any persistent volume of the container counts. */
+export function keepsData(
+  { spec }: Pod,
+  name: string | undefined,
+  paths: Pick<Executor, 'dataDir' | 'dataLogDir'>,
+): boolean {
+  const persistent = (spec?.volumes ?? []).filter((volume) => !EPHEMERAL.some((kind) => kind in volume))
+  const mounts = spec?.containers?.find((one) => one.name === name)?.volumeMounts ?? []
+  const kept = mounts.filter((mount) => persistent.some((volume) => volume.name === mount.name))
+  return [paths.dataDir, paths.dataLogDir].every((path) =>
+    kept.some(({ mountPath }) => path === null || `${path}/`.startsWith(mountPath.replace(/\/*$/, '/'))),
+  )
 }
 
 /** Throws `refused.executor` for a pod that is not held and has no StatefulSet. */
@@ -44,7 +70,7 @@ export function holdOf(container: Container, pod: Pod, set: StatefulSet | undefi
   const commandIn = (one?: Pod): string => one?.spec?.containers?.find((c) => c.name === name)?.command?.join(' ') ?? ''
   const sleeps = /^(?:\S*\/)?sleep(?: |$)/.test(commandIn(pod)) && pod.metadata?.deletionTimestamp === undefined
   if (set === undefined) {
-    if (sleeps) return { isHeld: true, hold: [], release: [] }
+    if (sleeps) return { isHeld: true, hasCrashed: false, hold: [], release: [] }
     throw new ZkopsError('refused.executor', `cannot hold ${container.name}: it is not a pod of a StatefulSet`, {
       hint: 'Re-create the pod with the command "sleep infinity" and no liveness or startup probe, and name it in exec.',
     })
@@ -76,9 +102,11 @@ export function holdOf(container: Container, pod: Pod, set: StatefulSet | undefi
   const restore = held.some(([one]) => one !== key)
     ? [patch(null, {})]
     : [until('wait', podName, '--for=condition=Ready'), patch(null, { updateStrategy })]
+  const { state, lastState } = pod.status?.containerStatuses?.find((one) => one.name === name) ?? {}
   return {
     // While the template sleeps, the hold is incomplete: a released pod would sleep again.
     isHeld: sleeps && commandIn(set.spec?.template) !== SLEEP.join(' '),
+    hasCrashed: !state?.running && (state?.terminated ?? lastState?.terminated) !== undefined,
     hold: [recreate.join(' && '), until('wait', podName, '--for=jsonpath={.status.phase}=Running')],
     release: [kubectl('delete', podName, '--now'), ...restore],
   }

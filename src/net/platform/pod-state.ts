@@ -31,7 +31,12 @@ export interface Pod {
   readonly metadata?: Metadata
   readonly spec?: {
     readonly nodeName?: string
-    readonly containers?: readonly { readonly name: string; readonly command?: readonly string[] }[]
+    readonly containers?: readonly {
+      readonly name: string
+      readonly command?: readonly string[]
+      readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string }[]
+    }[]
+    readonly volumes?: readonly { readonly name: string }[]
   }
   readonly status?: Cause & {
     readonly phase?: string

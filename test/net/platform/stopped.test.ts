@@ -1,7 +1,7 @@
 /* The decisions about stopped containers and held pods. The host tests of repairs run the commands. */
 import { expect, test } from 'vitest'
 import { type Container, containerOf } from '../../../src/net/platform/container.ts'
-import { holdOf } from '../../../src/net/platform/pod-hold.ts'
+import { holdOf, keepsData } from '../../../src/net/platform/pod-hold.ts'
 import { needsTemporary, runArguments, staysStopped, stopRefusal } from '../../../src/net/platform/stopped.ts'
 import { quoted, shellWords } from '../../../src/support/shell-words.ts'
 
@@ -106,7 +106,27 @@ test('the commands name the context and namespace, and survive the second shell 
   expect(JSON.parse(words.at(-1)!).spec.updateStrategy).toEqual(JSON.parse(STRATEGY))
 })
 
+test.each([
+  ['persistentVolumeClaim', null, null, true],
+  ['persistentVolumeClaim', '/data/zk', null, true],
+  ['persistentVolumeClaim', '/data', '/datalog', false],
+  ['emptyDir', null, null, false],
+])('a pod with %s at /data keeps the directories %s and %s: %s', (kind, dataDir, dataLogDir, expected) => {
+  const containers = [{ name: 'zk', volumeMounts: [{ name: 'data', mountPath: '/data' }] }]
+  const spec = { containers, volumes: [{ name: 'data', [kind]: {} }] }
+  expect(keepsData({ spec }, 'zk', { dataDir, dataLogDir })).toBe(expected)
+})
+
+test.each([
+  [{ state: { waiting: {} }, lastState: { terminated: {} } }, true],
+  [{ state: { running: {} }, lastState: { terminated: {} } }, false],
+  [{ state: { waiting: {} } }, false],
+])('a container with %j has crashed: %s', (status, expected) => {
+  const pod = { ...SERVING, status: { containerStatuses: [{ name: 'zk', ...status }] } }
+  expect(holdOf(POD, pod, setWith([]), {}).hasCrashed).toBe(expected)
+})
+
 test('a pod without a StatefulSet is never deleted', () => {
   expect(() => holdOf(POD, SERVING, undefined, {})).toThrow('not a pod of a StatefulSet')
-  expect(holdOf(POD, SLEEPING, undefined, {})).toEqual({ isHeld: true, hold: [], release: [] })
+  expect(holdOf(POD, SLEEPING, undefined, {})).toMatchObject({ isHeld: true, hold: [], release: [] })
 })
