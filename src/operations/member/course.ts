@@ -81,10 +81,7 @@ export function courseRefusal(situation: Situation): Refusal | null {
   const forgetful = needsStart && needsQuorum ? forgetfulStartRefusal(view, member) : null
   if (forgetful !== null) return forgetful
   if (pod !== undefined) {
-    if (changes && !pod.isHeld) {
-      const why = `the pod of ${name} must be held without its server. Hold it, and repeat this command. To hold it, run: `
-      return refusal('running-server', why + pod.hold.join(' && '))
-    }
+    if (changes && !pod.isHeld) return holdRefusal(name, pod)
     return needsStart && !changes && pod.isHeld ? refusal('other-command', releaseText(situation)) : null
   }
   if (service !== undefined || !(needsStart || (changes && runs(situation)))) return null
@@ -93,6 +90,11 @@ export function courseRefusal(situation: Situation): Refusal | null {
     'no-executor',
     `cannot stop and start ${name}. Set stop and start in zkops.yaml (zkops help inventory)${manual}`,
   )
+}
+
+export function holdRefusal(name: string, pod: PodHold): Refusal {
+  const why = `the pod of ${name} must be held without its server. Hold it, and repeat this command. To hold it, run: `
+  return refusal('running-server', why + pod.hold.join(' && '))
 }
 
 function releaseText({ member, pod, flags }: Situation): string {

@@ -19,10 +19,10 @@ import {
   refusedPreview,
   throwIfRefused,
 } from '../../support/change.ts'
-import { ZkopsError } from '../../support/errors.ts'
+import { isCode, isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { defaultWaitMs, envOf } from '../roll/env.ts'
-import { changesFiles, courseOf, courseRefusal, replanRefusal, stoppedChecks } from './course.ts'
+import { changesFiles, courseOf, courseRefusal, holdRefusal, replanRefusal, stoppedChecks } from './course.ts'
 import { memberPlan } from './plan.ts'
 import { identityRefusal, idleRefusal, type MemberEnv, memberStopRefusal } from './refusals.ts'
 import {
@@ -44,7 +44,16 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const found = await findTargetToChange(live)
   // The member is queried before its files are read, so that they must contain the zxid that it reports.
   const observer = await observerOf(found, signal)
-  const copy = await openCopy(request)
+  const copy = await openCopy(request).catch(async (error) => {
+    // A pod in a crash loop cannot be read until it is held.
+    const server = found.target.servers.find((one) => one.id === id)
+    const mayHaveCrashed = server !== undefined && isCode(error, 'server.refused')
+    const pod = mayHaveCrashed
+      ? await podHold(server, signal).catch((own) => Promise.reject(isKind(own, 'refused') ? own : error))
+      : undefined
+    if (pod?.hasCrashed && !pod.isHeld) throwIfRefused(holdRefusal(`server ${id}`, pod))
+    throw error
+  })
   const { executor, dataDir } = copy.host
   const view = observer.first
   const member = [...view.members, ...knownServers(view)].find((one) => one.id === id)
@@ -69,7 +78,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id) }
   const rehearsal = await rehearse(job, copy, request, now)
   const rehearsedMs = Date.now()
-  const pod = await podHold(executor, signal)
+  const pod = await podHold({ ...executor, dataDir, dataLogDir: copy.host.dataLogDir }, signal)
   const service = pod === undefined ? env.actions.stopAndStart(actionMember(member)) : undefined
   const situation = {
     ...rehearsal,
