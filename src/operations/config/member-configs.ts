@@ -1,4 +1,5 @@
 /* Loads the configurations of an ensemble's members through their `exec`. Paths are shown as HOST:PATH. */
+
 import { posix } from 'node:path'
 import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, type LoadedMember, readMyId } from '../../config/files/load.ts'
@@ -7,9 +8,10 @@ import type { Member } from '../../config/member.ts'
 import { factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
-import { launcherEnv, nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
+import { nextStartOf, viewOf } from '../../ensemble/preflight/next-start.ts'
 import { locateMember, whyUnknown } from '../../ensemble/survey/locate.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
+import { surveyedJvm } from '../../input/member/jvm.ts'
 import { asUnreachable } from '../../input/member/remote-files.ts'
 import { selectMembers } from '../../input/member/select.ts'
 import type { MemberSelection } from '../../input/open.ts'
@@ -85,7 +87,7 @@ function loadSurveyed({ id, host }: InventoryServer, survey: Survey, path: strin
     unresolved: new Set<string>(),
     addResolved() {},
   }
-  const jvm = launcherEnv(survey, path, `${host}:`)
+  const jvm = surveyedJvm(survey, path, `${host}:`)
   const dynamic = next.config.dynamic && {
     file: `${host}:${next.config.dynamic.file}`,
     settings: next.config.dynamic.settings.map((one) => ({ ...one, file: `${host}:${one.file}` })),

@@ -13,6 +13,7 @@ import type { Ensemble, ServerLine } from '../../config/ensemble.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { isDirectory, listLogs } from '../../datadir/log-files.ts'
 import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { resolveMyid } from '../../datadir/resolve/server.ts'
 import { type MemberFaults, memberFaults } from '../../datadir/startup/member-start.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
@@ -130,7 +131,7 @@ export async function compareData(options: CompareDataOptions): Promise<CompareD
       hint: "If the logs are in separate directories, pass them with --log-dir, or pass each member's zoo.cfg instead of its directory.",
     })
   }
-  return compareMembers(read, options)
+  return compareMembers(read, withServerLimit(options, ...read.map(({ location }) => location)))
 }
 
 /** A single member is chosen without a comparison. Throws `input.*`. */

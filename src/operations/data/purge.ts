@@ -26,6 +26,7 @@ import type { ReadLogsOptions } from '../../datadir/read/read-logs.ts'
 import type { DataLocation } from '../../datadir/resolve/input.ts'
 import type { LayoutOptions } from '../../datadir/resolve/layout.ts'
 import { unknownRefusal } from '../../datadir/resolve/layout-findings.ts'
+import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { logsFrom, type SnapshotFile } from '../../datadir/snapshot-files.ts'
 import { listDirectory, snapshotsIn } from '../../datadir/startup/listing.ts'
 import { zxidAtTime } from '../../datadir/startup/zxid-times.ts'
@@ -70,8 +71,9 @@ interface FileToDelete {
 }
 
 /** Throws `input.*` when a directory cannot be read. */
-export async function planPurge(options: PurgeOptions): Promise<PurgeChange> {
-  const location = await openInput(options, 'server')
+export async function planPurge(request: PurgeOptions): Promise<PurgeChange> {
+  const location = await openInput(request, 'server')
+  const options = withServerLimit(request, location)
   if (options.keep === undefined && options.keepForMs === undefined) {
     throw new ZkopsError('usage', 'no retention specified: pass --keep N or --keep-for 7d')
   }

@@ -15,8 +15,9 @@ import { hasError } from '../../support/finding.ts'
 export interface VerifySnapshotOptions extends ReadSnapshotOptions, TreeLocation {}
 
 /** Throws `input.*` only when there is no snapshot, or it cannot be opened or read. */
-export async function verifySnapshot(options: VerifySnapshotOptions): Promise<VerifySnapshotResult> {
-  const input = await openInput(options, 'tree')
+export async function verifySnapshot(request: VerifySnapshotOptions): Promise<VerifySnapshotResult> {
+  const input = await openInput(request, 'tree')
+  const options = { ...request, juteMaxbuffer: input.juteMaxbuffer }
   const { location: inputPath, replayed } = input
   if (replayed) return verifyAtPoint(input, options)
   const [newest] = await findSnapshots(inputPath)

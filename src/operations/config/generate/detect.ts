@@ -1,6 +1,6 @@
 /* config detect: reads this machine's resources from /proc and /sys, without starting any program. */
 
-import { existsSync, readFileSync, realpathSync, statfsSync } from 'node:fs'
+import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { cgroupLimits } from '../../../config/files/cgroup.ts'
@@ -14,6 +14,7 @@ import { NETWORK_KINDS } from '../../../config/rules/network-file-system.ts'
 import { attempt } from '../../../support/attempt.ts'
 import { namesIn } from '../../../support/file-status.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { fileSystemOf } from '../../../support/free-space.ts'
 import { textOrEmptySync } from '../../../support/text-or-empty.ts'
 import { type FsyncLatency, probeFsync } from './probe-fsync.ts'
 
@@ -67,13 +68,13 @@ export async function detect(probe: string | undefined, signal: AbortSignal): Pr
 
 /** Implements generate --detect: fills in any facts not set by flags with values detected on this machine. */
 export function detectedFacts(facts: SizingFacts, dataDir: string, logDir: string | null): SizingFacts {
-  const { blocks, bsize } = statfsSync(nearestExisting(logDir ?? dataDir))
+  const { totalBytes } = fileSystemOf(nearestExisting(logDir ?? dataDir))
   return {
     ...facts,
     ramBytes: facts.ramBytes ?? hostFacts().ramBytes,
     cores: facts.cores ?? usableCores(),
     logDevice: facts.logDevice ?? logDeviceOf(dataDir, logDir ?? dataDir),
-    logDeviceBytes: facts.logDeviceBytes ?? blocks * bsize,
+    logDeviceBytes: facts.logDeviceBytes ?? totalBytes,
   }
 }
 

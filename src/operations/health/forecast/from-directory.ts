@@ -1,4 +1,3 @@
-import { statfs } from 'node:fs/promises'
 import { loadMember } from '../../../config/files/load.ts'
 import { expiringStoresOf } from '../../../config/files/member-store.ts'
 import { type Member, numberOf, settingOf } from '../../../config/member.ts'
@@ -15,6 +14,7 @@ import { expiryOf, startOf } from '../../../ensemble/certificate.ts'
 import { openInput } from '../../../input/open.ts'
 import { diskSize } from '../../../io/disk-size.ts'
 import { isKind, ZkopsError } from '../../../support/errors.ts'
+import { fileSystemOf } from '../../../support/free-space.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_SAFETY_FACTOR, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
 import { autopurgeOf } from '../autopurge.ts'
@@ -162,10 +162,10 @@ async function diskInputs(
   const entries = (await dataEntries(paths)).filter(({ nameZxid }) => nameZxid !== null)
   return Promise.all(
     directories.map(async (directory): Promise<ForecastInput> => {
-      const disk = await statfs(directory)
+      const disk = fileSystemOf(directory)
       // As in df, the blocks that are reserved for root are not available.
       const used = (disk.blocks - disk.bfree) * disk.bsize
-      const limit = used + disk.bavail * disk.bsize
+      const limit = used + disk.freeBytes
       const own = entries.filter(({ file }) => file.startsWith(directory))
       const fileSizes = await Promise.all(
         own.map(async ({ file, nameZxid }) => ({

@@ -40,9 +40,10 @@ export interface LintSnapshotResult {
 }
 
 /** Throws `input.damaged-snapshot` for a damaged snapshot, and `input.*` for a missing or unreadable one. */
-export async function lintSnapshot(options: LintSnapshotOptions): Promise<LintSnapshotResult> {
-  await spoolStdin([options.location ?? ''], options.signal)
-  const input = await openInput(options, 'tree')
+export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSnapshotResult> {
+  await spoolStdin([request.location ?? ''], request.signal)
+  const input = await openInput(request, 'tree')
+  const options = { ...request, juteMaxbuffer: input.juteMaxbuffer }
   const { snapshot, logs, findings: inputFindings } = await usableSnapshot(input)
   const { file, nameZxid } = snapshot
   const found = new FindingCollector()
@@ -112,6 +113,6 @@ function withRemedy(finding: Finding, { location, config, logDir }: TreeLocation
   ].join(' ')
   const live = `zkops znode rm ${quoted(path)} --recursive --keep-root`
   const offline = `zkops snapshot build ${source} --empty ${quoted(path)} --output emptied`
-  const fallback = location === '-' ? '' : `, or if the servers cannot start: ${offline}`
+  const fallback = location === '-' || source === '' ? '' : `, or if the servers cannot start: ${offline}`
   return { ...finding, remedy: `${remedy} To remove all of them: ${live}${fallback}` }
 }
