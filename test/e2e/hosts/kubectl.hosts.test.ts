@@ -9,9 +9,10 @@ import { parse } from 'yaml'
 import { BIN, run } from '../../helpers/cli/run.ts'
 import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
+import { damageLog } from '../../helpers/hosts/damage.ts'
 import { startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { startNetwork } from '../../helpers/hosts/network.ts'
-import { damageLog, followGuide, guideCommands } from '../../helpers/hosts/pod-guide.ts'
+import { followGuide } from '../../helpers/hosts/pod-guide.ts'
 import { NAME } from '../../helpers/hosts/pods.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
@@ -98,10 +99,9 @@ describeOnHosts('with only kubectl', () => {
 
     await succeed('ln -s members/zkops.yaml .')
     await damageLog(kubelet.hostOf(1), '/var/lib/zookeeper-log', succeed)
+    await succeed('kubectl delete pod zk-1')
     await until('zk-1 crashes', async () => (await succeed('kubectl get pods -o json')).includes('CrashLoop'))
-    const dirs = "dirs='var/lib/zookeeper var/lib/zookeeper-log'"
-    const commands = guideCommands().map((command) => command.replace(/dirs='.*'/, dirs))
-    await followGuide((script) => run('sh', ['-c', script], { cwd, env }), commands)
+    await followGuide((script) => run('sh', ['-c', script], { cwd, env }))
 
     witness.writeThrough(4)
     for (const id of [1, 2, 3, 4]) {

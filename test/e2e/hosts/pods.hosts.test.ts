@@ -8,11 +8,13 @@ import { expect, test } from 'vitest'
 import type { DiagnoseResult } from '../../../src/operations/diagnose/result.ts'
 import type { EnsembleStatus } from '../../../src/operations/ensemble/status.ts'
 import { type CliResult, run } from '../../helpers/cli/run.ts'
+import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { scratchDirectory } from '../../helpers/fixtures/volumes.ts'
 import { BITNAMI_IMAGE, BITNAMI_STATEFULSET } from '../../helpers/hosts/bitnami.ts'
+import { damageLog } from '../../helpers/hosts/damage.ts'
 import { startKubelet } from '../../helpers/hosts/kubelet.ts'
 import { PACKAGE, startNetwork } from '../../helpers/hosts/network.ts'
-import { damageLog, followGuide } from '../../helpers/hosts/pod-guide.ts'
+import { followGuide } from '../../helpers/hosts/pod-guide.ts'
 import { modeOf, serving } from '../../helpers/hosts/server.ts'
 import { describeOnHosts } from '../../helpers/hosts/suite.ts'
 import { until } from '../../helpers/hosts/until.ts'
@@ -80,6 +82,7 @@ describeOnHosts('pods that do not run', () => {
     })
 
     await damageLog(kubelet.hostOf(1), '/bitnami/zookeeper/data', succeed)
+    await succeed('kubectl delete pod zk-1')
     await podIs('zk-1', /CrashLoopBackOff/)
     await serving([0, 2].map(kubelet.hostOf))
     expect(await status()).toEqual({
@@ -87,13 +90,23 @@ describeOnHosts('pods that do not run', () => {
       text: expect.stringContaining('is in CrashLoopBackOff (exit code 1, 1 restart)'),
     })
     const { findings } = await json<DiagnoseResult>('diagnose --collect')
-    expect(findings[0]).toMatchObject({ code: 'log.checksum', member: '2', next: 'zkops help repair-a-pod' })
+    expect(findings[0]).toMatchObject({
+      code: 'log.checksum',
+      member: '2',
+      next: 'zkops data repair --ensemble main --member 2',
+    })
     expect(findings.map(({ remedy }) => remedy).join('\n')).not.toMatch(HOST_ADVICE)
-    await succeed(findings[0]!.next!)
 
-    const unchanged = "kubectl get sts/zk pod/zk-0 pod/zk-2 -o 'jsonpath={.items[*].metadata.uid} {.items[0].spec}'"
+    const unchanged =
+      "kubectl get sts/zk pod/zk-0 pod/zk-2 -o 'jsonpath={.items[*].metadata.uid} {.items[0].metadata.annotations} {.items[0].spec}'"
     const before = await succeed(unchanged)
     expect(await followGuide(shell)).toMatch(/loses: nothing.*all members have the same data/s)
+    if (FULL) {
+      await kubelet.hostOf(1).must(': >/bitnami/zookeeper/data/version-2/currentEpoch')
+      await succeed('kubectl delete pod zk-1')
+      await podIs('zk-1', /CrashLoopBackOff/)
+      expect(await followGuide(shell)).toMatch(/currentEpoch.*all members have the same data/s)
+    }
     expect(await succeed(unchanged)).toBe(before)
     for (const id of [1, 2, 3]) {
       expect(await witness.writes(120_000, id)).toBe(true)
