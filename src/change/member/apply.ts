@@ -5,20 +5,22 @@
  * show how far an interrupted run got, so the same command continues it. Its journal only tells a completed put from one
  * that has not begun, and blocks no other change.
  */
+
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { isSameEnsemble } from '../../ensemble/identity.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import type { Baseline } from '../../ensemble/restart/compare.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import { type Applied, type Check, type Plan, type Refusal, throwIfRefused } from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
-import { isCode, isKind } from '../../support/errors.ts'
+import { isCode } from '../../support/errors.ts'
 import { journalName, listJournals } from '../ensemble/find.ts'
 import { type Journal, journalsDirectory, progressOf, resumeJournal } from '../ensemble/journal.ts'
 import { withOptionalLock } from '../ensemble/lock-znode.ts'
 import { type ChangeStep, type OnlineChange, type Run, runChange } from '../ensemble/runner.ts'
+import type { Bundle } from '../files/undo-bundle.ts'
 import { takeBaseline } from '../restart/baseline.ts'
-import type { RestartWork } from '../restart/env.ts'
 import { lockSession } from '../restart/lock.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
 import { type FileEdits, hasEdits } from './edits.ts'
@@ -26,11 +28,13 @@ import { forgetfulStartRefusal } from './gates.ts'
 import { type DataHost, inspectHost } from './host.ts'
 import { requireNoChange, withLease } from './lease.ts'
 import { commitEdits, stageEdits } from './put.ts'
-import { isRunning, restartedError, type Service, startMember, stopMember } from './service.ts'
+import { isRunning, restartedError, type ServiceWork, startMember, stopMember } from './service.ts'
 
 /** A change that has been applied to a copy of the member's files. */
 export interface Rehearsal {
   readonly edits: FileEdits
+  /** Identifies the command and its choice of a remedy or bundle. */
+  readonly command: string
   /** Whether a server starts without loss from the old files, and from the new ones. */
   readonly startsBefore: boolean
   readonly startsAfter: boolean
@@ -38,11 +42,9 @@ export interface Rehearsal {
   readonly needsQuorum: boolean
 }
 
-export interface MemberWork<R extends Rehearsal> extends RestartWork {
+export interface MemberWork<R extends Rehearsal> extends ServiceWork {
   readonly plan: Plan
   readonly member: RollMember
-  /** Undefined if zkops cannot stop and start the member, as for a held pod. */
-  readonly service: Service | undefined
   readonly rehearsal: R
   /** Whether the member is to serve afterwards. */
   readonly starts: boolean
@@ -67,10 +69,16 @@ async function openJournals(target: Target, id: number): Promise<readonly Journa
   )
 }
 
-/** Whether an interrupted run of this command has completed its put. `bundleIds` are those on the member. */
-export async function wasPut(target: Target, id: number, kind: string, bundleIds: readonly string[]): Promise<boolean> {
-  const entries = (await openJournals(target, id)).flatMap((one) => (one.plan.kind === kind ? one.entries : []))
-  return entries.some((entry) => entry.event === 'begin' && entry.evidence?.bundles === bundleIds.join())
+/** Whether an interrupted run of this command has completed its put. `bundles` are those on the member. */
+export async function wasPut(
+  target: Target,
+  id: number,
+  command: string,
+  bundles: readonly Bundle[],
+): Promise<boolean> {
+  const evidence = { command, bundleIds: bundles.map((bundle) => bundle.id) }
+  const entries = (await openJournals(target, id)).flatMap((one) => one.entries)
+  return entries.some((entry) => entry.event === 'begin' && isDeepStrictEqual(entry.evidence, evidence))
 }
 
 /** Throws `refused.*` and `stopped.*` if nothing has changed. */
@@ -106,13 +114,14 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
     ? await takeBaseline(member, before, { survey: rehearsal.edits.survey, newConfig: undefined }, work)
     : {}
   let view: RollView | undefined
+  let isPut = false
 
   const stop: ChangeStep = {
     async gate() {
       if (numberOf('stop') === 0) return null
       throwIfRefused(await work.stopRefusal(await observer.poll()))
       progress.step(`stopping ${member.name}`)
-      const act = async () => void (await stopMember(member, before, { service: service!, host }, work))
+      const act = async () => void (await stopMember(member, before, host, work))
       return { n: numberOf('stop'), detail: service!.stop.text, run: act }
     },
   }
@@ -130,10 +139,11 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
       return {
         n: numberOf('stop') + 1,
         detail: 'put the files',
-        evidence: { bundles: edits.bundleIds.join() },
+        evidence: { command: rehearsal.command, bundleIds: edits.bundleIds },
         atomic: true,
         run: async () => void (await commitEdits(edits, signal)),
         async after() {
+          isPut = true
           if (!(await isRunning(member, host, work))) return
           // The server may have read some files before they were replaced.
           await service?.stop.run(signal)
@@ -170,23 +180,18 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
     return { stepsDone: plan.steps.length, verified, journal, undo: null }
   }
   const { error, index, step } = halt
-  // A supervisor that has started the member needs no help, and only the commit can leave a mixture.
-  const isRestarted = isCode(error, 'stopped.not-gone')
-  const isUnchanged = index === 1 && !isRestarted && (step === undefined || isKind(error, 'refused'))
-  const mayRestore =
-    isUnchanged && member.answer !== null && rehearsal.startsBefore && !isCode(error, 'refused.busy', 'refused.moved')
+  // Only the commit can leave a mixture. If something else acts on the member, its state is unknown.
+  const isContended = isCode(error, 'stopped.not-gone', 'refused.busy', 'refused.moved')
+  const isUnchanged = index === 1 && step === undefined && !isPut && !isContended
+  const mayRestore = isUnchanged && member.answer !== null && rehearsal.startsBefore
   const restored =
     mayRestore && (await startMember(member, await observer.poll(), [service!.start], work).catch(nullOnFailure))
   const state = isUnchanged ? `No file was changed, and ${member.name} ${restored ? 'runs again' : 'is stopped'}.` : []
   const hint = [state, error.hint ?? [], 'To continue, run the same command again.'].flat().join(' ')
-  const stepsDone = [0, numberOf('stop'), (numberOf('start') || numberOf('verify')) - 1][index]!
-  return {
-    stepsDone,
-    verified: [],
-    journal: index === 2 ? journal : null,
-    undo: null,
-    stopped: { code: error.code, why: error.message, hint, ...(step && { step }) },
-  }
+  const putSteps = plan.steps.filter(({ action }) => action !== 'start' && action !== 'verify').length
+  const stepsDone = isPut ? putSteps : Math.min(index, numberOf('stop'))
+  const stopped = { code: error.code, why: error.message, hint, ...(step && { step }) }
+  return { stepsDone, verified: [], journal: isPut ? journal : null, undo: null, stopped }
 }
 
 /** The other members have to serve before they can be checked for the writes of a stopped leader. */

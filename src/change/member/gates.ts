@@ -1,28 +1,34 @@
 /* Whether the ensemble allows one member to be stopped for a change to its files, and to be started afterwards. Pure. */
+
 import { type Ensemble, similarity } from '../../config/ensemble.ts'
 import { type StopVerdict, stopWarning } from '../../ensemble/stop/verdict.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import { ACCEPT_DOWNTIME, DOWNTIME } from '../restart/rollout.ts'
 import { hasQuorumWithout, type RollMember, type RollView, syncCountMismatch, votersIn } from '../restart/view.ts'
 
 export interface StopRequest {
   readonly member: RollMember
-  /** Its host shows that no server process runs. */
-  readonly isAbsent: boolean
+  readonly survey: Pick<Survey, 'state' | 'process' | 'clock'>
+  readonly isPortOpen: boolean
   readonly files: StopVerdict
   readonly accept: readonly string[]
   /** The flags that select the member, each after a space. */
   readonly flags: string
 }
 
+const CRASH_LOOP_MS = 60_000
+
 /** Whether the other members serve, and would go on without this one. */
 export const othersServe = (view: RollView, id: number): boolean =>
   view.leaders.length <= 1 && hasQuorumWithout(view, id) && syncCountMismatch(view) === undefined
 
-/** A member that does not respond may still serve, unless its host or its closed port shows otherwise. */
-function mayServe({ member: { answer, state, unreached }, isAbsent }: StopRequest, view: RollView): boolean {
+/** A member that does not respond may still serve, unless its host shows no process, or only one of a crash loop. */
+function mayServe({ member: { answer, state, unreached }, survey, isPortOpen }: StopRequest, view: RollView): boolean {
   if (answer !== null) return state !== 'looking' && state !== 'read-only'
-  return !isAbsent && (unreached || state !== 'down' || view.members.some(({ ready }) => ready))
+  if (survey.state === 'absent') return false
+  const uptimeMs = survey.process ? Date.now() + (survey.clock?.minMs ?? 0) - (survey.process.startedAtMs ?? 0) : 0
+  return unreached || isPortOpen || uptimeMs > CRASH_LOOP_MS || view.members.some(({ ready }) => ready)
 }
 
 export function stopRefusal(view: RollView, request: StopRequest): Refusal | null {

@@ -1,6 +1,8 @@
 /* Stops a member for a change to its files, checks that it stays stopped, and starts it. */
+
 import type { MemberAction } from '../../ensemble/member-actions.ts'
 import { surveyHost } from '../../ensemble/survey/survey.ts'
+import { entersContainer } from '../../ensemble/verify-executors.ts'
 import { isStopped } from '../../net/platform/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { isPortOpen, restartAgain, runAction, waitForExit } from '../restart/commands.ts'
@@ -16,29 +18,34 @@ export interface Service {
   readonly start: MemberAction
 }
 
+export interface ServiceWork extends RestartWork {
+  /** Undefined if zkops cannot stop and start the member, as for a held pod. */
+  readonly service: Service | undefined
+}
+
 /** Throws `stopped.*`. If the command stops another member, that one is started again. */
 export async function stopMember(
   member: RollMember,
   before: RollView,
-  { service, host }: { readonly service: Service; readonly host: DataHost },
-  work: RestartWork,
+  host: DataHost,
+  work: ServiceWork,
 ): Promise<void> {
-  const { observer, signal } = work
+  const { service, observer, signal } = work
   const [trace, watch] = [await traceOf(member), watchStart(member, undefined, work)]
   // A member that is down is stopped too, because its supervisor may be about to start it.
-  await runAction(service.stop, member.answer === null, signal)
+  await runAction(service!.stop, member.answer === null, signal)
   await waitForExit(member, trace, work, async () => {
     const view = await observer.poll()
     const other = lostSince(before, view, member.id).find(({ state }) => state === 'down')
     const hasStopped =
       member.answer !== null && view.members.some(({ id, answer }) => id === member.id && answer === null)
     if (other !== undefined && !hasStopped) {
-      await service.start.run(signal)
+      await service!.start.run(signal)
       throw new ZkopsError('stopped.command', `${other.name} went down after the stop command of ${member.name}`, {
         hint: `The start command was run to reverse that. Check ${other.name}, and correct stop in zkops.yaml.`,
       })
     }
-    if (!(await hasProcess(host, signal))) return true
+    if (!(await hasProcess(host, work))) return true
     if (await watch.isNew()) throw restartedError(member)
     return false
   })
@@ -57,17 +64,18 @@ export function startMember(
 }
 
 /** Whether a server runs on the member's files, or may do so. */
-export async function isRunning(member: RollMember, host: DataHost, work: RestartWork): Promise<boolean> {
-  return (await Promise.all([hasProcess(host, work.signal), isPortOpen(member, work)])).includes(true)
+export async function isRunning(member: RollMember, host: DataHost, work: ServiceWork): Promise<boolean> {
+  return (await Promise.all([hasProcess(host, work), isPortOpen(member, work)])).includes(true)
 }
 
-async function hasProcess({ executor, dataDir, dataLogDir }: DataHost, signal: AbortSignal): Promise<boolean> {
-  const isContainerStopped = await isStopped(executor, signal)
-  if (isContainerStopped) return false
-  const { survey, failure } = await surveyHost({ ...executor, reachesStopped: false }, { signal, dataDir, dataLogDir })
-  // A container that is neither stopped nor open to `exec` is about to restart.
-  if (failure !== undefined && isContainerStopped === undefined) throw failure
-  return failure !== undefined || survey?.process !== undefined
+/** The engine decides for a container, unless the server is stopped inside it. */
+async function hasProcess({ executor, dataDir, dataLogDir }: DataHost, work: ServiceWork): Promise<boolean> {
+  const { service, signal } = work
+  const isAtRest = entersContainer(service?.stop.text ?? null) ? undefined : await isStopped(executor, signal)
+  if (isAtRest !== undefined) return !isAtRest
+  const { survey, failure } = await surveyHost(executor, { signal, dataDir, dataLogDir })
+  if (failure !== undefined) throw failure
+  return survey?.process !== undefined
 }
 
 export function restartedError({ name }: RollMember): ZkopsError {

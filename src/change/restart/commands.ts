@@ -5,7 +5,7 @@ import { isListening } from '../../net/listening.ts'
 import { clock } from '../../support/clock.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import { isRunning } from '../../support/process-identity.ts'
-import type { RestartWork } from './env.ts'
+import type { RestartEnv, RestartWork } from './env.ts'
 import { watchStart } from './failed-start.ts'
 import { waitForRejoin } from './rejoin.ts'
 import { hasRestarted, type Trace, traceOf } from './trace.ts'
@@ -74,7 +74,7 @@ export function watchPort({ address, answer }: RollMember, trace: Trace, { found
   return watch
 }
 
-export async function isPortOpen({ address }: RollMember, { found }: RestartWork): Promise<boolean> {
+export async function isPortOpen({ address }: RollMember, { found }: RestartEnv): Promise<boolean> {
   const port = address.clientPort ?? address.securePort
   return port !== null && (await isListening(address.host, port, PORT_MS * 10, routesOf(found.target))) === true
 }

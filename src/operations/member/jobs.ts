@@ -29,6 +29,7 @@ const RESYNC = 'data.resync'
 function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
   return {
     kind,
+    choice: given.remedy ?? given.plan,
     options: given,
     async plan(member, options) {
       const [bundle] = await unfinishedBundles(options.dir)
@@ -103,6 +104,7 @@ export function undoJob(args: readonly string[]): MemberJob {
   if (path !== undefined) throw new ZkopsError('usage', `cannot use both --member and "${path}": pass one of them`)
   return {
     kind: 'data undo',
+    choice: ids[0],
     async plan({ files, location }, { dir }) {
       const bundle = (await listBundles(dir)).findLast(({ id }) => id === (ids[0] ?? id))
       if (bundle !== undefined) await fetchBundle(bundle, files, location.remote)

@@ -115,7 +115,8 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     stopRefusal: (current) => memberStopRefusal(current, rehearsal, env),
     async replan(fingerprint) {
       const isCurrent = !now.responds && fingerprint === copy.files.fingerprint
-      if (isCurrent && !(rehearsal.needsQuorum && Date.now() - rehearsedMs > PROOF_LIFETIME_MS)) return rehearsal
+      const discards = rehearsal.needsQuorum || rehearsal.typed != null
+      if (isCurrent && !(discards && Date.now() - rehearsedMs > PROOF_LIFETIME_MS)) return rehearsal
       progress.step(`checking the files of ${member.name} again`)
       // The old files return to the first copy, so that the unchanged ones are not fetched during the stop.
       const { swap } = rehearsal.edits

@@ -1,11 +1,15 @@
 /* Gathers the evidence about the ensemble and its hosts for the gates of change/member/. */
+
 import type { MemberCopy } from '../../change/member/edits.ts'
 import { otherEnsembleRefusal, stopRefusal, unsavedRefusal } from '../../change/member/gates.ts'
+import { isPortOpen } from '../../change/restart/commands.ts'
 import type { RestartEnv } from '../../change/restart/env.ts'
+import { surveyOf } from '../../change/restart/survey.ts'
 import { actionMember, type RollMember, type RollView } from '../../change/restart/view.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { evidenceOf, surveyRunning } from '../../ensemble/stop/observe.ts'
 import { judgeStop, type StopVerdict } from '../../ensemble/stop/verdict.ts'
+import type { Survey } from '../../ensemble/survey/model.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
 import { type Refusal, refusal } from '../../support/change.ts'
 import type { Progress } from '../../support/progress.ts'
@@ -38,10 +42,15 @@ export async function identityRefusal({ survey }: MemberCopy, env: MemberEnv): P
 }
 
 /** The other hosts are surveyed only if the member has more in memory than in its files. */
-async function filesVerdict(view: RollView, { edits, before }: RehearsedJob, env: MemberEnv): Promise<StopVerdict> {
+async function filesVerdict(
+  view: RollView,
+  survey: Survey,
+  { before }: RehearsedJob,
+  env: MemberEnv,
+): Promise<StopVerdict> {
   const { member, found, signal } = env
   const own = {
-    ...evidenceOf(member.id, member.answer, edits.survey),
+    ...evidenceOf(member.id, member.answer, survey),
     votes: member.role === 'participant',
     loaded: before?.loaded,
   }
@@ -56,8 +65,12 @@ export async function memberStopRefusal(
   env: MemberEnv,
 ): Promise<Refusal | null> {
   const member = view.members.find(({ id }) => id === env.member.id) ?? env.member
-  const isAbsent = rehearsed.edits.survey.state === 'absent'
-  return stopRefusal(view, { ...env, member, isAbsent, files: await filesVerdict(view, rehearsed, env) })
+  // Time has passed since the files were listed, so the host of a running server is surveyed again.
+  const { survey: listed } = rehearsed.edits
+  const fresh = (member.answer ?? listed.process) && (await surveyOf(member, env))
+  const survey = fresh === undefined || fresh.failure !== undefined ? listed : fresh
+  const files = await filesVerdict(view, survey, rehearsed, env)
+  return stopRefusal(view, { ...env, member, survey, files, isPortOpen: await isPortOpen(member, env) })
 }
 
 /** A repair that finds nothing in the files succeeds only if the member's memory agrees with them and with the others. */
@@ -65,7 +78,7 @@ export async function idleRefusal(kind: string, rehearsed: RehearsedJob, env: Me
   const { member, observer, flags } = env
   if (!member.ready) return null
   const view = observer.first
-  const unsaved = unsavedRefusal(member.name, await filesVerdict(view, rehearsed, env), flags)
+  const unsaved = unsavedRefusal(member.name, await filesVerdict(view, rehearsed.edits.survey, rehearsed, env), flags)
   const hasPeers = view.members.some(({ id, ready }) => ready && id !== member.id)
   if (unsaved !== null || kind !== 'data repair' || rehearsed.refused !== null || !hasPeers) return unsaved
   const { ok, detail } = await sameDataCheck(member.id, await observer.poll(), env)

@@ -43,6 +43,8 @@ export interface JobChange extends Change {
 /** One of the commands that change a data directory. */
 export interface MemberJob {
   readonly kind: string
+  /** The remedy or the bundle that the user has selected. */
+  readonly choice?: string | number | undefined
   /** The flags of the command that also apply to the simulated start. */
   readonly options?: Partial<RepairOptions>
   /** `options` select the copy for the doctor and for `planRepair`. */
@@ -115,14 +117,8 @@ export async function rehearse(
     existsSync(directory) ? outlookOf(await examine(options)) : undefined
   const bundles = await listBundles(directory)
   const isInterrupted = (await unfinishedBundles(directory)).length > 0
-  const isPut =
-    !isInterrupted &&
-    (await wasPut(
-      now.target,
-      id,
-      job.kind,
-      bundles.map((bundle) => bundle.id),
-    ))
+  const command = `${job.kind} ${job.choice ?? ''}`
+  const isPut = !isInterrupted && (await wasPut(now.target, id, command, bundles))
   if (isPut) latest = await simulate()
   const isResumed = isPut && (starts(latest) || job.kind === 'data undo')
   const { apply, ...planned }: JobChange = isResumed
@@ -146,6 +142,7 @@ export async function rehearse(
     ...planned,
     typed: planned.typed?.replace(member.root, ''),
     edits,
+    command,
     remote,
     isResumed,
     isEmpty,

@@ -67,9 +67,7 @@ async function replaceRefusal(
     return refusal('regenerated', why, draft)
   }
   if (terminal || factOf(facts, 'input') !== INPUT) {
-    const problem = terminal
-      ? 'allocates a terminal. Remove -t'
-      : 'does not forward standard input. Add -i to docker exec or kubectl exec, or remove -n from ssh'
+    const problem = terminal ? 'allocates a terminal. Remove -t' : 'does not forward standard input. Remove -n from ssh'
     return refusal('executor', `cannot replace ${subject}: the exec command ${problem}`, draft)
   }
   if (factOf(facts, 'writable') === undefined) {

@@ -89,8 +89,8 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   },
   'refused.no-executor': {
     summary: 'The members cannot be edited or restarted from here.',
-    cause: 'zkops.yaml does not list every member with "config" and "restart".',
-    remedy: 'Add "config", "exec" and "restart" to zkops.yaml, or follow the printed manual steps.',
+    cause: 'zkops.yaml does not list every member with "config" and "restart". A repair needs "stop" and "start".',
+    remedy: 'Add "exec" and those fields to zkops.yaml, or follow the printed manual steps.',
   },
   'refused.no-leader': {
     summary: 'No leader was found.',

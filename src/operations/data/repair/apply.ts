@@ -39,7 +39,8 @@ export async function applyPlan(
 ): Promise<Applied> {
   const { serverPaths } = examination
   await requireNoServer(serverPaths)
-  const unsafe = await repairPlan.stillSafe?.()
+  // A member's copy is changed directly after its plan, with no confirmation in between.
+  const unsafe = options.remote === undefined ? await repairPlan.stillSafe?.() : undefined
   if (unsafe !== undefined) {
     const hint = 'No changes were made. Retry when a quorum of the other members is in sync.'
     throw new ZkopsError(
