@@ -1,9 +1,9 @@
 /* Append-only storage for plans and values that may not fit in memory. It spills into an unlinked temporary file. */
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import { temporaryParent } from '../../support/free-space.ts'
 
 export interface Spool {
   /** Returns the offset of the item. */
@@ -19,6 +19,7 @@ const BLOCK_BYTES = 256 << 10
 export function createSpool(): Spool {
   const blockSizes: number[] = []
   let descriptor: number | undefined
+  const directory = temporaryParent()
   let spilled = 0
   let tail = Buffer.alloc(0)
   let used = 0
@@ -26,13 +27,13 @@ export function createSpool(): Spool {
   function spill(): void {
     try {
       if (descriptor === undefined) {
-        const file = join(tmpdir(), `zkops-spool-${randomBytes(8).toString('hex')}`)
+        const file = join(directory, `zkops-spool-${randomBytes(8).toString('hex')}`)
         descriptor = openSync(file, 'wx+', 0o600)
         unlinkSync(file)
       }
       writeFileSync(descriptor, tail.subarray(0, used))
     } catch (error) {
-      const message = `cannot write a temporary file in ${tmpdir()} (${systemErrorCode(error)})`
+      const message = `cannot write a temporary file in ${directory} (${systemErrorCode(error)})`
       const hint = 'No changes were made. Free disk space, or set TMPDIR to a writable directory.'
       throw new ZkopsError('stopped.output', message, { hint, cause: error })
     }

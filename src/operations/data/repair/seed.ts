@@ -24,6 +24,7 @@ import { reachOf } from '../../../datadir/startup/reach.ts'
 import { createLikeParent } from '../../../datadir/version-directory.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../../formats/zxid.ts'
+import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import {
   type Applied,
   type Change,
@@ -47,7 +48,6 @@ import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { requireNoServer, stagingDirectory } from './apply.ts'
 import { isLoss, needsConsent, rangeOf } from './consent.ts'
 import { quarantineStep, type RepairContext } from './plan.ts'
-import { scratchDirectory } from './simulate.ts'
 
 export interface SeedOptions extends RepairContext {
   readonly location: DataLocation
@@ -67,7 +67,7 @@ export async function planSeed(options: SeedOptions): Promise<SeedChange> {
   const running = await runningServerRefusal(directory, [snapshots, logs])
   if (running === undefined) return planOnStopped(options, stagingDirectory(rootOf(snapshots)))
   // A user must learn that the seed is impossible before stopping the server for it.
-  const scratch = await scratchDirectory('zkops-seed-')
+  const scratch = await temporaryDirectory('zkops-seed-')
   const { plan, refused } = await planOnStopped(options, scratch.directory).finally(() => scratch.remove())
   if (refused === null || !LACKS_TRANSACTIONS.has(refused.code)) return refusedChange(plan, running)
   return refusedChange(plan, { ...refused, why: `do not stop the server for a seed: ${refused.why}; ${running.why}` })
@@ -148,7 +148,7 @@ function baseOf({ directory, snapshots, logs }: DataLocation): Plan['base'] {
 
 /** Plans a build from the logs alone, by passing an empty snapshot directory. */
 async function build({ location, zookeeper, ...work }: SeedOptions, output: string): Promise<Change> {
-  const empty = await scratchDirectory('zkops-seed-')
+  const empty = await temporaryDirectory('zkops-seed-')
   try {
     const common = {
       ...work,

@@ -1,18 +1,13 @@
 /* Simulates a start on the repaired directory, which is staged as a temporary directory of symbolic links. */
-import { existsSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { FileChange } from '../../../change/files/swap-files.ts'
-import { outputRefusal } from '../../../datadir/output-refusal.ts'
 import { listDirectory } from '../../../datadir/startup/listing.ts'
 import { type Loss, lossesOf } from '../../../datadir/startup/loss.ts'
 import { predictStart } from '../../../datadir/startup/predict.ts'
-import { type TemporaryDirectory, temporaryDirectory, temporaryError } from '../../../io/temporary-directory.ts'
+import { temporaryDirectory, temporaryError } from '../../../io/temporary-directory.ts'
 import type { Examination } from '../doctor/doctor.ts'
 import type { RepairContext } from './plan.ts'
-
-const SCRATCH_BYTES = 64 * 1024
 
 export interface SimulationResult {
   readonly serves: boolean
@@ -31,7 +26,7 @@ export async function simulate(
   changes: readonly FileChange[],
   { signal, progress }: RepairContext,
 ): Promise<SimulationResult> {
-  const stage = await scratchDirectory('zkops-repair-')
+  const stage = await temporaryDirectory('zkops-repair-')
   try {
     const snapshots = join(stage.directory, 'data/version-2')
     const hasSeparateLogDir = serverPaths.logs !== serverPaths.snapshots
@@ -57,13 +52,6 @@ export async function simulate(
   } finally {
     await stage.remove()
   }
-}
-
-/** In a rescue container or on a full disk, TMPDIR cannot be written. Shared memory is enough for links. */
-export function scratchDirectory(prefix: string): Promise<TemporaryDirectory> {
-  const isUsable = (parent: string): boolean =>
-    existsSync(parent) && outputRefusal([{ path: join(parent, prefix), bytes: SCRATCH_BYTES }]) === null
-  return temporaryDirectory(prefix, [tmpdir(), '/dev/shm'].find(isUsable))
 }
 
 async function stageDirectory(directory: string, stage: string, changes: readonly FileChange[]): Promise<void> {
