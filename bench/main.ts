@@ -17,6 +17,7 @@ import { member } from './member.ts'
 import { parquet } from './parquet.ts'
 import { preflight } from './preflight.ts'
 import { relay } from './relay.ts'
+import { repair } from './repair.ts'
 import { restoring } from './restore.ts'
 import type { Row } from './rows.ts'
 import { snapshot } from './snapshot.ts'
@@ -56,6 +57,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
   preflight,
   relay,
   member,
+  repair,
   walk,
   znodes,
   divergence,

@@ -17,7 +17,7 @@ const EMPTY = Buffer.alloc(0)
 const PAUSE_MS = 25
 const RETRY_MS = 200
 
-export async function startWriter(connect: string): Promise<Writer> {
+export async function startWriter(connect: string, pauseMs = PAUSE_MS): Promise<Writer> {
   const addresses = connect.split(',')
   const acknowledged: string[] = []
   let [last, longestGapMs, stopped] = [performance.now(), 0, false]
@@ -31,7 +31,7 @@ export async function startWriter(connect: string): Promise<Writer> {
       await session.create(`${PARENT}/${prefix}-${n}`, EMPTY)
       gap()
       acknowledged.push(`${prefix}-${n}`)
-      await sleep(PAUSE_MS)
+      await sleep(pauseMs)
     }
   }
   const run = async () => {

@@ -1,0 +1,45 @@
+/* Seeded damages from the failure catalogue. The local repair is the oracle for the repair through `exec`. */
+import { expect, test } from 'vitest'
+import { ENTRIES } from '../../helpers/damage/catalogue.ts'
+import { MEMBER_ENTRIES } from '../../helpers/damage/catalogue-members.ts'
+import { FIXTURE_RELEASES, FULL, seeded } from '../../helpers/fixtures/fixtures.ts'
+import { IS_ROOT, stoppedMember } from '../../helpers/mocks/stopped-member.ts'
+import { shouldTestWith } from '../../helpers/programs/required.ts'
+import { SEED } from '../../helpers/runner/sample.ts'
+
+const SEEDS = Array.from({ length: FULL ? 100 : 4 }, (_, i) => 1000 * SEED + i)
+
+test.each(SEEDS)(
+  'seed %i: a repair through exec equals the local one, and either side undoes it',
+  async (seed) => {
+    const random = seeded(seed)
+    const pick = (all) => all[Math.floor(random() * all.length)]
+    for (;;) {
+      const entry = pick([...ENTRIES, ...MEMBER_ENTRIES])
+      const setup = {
+        release: pick(FIXTURE_RELEASES),
+        isMinimal: random() < 0.4 && shouldTestWith('busybox'),
+        hasMounts: random() < 0.4 && IS_ROOT,
+      }
+      using member = stoppedMember(entry, setup)
+      const original = member.files()
+      const args = await member.repairArguments()
+      const local = args && (await member.local(args))
+      const repaired = member.files()
+      // Damage without a remedy does not count.
+      if (local === undefined || local.exitCode > 1) continue
+      const expectResult = ({ exitCode, stdout, stderr }, code, files) => {
+        const title = `${entry.id} ${entry.what} ${JSON.stringify(setup)}\n${stdout}${stderr}`
+        expect(exitCode, title).toBe(code)
+        expect(member.files(), title).toEqual(files)
+      }
+      const undo = ['data', 'undo', '--execute']
+      expectResult(await member.remote([...undo, '--no-start']), 0, original)
+      expectResult(await member.remote([...args, '--no-start']), local.exitCode, repaired)
+      expectResult(await (seed % 2 === 0 ? member.local(undo) : member.remote([...undo, '--no-start'])), 0, original)
+      expect(member.sh('find zk -name "zkops-undo" -o -name ".zkops-*"')).toBe('')
+      return
+    }
+  },
+  180_000,
+)

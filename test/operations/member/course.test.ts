@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest'
+import { courseOf, courseRefusal, replanRefusal, stoppedChecks } from '../../../src/operations/member/course.ts'
+import { rollView } from '../../helpers/builders/roll-view.ts'
+
+const planOf = (steps, remedy = 'log.mend') => ({ steps, base: { remedy }, loses: {} })
+const UNCHANGED = { plan: planOf([]) }
+const FAULT = { startsAfter: false, after: { checks: [{ ok: false, detail: 'a gap' }] } }
+const pod = (isHeld) => ({ service: undefined, pod: { isHeld, hold: ['hold'], release: ['release'] } })
+
+function situation(states, more = {}) {
+  const view = rollView({ states })
+  const edits = { directories: [], markers: [], survey: {} }
+  const rehearsed = { plan: planOf([{}]), edits, refused: null, startsAfter: true, after: { checks: [] } }
+  const service = { stop: 'stop', start: 'start' }
+  return { ...rehearsed, kind: 'data repair', view, member: view.members[0], service, starts: true, flags: '', ...more }
+}
+
+test.each([
+  ['-LF', {}, 'stop start verify'],
+  ['-LF', { starts: false }, 'stop'],
+  ['-LF', FAULT, 'stop'],
+  ['-LF', UNCHANGED, 'start verify'],
+  ['?LF', UNCHANGED, 'verify'],
+  ['FLF', UNCHANGED, ''],
+  ['-LF', { ...UNCHANGED, kind: 'data undo' }, ''],
+  ['-LF', { ...UNCHANGED, kind: 'data seed', isResumed: true }, 'start verify'],
+  ['-LF', pod(true), ''],
+  ['-LF', { service: undefined, starts: false }, ''],
+  ['FLF', FAULT, 'refused.no-help'],
+  ['-LF', { ...UNCHANGED, ...FAULT }, 'refused.no-help'],
+  ['-', { ...UNCHANGED, isEmpty: true }, 'refused.no-help'],
+  ['-?-', { needsQuorum: true }, 'refused.no-leader'],
+  ['-LF', { member: { id: 4, answer: null } }, 'refused.not-listed'],
+  ['-LF', { service: undefined }, 'refused.no-executor'],
+  ['FLF', { service: undefined, starts: false }, 'refused.no-executor'],
+  ['FLF', pod(false), 'refused.running-server'],
+  ['-LF', { ...UNCHANGED, ...pod(true) }, 'refused.other-command'],
+])('the course for server 1 of %s, case %#', (states, more, expected) => {
+  const one = situation(states, more)
+  const { stop, start, verifies } = courseOf(one)
+  expect(courseRefusal(one)?.code ?? [stop, start, verifies && 'verify'].filter(Boolean).join(' ')).toBe(expected)
+})
+
+test('a held pod is not verified, and is released only without a fault', () => {
+  const last = (more) => stoppedChecks(situation('-LF', { ...pod(true), ...more })).at(-1)
+  expect(last({})).toMatchObject({ ok: false, detail: expect.stringMatching(/run: release$/) })
+  expect(last({ starts: false }).ok).toBeNull()
+  expect(last(FAULT).detail).not.toContain('release')
+})
+
+test.each([
+  [{ typed: '0x5..0x6' }, undefined],
+  [{}, undefined],
+  [{ typed: '0x5..0x7' }, 'refused.loss'],
+  [{ plan: planOf([{}], 'data.resync') }, 'refused.changed'],
+  [FAULT, 'refused.changed'],
+])('the plan after the stop, case %#', (more, code) => {
+  expect(replanRefusal(situation('FLF', { typed: '0x5..0x6' }), situation('FLF', more))?.code).toBe(code)
+})
