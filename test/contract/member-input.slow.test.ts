@@ -121,12 +121,15 @@ test('config lint finds the files of a stopped member, and reports what it does 
   expect(findings.filter(isRemote)).toMatchObject([{ message: expect.stringContaining('/zkops/zoo.cfg') }, {}])
 })
 
-test.each(NAMES.filter((name) => isOffline(name) && has(name, 'dry-run')))('%s refuses --member', async (name) => {
-  expect(await zkopsInProcess([...name.split(' '), '--ensemble', 'prod', '--member', '1'])).toMatchObject({
-    exitCode: 2,
-    stderr: expect.stringContaining('Run it on the member'),
-  })
-})
+test.each(NAMES.filter((name) => isOffline(name) && has(name, 'dry-run') && !has(name, 'member')))(
+  '%s refuses --member',
+  async (name) => {
+    expect(await zkopsInProcess([...name.split(' '), '--ensemble', 'prod', '--member', '1'])).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('zkops data repair --member ID'),
+    })
+  },
+)
 
 test.each(withMember.filter((name) => !/^(inspect|znode)/.test(name)))(
   '%s without a path mentions --member',

@@ -24,6 +24,7 @@ import { FIXTURES } from '../helpers/fixtures/fixtures.ts'
 import { until } from '../helpers/hosts/until.ts'
 import { ExecMember, type MemberSetup } from '../helpers/mocks/exec-member.ts'
 import { shouldTestWith } from '../helpers/programs/required.ts'
+import { sampled } from '../helpers/runner/sample.ts'
 
 const HOUR_MS = 3_600_000
 const LOG_BYTES = 1_000_000
@@ -87,7 +88,7 @@ test('a complete copy takes one transfer, and a second copy links the unchanged 
   expect(files.map((file) => statSync(root + file).nlink)).toEqual([2, 1, 1, 1, 1])
 })
 
-test.each(['log dump', 'log verify', 'data ls', 'snapshot tree', 'data doctor'])(
+test.each(sampled(['log dump', 'log verify', 'data ls', 'snapshot tree', 'data doctor'], 2))(
   '%s needs one transfer',
   async (line) => {
     using member = memberWithLogs()

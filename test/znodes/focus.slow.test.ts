@@ -142,7 +142,6 @@ describe('is loaded completely', () => {
     ['a child that does not follow its parent', snapshot([...NODES, node('/a/late')])],
     ['an orphan', snapshot([...NODES, node('/no/parent')])],
     ['a path without a slash', snapshot([...NODES, node('x')])],
-    ['a value above jute.maxbuffer', snapshot([...NODES, node('/large', { data: new Uint8Array(3 << 20) })])],
     ['a wrong digest', snapshot(NODES, { blocks: { digest: { zxid: 1n, version: 2, value: 1n } } })],
     ['a null ACL', snapshot(NODES, { acls: [[1n, null]] })],
     ['trailing bytes', Buffer.concat([INTACT, Buffer.alloc(3)])],
@@ -185,4 +184,9 @@ describe('the size limit', () => {
     expect(bytes(millions * 1e6)).toBeLessThan(MAX_TREE_BYTES - (8 << 20))
     expect(bytes((millions + 1) * 1e6)).toBeGreaterThan(MAX_TREE_BYTES)
   })
+})
+
+test('a value above the default jute.maxbuffer does not prevent a partial load', async () => {
+  const bytes = snapshot([...NODES, node('/large', { data: new Uint8Array(3 << 20) })])
+  expect(await compare(directoryOf({ 'snapshot.1': bytes }), ['/', '/a', '/ab'])).toBe(true)
 })

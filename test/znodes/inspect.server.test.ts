@@ -19,12 +19,12 @@ import { isolatedCopy } from '../helpers/fixtures/volumes.ts'
 import { type RestoreCase, restoreWithServer, startsOf } from '../helpers/oracles/tree.ts'
 
 const { signal } = new AbortController()
-const lookAt = (location: string, logDir?: string, zxid?: bigint): Promise<OfflineTree> =>
+const lookAt = (location: string, logDir?: string, zxid?: bigint, juteMaxbuffer = 1_048_575): Promise<OfflineTree> =>
   openOfflineTree({
     location,
     logDir,
     at: zxid === undefined ? {} : { zxid },
-    juteMaxbuffer: 1_048_575,
+    juteMaxbuffer,
     signal,
     progress: noProgress,
   })
@@ -113,18 +113,21 @@ test('a missing znode and an invalid path are errors', async () => {
     await expect(znodeAt(look, path)).rejects.toThrow(/invalid znode path/)
 })
 
-test('a znode after an oversized record or znode is not reported as simply missing', async () => {
+test('a znode after an oversized record or znode is read, and with a passed limit not reported as simply missing', async () => {
   const file = made([...BASE, node('/a')])
   const values = [create(2n, '/big', 'x'.repeat(3_000_000)), create(3n, '/behind')]
   writeFileSync(join(file, '../log.2'), log(values, 32))
   const hint = expect.stringMatching(
     /^Check the path: .* ancestor is \/\. The tree may be incomplete: the record of \d+ bytes .* --jute-maxbuffer \d+\.$/,
   )
-  const look = await lookAt(join(file, '..'))
+  const withLimit = (location: string) => lookAt(location, undefined, undefined, 1_000_000)
+  await expect(znodeAt(await lookAt(join(file, '..')), '/behind')).resolves.toBeDefined()
+  const look = await withLimit(join(file, '..'))
   await expect(znodeAt(look, '/behind')).rejects.toThrow(expect.objectContaining({ hint }))
 
   const large = made([...BASE, node('/big', { data: 'x'.repeat(3_000_000) })])
-  await expect(lookAt(large)).rejects.toThrow(/a znode has 3000000 bytes, .* pass --jute-maxbuffer 3000000$/)
+  await expect(znodeAt(await lookAt(large), '/big')).resolves.toBeDefined()
+  await expect(withLimit(large)).rejects.toThrow(/a znode has 3000000 bytes, .* pass --jute-maxbuffer 3000000$/)
 })
 
 test('find: every criterion', async () => {
