@@ -2,7 +2,7 @@ import { Command } from '@oclif/core/command'
 import * as Flags from '@oclif/core/flags'
 import { findingText } from '../render/common/findings.ts'
 import { writeJson } from '../render/common/json-stream.ts'
-import { printable } from '../render/common/style.ts'
+import { printable, type Style } from '../render/common/style.ts'
 import { interrupted, ZkopsError } from '../support/errors.ts'
 import { temporaryNameNotes, withArchivePaths } from '../support/extracted-archives.ts'
 import type { Finding, Severity } from '../support/finding.ts'
@@ -143,6 +143,12 @@ export abstract class ZkopsCommand extends Command {
   /** Prints the text form of a bounded result. Does nothing under `--json`. */
   protected print(text: string): void {
     if (!this.jsonEnabled()) this.output.write(text)
+  }
+
+  /** Prints the text form of a result, and returns the result for `--json`. */
+  protected present<Result>(result: Result, render: (result: NoInfer<Result>, style: Style) => string): Result {
+    this.print(render(result, this.stdoutTerminal.style))
+    return result
   }
 
   /** The buffered stdout, which stream commands write to directly. */

@@ -6,6 +6,8 @@ import { ZkopsError } from '../support/errors.ts'
 import { helpPages, readPage, titleOf } from '../support/help-pages.ts'
 import { CommandPage } from './command-help.ts'
 import { CRONTAB } from './crontab.ts'
+import { ENVIRONMENT } from './environment.ts'
+import { EXIT_CODE_TABLE } from './exit-codes.ts'
 import { findCommand } from './find-command.ts'
 import { terminalOf } from './terminal/terminal.ts'
 
@@ -106,4 +108,19 @@ function suggestion(config: Config, words: readonly string[]): string {
   const nearest =
     didYouMean(words.join(' '), known) ?? didYouMean(words.slice(0, 2).join(' '), known) ?? didYouMean(first, known)
   return nearest === undefined ? 'See zkops --help.' : `Did you mean zkops ${nearest}?`
+}
+
+/** Help topics that consist of one table, with one entry per line. */
+export const TABLES: Readonly<Record<string, () => string>> = {
+  'exit-codes': () => EXIT_CODE_TABLE.map(([code, meaning]) => `${String(code).padStart(3)}  ${meaning}\n`).join(''),
+  environment: () => {
+    const width = Math.max(...ENVIRONMENT.map(({ name }) => name.length))
+    return ENVIRONMENT.map(({ name, description }) => `${name.padEnd(width)}  ${description}\n`).join('')
+  },
+}
+
+/** Returns undefined if the topic has no page. */
+export function pageMarkdown(root: string, topic: string): string | undefined {
+  const page = helpPages(root).find(({ name }) => name === topic)
+  return page === undefined ? undefined : readPage(page)
 }

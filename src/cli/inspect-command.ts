@@ -17,14 +17,15 @@ export abstract class InspectCommand extends ZkopsCommand {
   static override archiveInputs = ['dir', '--config', '--log-dir']
   static override args = { dir: INSPECT_INPUT_ARG }
 
-  protected inspectOptions({ dir }: { readonly dir: string | undefined }, flags: InspectFlags): Options {
-    const { signal, progress } = this
-    return { input: inspectInput(dir, flags, signal), root: flags.root, signal, progress }
+  protected async parseOptions(): Promise<Options> {
+    const { args, flags } = await this.parse<InspectFlags, object, { dir?: string }>()
+    return { input: inspectInput(args.dir, flags, this.signal), root: flags.root, ...this.context }
   }
 
-  /** Prints the result as text and sets the exit code. */
-  protected show<Entry>(result: Parameters<typeof inspectionText<Entry>>[0], view: View<Entry>): void {
+  /** Prints the result as text, sets the exit code and returns the result. */
+  protected show<Entry>(result: Parameters<typeof inspectionText<Entry>>[0], view: View<Entry>): typeof result {
     if (!this.jsonEnabled()) this.print(inspectionText(result, view, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfFindings(result.findings)
+    return result
   }
 }

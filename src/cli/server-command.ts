@@ -3,7 +3,7 @@ import type { Command } from '@oclif/core/command'
 import { sandboxText } from '../render/sandbox/sandbox.ts'
 import type { Progress } from '../support/progress.ts'
 import { ZkopsCommand } from './base-command.ts'
-import { duration } from './flags/common.ts'
+import { defaultDuration, duration } from './flags/common.ts'
 
 /** A command that acts on the servers of a sandbox. Its arguments are the sandbox name, then server ids. */
 export abstract class ServerCommand extends ZkopsCommand {
@@ -15,17 +15,12 @@ export abstract class ServerCommand extends ZkopsCommand {
     server: Args.string({ description: 'server ids, such as 2 or server.2 (default: all)' }),
   }
   static override flags = {
-    timeout: duration({
-      summary: 'Maximum time to wait for the servers.',
-      default: 120_000,
-      defaultHelp: async () => '120s',
-    }),
+    timeout: duration({ summary: 'Maximum time to wait for the servers.', ...defaultDuration('120s') }),
   }
 
   /** Prints the status of the sandbox and returns it. */
   protected show<Status extends Parameters<typeof sandboxText>[0]>(status: Status): Status {
-    this.print(sandboxText(status, this.stdoutTerminal.style))
-    return status
+    return this.present(status, sandboxText)
   }
 
   protected async options(command: Command.Class): Promise<{

@@ -30,7 +30,6 @@ export default class Explain extends ZkopsCommand {
       return { codes }
     }
     const explanation = await explainCodeOrMessage(argv.join(' '))
-    this.print(explanationText(explanation, this.stdoutTerminal.style))
-    return explanation
+    return this.present(explanation, explanationText)
   }
 }

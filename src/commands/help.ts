@@ -1,7 +1,6 @@
 import * as Args from '@oclif/core/args'
 import { ZkopsCommand } from '../cli/base-command.ts'
-import { helpText, loadConfig } from '../cli/help.ts'
-import { pageMarkdown, TABLES } from '../cli/help-topics.ts'
+import { helpText, loadConfig, pageMarkdown, TABLES } from '../cli/help.ts'
 
 export default class Help extends ZkopsCommand {
   static override summary = 'Show help for a command, a guide or a reference page.'

@@ -26,12 +26,11 @@ export default class Inspect extends InspectCommand {
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
   async run(): Promise<OverviewResult> {
-    const { args, flags } = await this.parse(Inspect)
-    const result = await inspectAll(this.inspectOptions(args, flags)).catch((error) => {
-      throw mistypedCommand(args.dir, error) ?? error
+    const options = await this.parseOptions()
+    const result = await inspectAll(options).catch((error) => {
+      throw mistypedCommand(options.input.tree?.location, error) ?? error
     })
-    this.show(result, OVERVIEW_VIEW)
-    return withList('applications', result)
+    return withList('applications', this.show(result, OVERVIEW_VIEW))
   }
 }
 

@@ -1,6 +1,8 @@
 /* Flags that only the commands of the backup topic share. */
+
 import * as Flags from '@oclif/core/flags'
 import { REPO } from './backup.ts'
+import { REPEATABLE } from './common.ts'
 import { LIVE } from './live.ts'
 
 export const REPOSITORY = {
@@ -14,8 +16,7 @@ export const WRITE_FLAGS = {
     summary: 'Age recipient (public key) to encrypt a new repository to. Repeat for several.',
     helpValue: '<age1…>',
     helpGroup: 'REPOSITORY',
-    multiple: true,
-    multipleNonGreedy: true,
+    ...REPEATABLE,
   }),
   'no-create': Flags.boolean({
     summary: 'Never create the repository. Use this in jobs, where a missing one means an unmounted volume.',

@@ -1,4 +1,5 @@
 import * as Flags from '@oclif/core/flags'
+import { fileFlag } from './common.ts'
 
 const GROUP = { helpGroup: 'REPOSITORY' } as const
 
@@ -17,11 +18,7 @@ export const REPO = {
 
 /** For commands that read the data in a repository, and not only its metadata. */
 export const IDENTITY = {
-  identity: Flags.string({
-    summary: 'File with the age identity (private key) of an encrypted repository.',
-    helpValue: '<file>',
-    ...GROUP,
-  }),
+  identity: fileFlag({ summary: 'File with the age identity (private key) of an encrypted repository.', ...GROUP }),
 }
 
 export const TIMELINE = {

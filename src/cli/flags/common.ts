@@ -43,11 +43,18 @@ export const interval = Flags.custom<number>({
 
 const MIN_INTERVAL_MS = 100
 
+export const defaultDuration = (text: string) => ({ default: parseDurationMs(text), defaultHelp: async () => text })
+
 /** A size such as `1048575`, `512KiB` or `8G`. Result in bytes. */
 export const size = Flags.custom<number>({
   helpValue: '<size>',
   parse: async (input) => parseSizeBytes(input),
 })
+
+// Shell completion derives the kind of path from these placeholders.
+export const directoryFlag = Flags.custom<string>({ helpValue: '<dir>' })
+export const fileFlag = Flags.custom<string>({ helpValue: '<file>' })
+export const configFlag = Flags.custom<string>({ helpValue: '<zoo.cfg>' })
 
 export const znodePath = Flags.custom<string>({
   helpValue: '<path>',
@@ -65,11 +72,18 @@ function parseWaitMs(input: string): number {
   throw new ZkopsError('usage', `invalid duration "${input}": the limit for a timeout or wait is ${MAX_WAIT_DAYS} days`)
 }
 
+/** Each occurrence of the flag takes one value, so that an argument can follow it. */
+export const REPEATABLE = { multiple: true, multipleNonGreedy: true } as const
+export const COMMA_SEPARATED = { ...REPEATABLE, delimiter: ',' } as const
+
 /** The help group of flags that filter the output. */
 export const SELECTION = { helpGroup: 'SELECTION' } as const
 
-export const textOrJsonl = (summary = 'Output format.') =>
-  Flags.option({ summary, options: ['text', 'jsonl'] as const, default: 'text' as const })()
+/** The --format flag. Text is the default, and `others` are the further choices. */
+export const formatFlag = <const Format extends string>(others: readonly Format[], summary = 'Output format.') =>
+  Flags.custom<'text' | Format>({ options: ['text', ...others] })({ summary, default: 'text' })
+
+export const textOrJsonl = (summary?: string) => formatFlag(['jsonl'], summary)
 
 export const juteMaxbuffer = size({
   summary: 'Value of jute.maxbuffer on the servers, which limits the size of records and znodes that they read.',

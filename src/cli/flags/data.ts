@@ -1,5 +1,5 @@
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
+import { configFlag, directoryFlag, REPEATABLE } from './common.ts'
 
 /** Optional, because the configuration file can specify the directory instead. */
 export const DATA_DIRECTORY = Args.string({
@@ -12,20 +12,15 @@ export const DATA_DIRECTORIES = Args.string({
 
 /** Flags that locate a server's files if dataDir and dataLogDir are separate. */
 export const DATA_DIR_FLAGS = {
-  config: Flags.string({
-    summary: 'Server configuration file that sets dataDir and dataLogDir.',
-    helpValue: '<zoo.cfg>',
-  }),
-  'log-dir': Flags.string({ summary: 'Transaction log directory (dataLogDir), if separate.', helpValue: '<dir>' }),
+  config: configFlag({ summary: 'Server configuration file that sets dataDir and dataLogDir.' }),
+  'log-dir': directoryFlag({ summary: 'Transaction log directory (dataLogDir), if separate.' }),
 }
 
 /** The equivalent flags for commands that take several data directories. */
 export const MULTI_DATA_DIR_FLAGS = {
   config: DATA_DIR_FLAGS.config,
-  'log-dir': Flags.string({
+  'log-dir': directoryFlag({
     summary: 'Transaction log directory (dataLogDir), if separate. Repeat for each data directory, in the same order.',
-    helpValue: '<dir>',
-    multiple: true,
-    multipleNonGreedy: true,
+    ...REPEATABLE,
   }),
 }

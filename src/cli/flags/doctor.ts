@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FlagValues } from './common.ts'
+import { configFlag, directoryFlag } from './common.ts'
 import { SERVER_USER, zookeeperRelease } from './config.ts'
 
 export const DOCTOR_INPUT_ARG = Args.string({
@@ -18,20 +19,16 @@ export const DOCTOR = {
     summary: 'Server role (default: inferred from zoo.cfg, epoch files and zxids).',
     options: ['standalone', 'quorum'] as const,
   })(),
-  config: Flags.string({
-    summary: 'Server configuration file; java.env and myid are read with it.',
-    helpValue: '<zoo.cfg>',
-  }),
-  'log-dir': Flags.string({ summary: 'Transaction log directory (dataLogDir), if separate.', helpValue: '<dir>' }),
+  config: configFlag({ summary: 'Server configuration file; java.env and myid are read with it.' }),
+  'log-dir': directoryFlag({ summary: 'Transaction log directory (dataLogDir), if separate.' }),
   user: SERVER_USER,
   'jvm-flag': Flags.string({
     summary: 'JVM system property of the server, such as -Djute.maxbuffer=4194304. Repeatable.',
     helpValue: '<-Dk=v>',
     multiple: true,
   }),
-  peer: Flags.string({
+  peer: directoryFlag({
     summary: 'Data directories or zoo.cfg files of other members, to search for transactions that startup would drop.',
-    helpValue: '<dir>',
     multiple: true,
   }),
 }

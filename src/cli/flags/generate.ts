@@ -1,11 +1,11 @@
 import * as Flags from '@oclif/core/flags'
-import { duration, juteMaxbuffer, size } from './common.ts'
+import { directoryFlag, duration, fileFlag, juteMaxbuffer, size } from './common.ts'
 import { INVENTORY_MEMBERS } from './config.ts'
 
 /** Directories on the members' hosts. */
 export const MEMBER_DIRECTORIES = {
   'data-dir': Flags.string({ summary: 'Data directory (dataDir) on the members.', default: '/var/lib/zookeeper' }),
-  'log-dir': Flags.string({ summary: 'Transaction log directory (dataLogDir) on the members.', helpValue: '<dir>' }),
+  'log-dir': directoryFlag({ summary: 'Transaction log directory (dataLogDir) on the members.' }),
   'conf-dir': Flags.string({ summary: 'Configuration directory on the members.', default: '/etc/zookeeper' }),
   'zookeeper-home': Flags.string({
     summary: "ZooKeeper installation directory on the members; /usr/share/zookeeper for Debian's package.",
@@ -20,14 +20,12 @@ export const LOAD = {
   sessions: Flags.integer({ summary: 'Number of concurrent sessions.', min: 0, helpGroup: 'LOAD' }),
   watches: Flags.integer({ summary: 'Number of watches per server.', min: 0, helpGroup: 'LOAD' }),
   'round-trip': duration({ summary: 'Longest round-trip time between two voters.', helpGroup: 'LOAD' }),
-  'from-data': Flags.string({
+  'from-data': directoryFlag({
     summary: 'Data directory from which to measure tree size, sessions and write rate. Explicit flags take precedence.',
-    helpValue: '<dir>',
     helpGroup: 'LOAD',
   }),
-  'from-logs': Flags.string({
+  'from-logs': directoryFlag({
     summary: 'Transaction log directory of --from-data, if separate.',
-    helpValue: '<dir>',
     dependsOn: ['from-data'],
     helpGroup: 'LOAD',
   }),
@@ -54,9 +52,8 @@ export const RECONFIG = {
     helpValue: '<user>',
     helpGroup: 'RECONFIG',
   }),
-  'password-file': Flags.string({
+  'password-file': fileFlag({
     summary: "File whose first line is the superuser's password; implies --reconfig.",
-    helpValue: '<file>',
     helpGroup: 'RECONFIG',
   }),
 }
@@ -73,11 +70,7 @@ export const MACHINE = {
 }
 
 export const OUTPUT = {
-  output: Flags.string({
-    summary: 'Output directory, with a subdirectory per member.',
-    required: true,
-    helpValue: '<dir>',
-  }),
+  output: directoryFlag({ summary: 'Output directory, with a subdirectory per member.', required: true }),
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
     options: ['unsafe'] as const,

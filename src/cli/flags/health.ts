@@ -1,13 +1,11 @@
 import * as Flags from '@oclif/core/flags'
 import { REPO } from './backup.ts'
-import { duration, znodePath } from './common.ts'
+import { duration, formatFlag, znodePath } from './common.ts'
 import { html } from './html.ts'
 import { LIVE, stateFile } from './live.ts'
 
 const list = (summary: string, helpValue: string) =>
   Flags.string({ summary, helpValue, multiple: true, delimiter: ',' })
-
-const FORMATS = ['text', 'json', 'nagios'] as const
 
 const maxOutput = Flags.integer({
   summary: 'Size limit for --format nagios, such as 1023 for NRPE 2 (default: none).',
@@ -19,11 +17,7 @@ const maxOutput = Flags.integer({
 export const HEALTH = {
   ...LIVE,
   ...REPO,
-  format: Flags.option({
-    summary: 'Output format.',
-    options: ['text', 'json', 'nagios', 'prometheus'] as const,
-    default: 'text' as const,
-  })(),
+  format: formatFlag(['json', 'nagios', 'prometheus']),
   'max-output': maxOutput,
   html,
   output: Flags.string({ summary: 'Output file for --format prometheus.', helpValue: '<file.prom>' }),
@@ -57,7 +51,7 @@ export const HEALTH = {
 /** The flags of `health canary`. */
 export const CANARY = {
   ...LIVE,
-  format: Flags.option({ summary: 'Output format.', options: FORMATS, default: 'text' as const })(),
+  format: formatFlag(['json', 'nagios']),
   'max-output': maxOutput,
   parent: znodePath({
     summary: 'Parent of the test znodes. Created and deleted if missing; otherwise left in place.',

@@ -1,6 +1,3 @@
-import * as Flags from '@oclif/core/flags'
+import { fileFlag } from './common.ts'
 
-export const html = Flags.string({
-  summary: 'File for an additional, self-contained HTML report with charts.',
-  helpValue: '<file>',
-})
+export const html = fileFlag({ summary: 'File for an additional, self-contained HTML report with charts.' })

@@ -3,13 +3,11 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { ParsedTime } from '../../support/time.ts'
 import { BACKUP_SOURCE } from './backup.ts'
-import { heavyFlag } from './client.ts'
-import { znodePath } from './common.ts'
+import { configFlag, znodePath } from './common.ts'
 import { type InputFlags, inputOf, MEMBER } from './input.ts'
-import { liveContext, liveOptions } from './live.ts'
+import { heavyFlag, liveContext, liveOptions, ZNODE_FLAGS } from './live.ts'
 import { time } from './time.ts'
 import { TREE_FILES } from './tree.ts'
-import { ZNODE_FLAGS } from './znode.ts'
 
 export const INSPECT_INPUT_ARG = Args.string({
   description: 'data directory, zoo.cfg, snapshot file, or - for standard input (default: the running ensemble)',
@@ -22,9 +20,8 @@ export const INSPECT = {
   ...TREE_FILES,
   member: MEMBER.member,
   ...BACKUP_SOURCE,
-  config: Flags.string({
+  config: configFlag({
     summary: 'Configuration file that lists the servers. With DIR or an offline flag, it sets dataDir and dataLogDir.',
-    helpValue: '<zoo.cfg>',
     helpGroup: 'CONNECTION',
   }),
 }

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
+import { COMMA_SEPARATED } from './common.ts'
 import { SERVER_USER } from './config.ts'
 import { type MemberFlags, membersOf } from './input.ts'
 
@@ -21,9 +22,7 @@ export const LINT_POLICY = {
   ignore: Flags.string({
     summary: 'Finding code to ignore; repeat the flag or separate codes with commas.',
     helpValue: '<code>',
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
   }),
   'fail-on': Flags.option({
     summary: 'Lowest level that causes exit code 1.',

@@ -1,8 +1,10 @@
+import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
+import { parseZnodePath } from '../../support/znode-path.ts'
 import { askSecret } from '../terminal/ask-secret.ts'
 import { ADMIN_SERVER, adminOptions } from './admin-server.ts'
-import { duration, type FlagValues } from './common.ts'
+import { duration, type FlagValues, fileFlag } from './common.ts'
 
 const CONNECTION = { helpGroup: 'CONNECTION' } as const
 
@@ -114,7 +116,43 @@ export function credentialFileOptions(flags: Pick<LiveFlags, keyof typeof CREDEN
   }
 }
 
-export const stateFile = Flags.string({
-  summary: 'State file in which health check keeps its results between runs.',
-  helpValue: '<file>',
+export const stateFile = fileFlag({ summary: 'State file in which health check keeps its results between runs.' })
+
+/** Flags shared by `ensemble sessions`, `connections` and `watches`. */
+export const CLIENTS = {
+  ...LIVE,
+  top: Flags.integer({ summary: 'Maximum rows per list.', min: 1, max: 100_000, default: 20 }),
+}
+
+export const heavyFlag = (description: string) =>
+  Flags.boolean({ summary: `${description} This can stall a large server: do not run it on a schedule.` })
+
+/** Selects the checks that a maintenance window applies to. */
+export const WINDOW_SCOPE = {
+  state: fileFlag({ summary: 'State file of the checks that the window applies to.' }),
+  shared: Flags.boolean({ summary: "Apply to every user's checks of the ensemble on this host, such as cron jobs." }),
+}
+
+/** The path is relative to the chroot in --connect. */
+export const ZNODE = Args.string({
+  description: 'znode path',
+  default: '/',
+  parse: async (input) => parseZnodePath(input),
 })
+
+/** For commands that read or write many znodes. Pass the value to `rateLimiter`. */
+export const RATE = {
+  rate: Flags.integer({
+    summary: 'Maximum number of znodes per second, to limit server load (default: no limit).',
+    helpValue: '<n>',
+    min: 1,
+  }),
+}
+
+/** Flags shared by commands that read znodes from live servers. */
+export const ZNODE_FLAGS = {
+  sync: Flags.boolean({
+    summary: 'Sync the server with the leader first, so that all committed changes are visible.',
+  }),
+  ...LIVE,
+}

@@ -1,11 +1,20 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { juteMaxbuffer, pathPattern, SELECTION, sessionId, size, zxid } from './common.ts'
+import {
+  COMMA_SEPARATED,
+  directoryFlag,
+  formatFlag,
+  juteMaxbuffer,
+  pathPattern,
+  SELECTION,
+  sessionId,
+  size,
+  zxid,
+} from './common.ts'
 import { DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER } from './input.ts'
-import { PARQUET_OUTPUT } from './parquet.ts'
 import { TIME_ZONE, time } from './time.ts'
-import { RAW_CSV, valueFlags } from './value.ts'
+import { DECODE, PARQUET_OUTPUT, RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read logs. */
 export const LOG_INPUTS_ARG = Args.string({
@@ -13,10 +22,9 @@ export const LOG_INPUTS_ARG = Args.string({
 })
 
 /** The output directory of commands that write logs. */
-export const output = Flags.string({
+export const output = directoryFlag({
   summary: 'Output directory. Must be new or empty, and outside the directories that a server reads.',
   required: true,
-  helpValue: '<dir>',
 })
 
 /** Flags that select a range of zxids or times. */
@@ -33,11 +41,7 @@ export const DEFAULT_JSON_LIMIT = 100_000
 
 /** Flags shared by `log history` and `log session`. */
 export const LOG_HISTORY_FLAGS = {
-  format: Flags.option({
-    summary: 'Output format; --json prints a single document instead.',
-    options: ['text', 'jsonl', 'csv'] as const,
-    default: 'text' as const,
-  })(),
+  format: formatFlag(['jsonl', 'csv'], 'Output format; --json prints a single document instead.'),
   ...RAW_CSV,
   ...WINDOW,
   limit: Flags.integer({
@@ -57,9 +61,7 @@ export const TXN_SELECTION = {
   }),
   type: Flags.string({
     summary: 'Transaction types, such as create,setData,multi,unknown. Repeatable.',
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
     ...SELECTION,
   }),
   session: sessionId({ summary: 'Session id to select.', ...SELECTION }),
@@ -68,10 +70,7 @@ export const TXN_SELECTION = {
 
 /** Flags that control how the data of transactions is printed. */
 export const TXN_DATA = {
-  decode: Flags.boolean({
-    summary: 'Detect and decode the format of values. JSON and CSV output keep the raw data too.',
-    exclusive: ['no-data', 'decode-with'],
-  }),
+  decode: { ...DECODE, exclusive: ['no-data', 'decode-with'] },
   'decode-with': Flags.string({
     summary:
       'Shell command that decodes a value. It reads the value from stdin, gets ZKOPS_PATH, ZKOPS_ZXID and ZKOPS_TYPE, and must print text or JSON within 10s.',
@@ -84,11 +83,10 @@ export const TXN_DATA = {
 
 /** The flags of log dump. */
 export const LOG_DUMP = {
-  format: Flags.option({
-    summary: 'Output format; toolkit matches TxnLogToolkit 3.9 byte for byte, secrets included.',
-    options: ['text', 'jsonl', 'csv', 'toolkit', 'parquet'] as const,
-    default: 'text' as const,
-  })(),
+  format: formatFlag(
+    ['jsonl', 'csv', 'toolkit', 'parquet'],
+    'Output format; toolkit matches TxnLogToolkit 3.9 byte for byte, secrets included.',
+  ),
   ...PARQUET_OUTPUT,
   ...WINDOW,
   ...TXN_SELECTION,

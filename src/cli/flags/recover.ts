@@ -1,46 +1,35 @@
 import * as Flags from '@oclif/core/flags'
 import { ACCEPT_LOSS } from './accept-loss.ts'
-import { type FlagValues, juteMaxbuffer } from './common.ts'
+import { configFlag, directoryFlag, type FlagValues, juteMaxbuffer } from './common.ts'
 import { INVENTORY_MEMBERS, zookeeperRelease } from './config.ts'
 import { MULTI_DATA_DIR_FLAGS } from './data.ts'
 import { MEMBER_DIRECTORIES } from './generate.ts'
 import { output } from './log.ts'
-import { KEEP_SESSIONS } from './snapshot.ts'
+import { ACCEPTED_EPOCH, KEEP_SESSIONS } from './snapshot.ts'
 
 /** The inputs of a recovery plan. */
 export const RECOVER = {
   ...MULTI_DATA_DIR_FLAGS,
-  truth: Flags.string({
-    summary: 'Surviving data directory to recover from (default: chosen by comparing them).',
-    helpValue: '<dir>',
-  }),
+  truth: directoryFlag({ summary: 'Surviving data directory to recover from (default: chosen by comparing them).' }),
   server: Flags.string({
     summary: 'Server specification of each member: ID=HOST[:QUORUM:ELECTION[:ROLE]][;CLIENT], as in a server.N entry.',
     multiple: true,
     exactlyOne: ['server', 'inventory'],
   }),
   ...INVENTORY_MEMBERS,
-  from: Flags.string({
+  from: configFlag({
     summary: 'Configuration file of a survivor, whose settings the new members get (default: --config).',
-    helpValue: '<zoo.cfg>',
   }),
   zookeeper: zookeeperRelease({
     summary: 'ZooKeeper release or release line of the new servers (default: 3.9, or 3.4 for 3.4 data).',
   }),
   output,
-  epoch: Flags.integer({
-    summary: 'acceptedEpoch to write (default: 65536 above the highest in the source).',
-    min: 1,
-  }),
+  epoch: ACCEPTED_EPOCH,
   sessions: KEEP_SESSIONS,
   'conf-dir': MEMBER_DIRECTORIES['conf-dir'],
-  'data-dir': Flags.string({
-    summary: "Data directory (dataDir) of the new members (default: the survivor's).",
-    helpValue: '<dir>',
-  }),
-  'data-log-dir': Flags.string({
+  'data-dir': directoryFlag({ summary: "Data directory (dataDir) of the new members (default: the survivor's)." }),
+  'data-log-dir': directoryFlag({
     summary: "Transaction log directory (dataLogDir) of the new members (default: the survivor's).",
-    helpValue: '<dir>',
   }),
   'accept-loss': ACCEPT_LOSS['accept-loss'],
   'jute-maxbuffer': juteMaxbuffer,

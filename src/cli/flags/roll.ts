@@ -1,6 +1,6 @@
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import { duration, type FlagValues } from './common.ts'
+import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 const ROLL_GROUP = { helpGroup: 'ROLL' } as const
@@ -48,9 +48,7 @@ export const ROLL = {
   accept: Flags.string({
     summary: `Risk to accept: ${RISKS.join(', ')}, or the code of a lint error.`,
     helpValue: '<risk>',
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
     helpGroup: 'CHANGE',
   }),
 }

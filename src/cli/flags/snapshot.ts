@@ -1,8 +1,7 @@
 import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
-import { pathPattern, SELECTION, sessionId } from './common.ts'
-import { PARQUET_OUTPUT } from './parquet.ts'
-import { RAW_CSV, valueFlags } from './value.ts'
+import { COMMA_SEPARATED, formatFlag, pathPattern, SELECTION, sessionId } from './common.ts'
+import { PARQUET_OUTPUT, RAW_CSV, valueFlags } from './value.ts'
 
 /** The argument of all commands that read one snapshot. */
 export const SNAPSHOT_INPUT_ARG = Args.string({
@@ -19,9 +18,7 @@ export const kindFlag = (kinds: readonly string[]) =>
     summary: `Kinds to select: ${kinds.join(', ')}. Repeatable.`,
     options: [...kinds],
     helpValue: '<kind>',
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
     ...SELECTION,
   })
 
@@ -40,21 +37,8 @@ export const NODE_SELECTION = {
 /** Flags that control how znode values are printed. */
 export const NODE_VALUES = valueFlags(40)
 
-/** Adds --decode, for dumps. */
-export const NODE_DATA = {
-  decode: Flags.boolean({
-    summary: 'Detect and decode the format of values. JSON and CSV output keep the raw data too.',
-    exclusive: ['no-data'],
-  }),
-  ...NODE_VALUES,
-}
-
 export const DUMP_FORMAT = {
-  format: Flags.option({
-    summary: 'Output format.',
-    options: ['text', 'jsonl', 'csv', 'parquet'] as const,
-    default: 'text' as const,
-  })(),
+  format: formatFlag(['jsonl', 'csv', 'parquet']),
   ...PARQUET_OUTPUT,
   ...RAW_CSV,
 }
@@ -64,3 +48,8 @@ export const KEEP_SESSIONS = Flags.option({
   options: ['keep', 'drop'] as const,
   default: 'keep' as const,
 })()
+
+export const ACCEPTED_EPOCH = Flags.integer({
+  summary: 'acceptedEpoch to write (default: 65536 above the highest in the source).',
+  min: 1,
+})

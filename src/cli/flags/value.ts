@@ -1,5 +1,7 @@
 import * as Flags from '@oclif/core/flags'
+import { ZkopsError } from '../../support/errors.ts'
 import type { FlagValues } from './common.ts'
+import { fileFlag } from './common.ts'
 
 /** For every command that prints znode values. */
 export const SECRETS = {
@@ -31,3 +33,37 @@ export function valueOptions(flags: FlagValues<ReturnType<typeof valueFlags>> & 
     rawCsv: flags['raw-csv'],
   }
 }
+
+/** For every command that takes `--format parquet`. */
+export const PARQUET_OUTPUT = {
+  output: fileFlag({ summary: 'File to write with --format parquet. An earlier export is replaced.' }),
+}
+
+interface ParquetFlags {
+  readonly format: string
+  readonly output: string | undefined
+  readonly 'show-secrets': boolean
+}
+
+/** The file to export to; undefined for other formats. Throws `usage` unless both flags or neither are given. */
+export function parquetOutputOf(
+  flags: ParquetFlags,
+): { readonly file: string; readonly isPrivate: boolean } | undefined {
+  const { format, output } = flags
+  if (format === 'parquet' && (!output || output === '-')) {
+    throw new ZkopsError('usage', '--format parquet requires --output FILE', {
+      hint: 'Pass the name of the file to write, for example --output dump.parquet.',
+    })
+  }
+  if (format !== 'parquet' && output !== undefined) {
+    throw new ZkopsError('usage', '--output requires --format parquet', {
+      hint: 'Add --format parquet. The other formats are written to stdout, which the shell can redirect to a file.',
+    })
+  }
+  return output === undefined ? undefined : { file: output, isPrivate: flags['show-secrets'] }
+}
+
+export const DECODE = Flags.boolean({
+  summary: 'Detect and decode the format of values. JSON and CSV output keep the raw data too.',
+  exclusive: ['no-data'],
+})

@@ -3,11 +3,10 @@ import * as Flags from '@oclif/core/flags'
 import type { Progress } from '../../support/progress.ts'
 import { checkPath, parseZnodePath } from '../../support/znode-path.ts'
 import { ACCEPT_LOSS, requireConfirmation } from './accept-loss.ts'
-import { type FlagValues, juteMaxbuffer } from './common.ts'
+import { COMMA_SEPARATED, directoryFlag, type FlagValues, fileFlag, juteMaxbuffer } from './common.ts'
 import { MEMBER } from './input.ts'
-import { LIVE } from './live.ts'
+import { LIVE, RATE } from './live.ts'
 import { TREE_FILES } from './tree.ts'
-import { RATE } from './znode.ts'
 
 /** Parses a znode path and checks that a server would accept it. Throws `usage`. */
 export async function parseWritablePath(input: string): Promise<string> {
@@ -23,7 +22,7 @@ export const VALUE_ARG = Args.string({ description: 'value as text, or - for sta
 
 export const VALUE = {
   data: Flags.string({ summary: 'Value, in place of the argument. It may start with "-".', helpValue: '<text>' }),
-  file: Flags.string({ summary: 'File with the value, or - for standard input.', helpValue: '<file>' }),
+  file: fileFlag({ summary: 'File with the value, or - for standard input.' }),
   null: Flags.boolean({ summary: 'Write null data, which differs from empty data.' }),
 }
 
@@ -31,9 +30,7 @@ export const accept = <const Name extends string>(...options: Name[]) => ({
   accept: Flags.option({
     summary: 'Risk to accept, overriding the refusal of the same name.',
     options,
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
     helpGroup: 'CHANGE',
   })(),
 })
@@ -61,11 +58,7 @@ const { config: _, ...SOURCE_TREE } = TREE_FILES
 
 /** The files that a subtree is read from. */
 export const FROM = {
-  from: Flags.string({
-    summary: 'Data directory, snapshot or zoo.cfg to read the znodes from.',
-    helpValue: '<dir>',
-    helpGroup: 'TREE',
-  }),
+  from: directoryFlag({ summary: 'Data directory, snapshot or zoo.cfg to read the znodes from.', helpGroup: 'TREE' }),
   member: {
     ...MEMBER.member,
     helpGroup: 'TREE',

@@ -22,8 +22,7 @@ export default class BackupLs extends ZkopsCommand {
   async run(): Promise<BackupList> {
     const { flags } = await this.parse(BackupLs)
     const result = await listBackups(repositoryOptions(flags), this.signal)
-    this.print(listText(result, this.stdoutTerminal.style))
     if (result.findings.some(({ code }) => code === 'backup.damaged-object')) process.exitCode = ExitCode.Findings
-    return result
+    return this.present(result, listText)
   }
 }

@@ -4,6 +4,7 @@ import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
 import { IDENTITY, repositoryOptions, TIMELINE } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
+import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
 import { RECOVER } from '../../cli/flags/recover.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { TREE } from '../../cli/flags/tree.ts'
@@ -38,21 +39,15 @@ export default class BackupRestore extends ChangeCommand {
     sessions: RECOVER.sessions,
     zookeeper: RECOVER.zookeeper,
     server: Flags.string({ summary: RECOVER.server.summary!, multiple: true, helpGroup: 'ENSEMBLE' }),
-    from: Flags.string({
-      summary: 'Configuration file whose settings the members get.',
-      helpValue: '<zoo.cfg>',
-      ...MEMBERS,
-    }),
+    from: configFlag({ summary: 'Configuration file whose settings the members get.', ...MEMBERS }),
     epoch: { ...RECOVER.epoch, ...MEMBERS },
     'conf-dir': RECOVER['conf-dir'],
-    'data-dir': Flags.string({
+    'data-dir': directoryFlag({
       summary: 'Data directory (dataDir) of the members (default: as in --from).',
-      helpValue: '<dir>',
       ...MEMBERS,
     }),
-    'data-log-dir': Flags.string({
+    'data-log-dir': directoryFlag({
       summary: 'Transaction log directory (dataLogDir) of the members (default: as in --from).',
-      helpValue: '<dir>',
       ...MEMBERS,
     }),
     ...ACCEPT_LOSS,

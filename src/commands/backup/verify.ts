@@ -4,6 +4,7 @@ import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { IDENTITY, repositoryOptions } from '../../cli/flags/backup.ts'
 import { REPOSITORY } from '../../cli/flags/backup-commands.ts'
+import { directoryFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag } from '../../cli/flags/tree.ts'
@@ -35,11 +36,7 @@ export default class BackupVerify extends ZkopsCommand {
       summary: 'ZooKeeper release or release line for the drill (default: the newest).',
       ...DRILL,
     }),
-    'zookeeper-home': Flags.string({
-      summary: 'Extracted ZooKeeper distribution for the drill.',
-      helpValue: '<dir>',
-      ...DRILL,
-    }),
+    'zookeeper-home': directoryFlag({ summary: 'Extracted ZooKeeper distribution for the drill.', ...DRILL }),
   }
 
   async run(): Promise<VerifyResult> {
@@ -50,8 +47,7 @@ export default class BackupVerify extends ZkopsCommand {
       drill: flags.drill ? { at, timeline, zookeeper, zookeeperHome } : undefined,
       ...this.context,
     })
-    this.print(verifyText(result, this.stdoutTerminal.style))
     if (result.verdict === 'damaged') process.exitCode = ExitCode.Findings
-    return result
+    return this.present(result, verifyText)
   }
 }

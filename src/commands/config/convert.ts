@@ -2,6 +2,7 @@ import * as Args from '@oclif/core/args'
 import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
+import { directoryFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { type ConvertedFile, planConvert } from '../../operations/config/convert.ts'
 import { convertedText } from '../../render/config/convert.ts'
@@ -30,11 +31,10 @@ export default class ConfigConvert extends ChangeCommand {
       summary: 'Membership location: a dynamic file, or zoo.cfg (default: unchanged).',
       options: ['dynamic', 'static'] as const,
     })(),
-    output: Flags.string({ summary: 'Output directory (default: convert in place).', helpValue: '<dir>' }),
-    'conf-dir': Flags.string({
+    output: directoryFlag({ summary: 'Output directory (default: convert in place).' }),
+    'conf-dir': directoryFlag({
       summary:
         'Configuration directory on the members (default: unchanged; with --output, /etc/zookeeper unless dynamicConfigFile is set).',
-      helpValue: '<dir>',
     }),
   }
 

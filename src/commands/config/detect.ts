@@ -1,7 +1,7 @@
-import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { exitCodeOfFindings } from '../../cli/exit-codes.ts'
+import { directoryFlag } from '../../cli/flags/common.ts'
 import { type DetectResult, detect } from '../../operations/config/generate/detect.ts'
 import { detectText } from '../../render/config/detect.ts'
 
@@ -15,14 +15,13 @@ export default class ConfigDetect extends ZkopsCommand {
   ]
   static override related = ['config generate', 'config profiles', 'config templates', 'config lint']
   static override flags = {
-    'probe-fsync': Flags.string({ summary: 'Directory in which to measure fsync latency.', helpValue: '<dir>' }),
+    'probe-fsync': directoryFlag({ summary: 'Directory in which to measure fsync latency.' }),
   }
 
   async run(): Promise<DetectResult> {
     const { flags } = await this.parse(ConfigDetect)
     const result = await detect(flags['probe-fsync'], this.signal)
-    this.print(detectText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfFindings(result.findings)
-    return result
+    return this.present(result, detectText)
   }
 }

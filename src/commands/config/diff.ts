@@ -41,9 +41,8 @@ export default class ConfigDiff extends ZkopsCommand {
     const { args, flags } = await this.parse(ConfigDiff)
     const result = await this.compare(args.first, args.second, flags)
     this.report(assumeRelease(flags.zookeeper).findings)
-    this.print(diffText(result, this.stdoutTerminal.style))
     process.exitCode = result.verdict === 'equal' ? ExitCode.Ok : ExitCode.Findings
-    return result
+    return this.present(result, diffText)
   }
 
   private compare(a: string, b: string | undefined, flags: CompareFlags): DiffResult | Promise<DiffResult> {

@@ -26,7 +26,6 @@ export default class ConfigExplain extends ZkopsCommand {
     const { args, flags } = await this.parse(ConfigExplain)
     const result = explainConfig({ subject: args.subject, zookeeper: flags.zookeeper })
     this.report(assumeRelease(flags.zookeeper).findings)
-    this.print(explainText(result, this.stdoutTerminal.style))
-    return result
+    return this.present(result, explainText)
   }
 }

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
+import { configFlag, directoryFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { RUNNING, runningOptions } from '../../cli/flags/live.ts'
 import { searchContext } from '../../ensemble/inventory/search-context.ts'
@@ -41,28 +42,22 @@ export default class ConfigJoiner extends ChangeCommand {
       required: true,
       multiple: true,
     }),
-    from: Flags.string({
-      summary: 'Configuration file of a member, or a directory with a subdirectory per member.',
-      helpValue: '<zoo.cfg>',
-    }),
+    from: configFlag({ summary: 'Configuration file of a member, or a directory with a subdirectory per member.' }),
     ...RUNNING,
     zookeeper: zookeeperRelease({ summary: 'ZooKeeper release or release line (default: 3.9).' }),
-    output: Flags.string({ summary: 'Output directory (default: joiner-ID).', helpValue: '<dir>' }),
+    output: directoryFlag({ summary: 'Output directory (default: joiner-ID).' }),
     'conf-dir': Flags.string({
       summary: 'Configuration directory on the new member (default: from zkops.yaml, or /etc/zookeeper).',
     }),
     'keep-inventory': Flags.boolean({ summary: 'Do not add the server to zkops.yaml.' }),
-    'data-dir': Flags.string({
+    'data-dir': directoryFlag({
       summary: 'Data directory (dataDir) of the new member (default: same as the other members).',
-      helpValue: '<dir>',
     }),
-    'log-dir': Flags.string({
+    'log-dir': directoryFlag({
       summary: 'Transaction log directory (dataLogDir) of the new member (default: same as the other members).',
-      helpValue: '<dir>',
     }),
-    'zookeeper-home': Flags.string({
+    'zookeeper-home': directoryFlag({
       summary: "ZooKeeper installation directory on the new member (default: from a member's unit, or /opt/zookeeper).",
-      helpValue: '<dir>',
     }),
     'admin-port': Flags.integer({
       summary: 'AdminServer port of the new member (default: same as the other members).',

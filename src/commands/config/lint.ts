@@ -1,8 +1,8 @@
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
+import { formatFlag } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { MEMBERS } from '../../cli/flags/input.ts'
 import { LINT_CHECKS, LINT_POLICY, lintedMembers, reachesLevel } from '../../cli/flags/lint.ts'
@@ -44,11 +44,7 @@ export default class ConfigLint extends ZkopsCommand {
     ...LINT_POLICY,
     ...RUNNING,
     member: MEMBERS.member,
-    format: Flags.option({
-      summary: 'Output format.',
-      options: ['text', 'sarif'] as const,
-      default: 'text',
-    })(),
+    format: formatFlag(['sarif']),
   }
 
   async run(): Promise<LintResult> {

@@ -1,6 +1,6 @@
-import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
+import { directoryFlag } from '../../cli/flags/common.ts'
 import { listTemplates, planEject, type TemplatesResult } from '../../operations/config/generate/templates.ts'
 import { fmtText } from '../../render/config/fmt.ts'
 import { templatesText } from '../../render/config/profiles.ts'
@@ -16,7 +16,7 @@ export default class ConfigTemplates extends ChangeCommand {
   ]
   static override related = ['config generate', 'config profiles', 'config detect', 'config lint']
   static override flags = {
-    eject: Flags.string({ summary: 'Directory to copy the templates to.', helpValue: '<dir>' }),
+    eject: directoryFlag({ summary: 'Directory to copy the templates to.' }),
   }
 
   async run(): Promise<TemplatesResult | PlanResult | ChangeResult> {

@@ -1,8 +1,7 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { CLIENTS } from '../../cli/flags/client.ts'
-import { liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS, liveOptions } from '../../cli/flags/live.ts'
 import { type EnsembleConnections, ensembleConnections } from '../../operations/ensemble/clients/connections.ts'
 import { connectionsText } from '../../render/ensemble/clients.ts'
 
@@ -21,9 +20,8 @@ export default class EnsembleConnectionsCommand extends ZkopsCommand {
   async run(): Promise<EnsembleConnections> {
     const { flags } = await this.parse(EnsembleConnectionsCommand)
     const result = await ensembleConnections({ ...liveOptions(flags), top: flags.top }, this.signal)
-    this.print(connectionsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    return result
+    return this.present(result, connectionsText)
   }
 }

@@ -1,7 +1,7 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
-import { duration } from '../../cli/flags/common.ts'
+import { defaultDuration, duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { measurePipeline, type Pipeline } from '../../operations/ensemble/pipeline.ts'
 import { pipelineText } from '../../render/ensemble/pipeline.ts'
@@ -18,13 +18,12 @@ export default class EnsemblePipeline extends ZkopsCommand {
   static override needsServer = true
   static override flags = {
     ...LIVE,
-    interval: duration({ summary: 'Time between the two samples.', default: 5000, defaultHelp: async () => '5s' }),
+    interval: duration({ summary: 'Time between the two samples.', ...defaultDuration('5s') }),
   }
 
   async run(): Promise<Pipeline> {
     const { flags } = await this.parse(EnsemblePipeline)
     const result = await measurePipeline({ ...liveOptions(flags), intervalMs: flags.interval }, this.signal)
-    this.print(pipelineText(result, this.stdoutTerminal.style))
     const isUnreachable = noMemberResponds(result.members)
     process.exitCode = isUnreachable
       ? ExitCode.Unreachable
@@ -32,6 +31,6 @@ export default class EnsemblePipeline extends ZkopsCommand {
         ? ExitCode.Findings
         : ExitCode.Ok
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    return result
+    return this.present(result, pipelineText)
   }
 }

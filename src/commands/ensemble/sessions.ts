@@ -2,9 +2,8 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { CLIENTS, heavyFlag } from '../../cli/flags/client.ts'
 import { sessionId, znodePath } from '../../cli/flags/common.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS, heavyFlag, liveContext, liveOptions } from '../../cli/flags/live.ts'
 import { type EnsembleSessions, ensembleSessions } from '../../operations/ensemble/clients/sessions.ts'
 import { sessionsText } from '../../render/ensemble/sessions.ts'
 
@@ -35,9 +34,8 @@ export default class EnsembleSessionsCommand extends ZkopsCommand {
     const sessionFilter = { session: session?.value, sessionHexReading: session?.hexReading }
     const options = { ...liveOptions(flags), heavy, path, ...sessionFilter, client, top }
     const result = await ensembleSessions(options, liveContext(this.signal))
-    this.print(sessionsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    return result
+    return this.present(result, sessionsText)
   }
 }

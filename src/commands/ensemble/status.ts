@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { interval, textOrJsonl } from '../../cli/flags/common.ts'
+import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { hasScreen } from '../../cli/terminal/screen.ts'
 import { type EnsembleStatus, ensembleStatus, watchStatus } from '../../operations/ensemble/status.ts'
@@ -27,7 +27,7 @@ export default class EnsembleStatusCommand extends ZkopsCommand {
   static override flags = {
     ...LIVE,
     watch: Flags.boolean({ char: 'w', summary: 'Poll until interrupted.' }),
-    interval: interval({ summary: 'Polling interval.', default: 2000, defaultHelp: async () => '2s' }),
+    interval: interval({ summary: 'Polling interval.', ...defaultDuration('2s') }),
     format: textOrJsonl('Output format; jsonl prints one line per sample.'),
   }
 

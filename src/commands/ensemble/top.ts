@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
-import { interval, textOrJsonl } from '../../cli/flags/common.ts'
+import { defaultDuration, interval, textOrJsonl } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { type ScrollExtent, showLive } from '../../cli/terminal/live-screen.ts'
 import { hasScreen, type ScreenSize } from '../../cli/terminal/screen.ts'
@@ -35,7 +35,7 @@ export default class EnsembleTop extends StreamCommand {
   static override needsServer = true
   static override flags = {
     ...LIVE,
-    interval: interval({ summary: 'Polling interval.', default: 2000, defaultHelp: async () => '2s' }),
+    interval: interval({ summary: 'Polling interval.', ...defaultDuration('2s') }),
     count: Flags.integer({ char: 'n', summary: 'Exit after N samples.', min: 1 }),
     sort: Flags.option({ summary: 'Sort order of the members.', options: TOP_SORTS, default: 'id' as const })(),
     filter: Flags.string({

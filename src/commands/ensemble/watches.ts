@@ -1,9 +1,8 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
-import { CLIENTS, heavyFlag } from '../../cli/flags/client.ts'
 import { znodePath } from '../../cli/flags/common.ts'
-import { liveOptions } from '../../cli/flags/live.ts'
+import { CLIENTS, heavyFlag, liveOptions } from '../../cli/flags/live.ts'
 import { type EnsembleWatches, ensembleWatches } from '../../operations/ensemble/clients/watches.ts'
 import { watchesText } from '../../render/ensemble/watches.ts'
 
@@ -31,9 +30,8 @@ export default class EnsembleWatchesCommand extends ZkopsCommand {
     const { flags } = await this.parse(EnsembleWatchesCommand)
     const { heavy = false, path, top } = flags
     const result = await ensembleWatches({ ...liveOptions(flags), heavy, path, top }, this.signal)
-    this.print(watchesText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    return result
+    return this.present(result, watchesText)
   }
 }

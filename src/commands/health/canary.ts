@@ -32,12 +32,12 @@ export default class HealthCanary extends NagiosCommand {
     }
     const result = await runCanary(options, liveContext(this.signal))
     process.exitCode = exitCodeOfStatus(result, format)
-    if (!flags.quiet || result.status !== 'ok') this.print(await this.text(result, format, flags['max-output']))
+    if (!flags.quiet || result.status !== 'ok') this.print(this.text(result, format, flags['max-output']))
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return result
   }
 
-  private async text(result: CanaryResult, format: string, maxBytes?: number): Promise<string> {
+  private text(result: CanaryResult, format: string, maxBytes?: number): string {
     if (format === 'nagios') return canaryNagios(result, maxBytes)
     return format === 'json' ? jsonText(result) : canaryText(result, this.stdoutTerminal.style)
   }

@@ -3,11 +3,10 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { duration } from '../../cli/flags/common.ts'
+import { defaultDuration, duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { type CertsResult, checkCertificates } from '../../operations/health/certs/check.ts'
 import { certsText } from '../../render/health/certs.ts'
-import { DAY_MS } from '../../support/duration.ts'
 
 const UNREACHABLE_STATES = ['closed', 'silent', 'unreachable']
 
@@ -33,16 +32,8 @@ export default class HealthCerts extends ZkopsCommand {
     'quorum-tls': Flags.boolean({
       summary: 'Assume that quorum TLS is enabled, and probe the quorum and election ports too.',
     }),
-    'warn-before': duration({
-      summary: 'Warning threshold for the time until expiry.',
-      default: 30 * DAY_MS,
-      defaultHelp: async () => '30d',
-    }),
-    'critical-before': duration({
-      summary: 'Critical threshold for the time until expiry.',
-      default: 7 * DAY_MS,
-      defaultHelp: async () => '7d',
-    }),
+    'warn-before': duration({ summary: 'Warning threshold for the time until expiry.', ...defaultDuration('30d') }),
+    'critical-before': duration({ summary: 'Critical threshold for the time until expiry.', ...defaultDuration('7d') }),
   }
 
   async run(): Promise<CertsResult> {
@@ -55,9 +46,8 @@ export default class HealthCerts extends ZkopsCommand {
       criticalMs: flags['critical-before'],
       signal: this.signal,
     })
-    this.print(certsText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOf(result)
-    return result
+    return this.present(result, certsText)
   }
 }
 

@@ -1,7 +1,7 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { duration, juteMaxbuffer } from '../../cli/flags/common.ts'
+import { defaultDuration, duration, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS, DATA_DIRECTORY } from '../../cli/flags/data.ts'
 import { LIVE, liveOptions, stateFile } from '../../cli/flags/live.ts'
 import type { ForecastResult } from '../../operations/health/forecast/forecast.ts'
@@ -32,13 +32,11 @@ export default class HealthForecast extends ZkopsCommand {
     interval: duration({ summary: 'Time between the two samples (default: 10s if there is no health check state).' }),
     'warn-before': duration({
       summary: 'Warning threshold for the time remaining; 7d for the zxid.',
-      default: 30 * DAY_MS,
-      defaultHelp: async () => '30d',
+      ...defaultDuration('30d'),
     }),
     'critical-before': duration({
       summary: 'Critical threshold for the time remaining; 1d for the zxid.',
-      default: 7 * DAY_MS,
-      defaultHelp: async () => '7d',
+      ...defaultDuration('7d'),
     }),
   }
 
@@ -54,9 +52,8 @@ export default class HealthForecast extends ZkopsCommand {
       days: { warn: flags['warn-before'] / DAY_MS, critical: flags['critical-before'] / DAY_MS },
       ...this.context,
     })
-    this.print(forecastText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOf(result)
-    return result
+    return this.present(result, forecastText)
   }
 }
 

@@ -24,10 +24,9 @@ export default class HealthNetwork extends ZkopsCommand {
   async run(): Promise<NetworkCheck> {
     const { flags } = await this.parse(HealthNetwork)
     const result = await checkNetwork({ ...liveOptions(flags), localOnly: flags.here }, this.signal)
-    this.print(networkText(result, this.stdoutTerminal.style))
     const isUnreachable = result.links.every(({ outcome }) => outcome !== 'open')
     process.exitCode = isUnreachable ? ExitCode.Unreachable : result.verdict === 'ok' ? ExitCode.Ok : ExitCode.Findings
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
-    return result
+    return this.present(result, networkText)
   }
 }

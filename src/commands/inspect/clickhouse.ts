@@ -27,8 +27,7 @@ export default class InspectClickHouse extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<ClickHouseResult> {
-    const { args, flags } = await this.parse(InspectClickHouse)
-    const result = await inspectKind('clickhouse', this.inspectOptions(args, flags))
+    const result = await inspectKind('clickhouse', await this.parseOptions())
     this.show(result, CLICKHOUSE_VIEW)
     const { entries } = result
     const tables = entries.filter((entry) => entry.kind === 'table')

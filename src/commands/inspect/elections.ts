@@ -21,9 +21,7 @@ export default class InspectElections extends InspectCommand {
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
   async run(): Promise<ElectionsResult> {
-    const { args, flags } = await this.parse(InspectElections)
-    const result = await inspectKind('elections', this.inspectOptions(args, flags))
-    this.show(result, ELECTIONS_VIEW)
-    return withList('elections', result)
+    const result = await inspectKind('elections', await this.parseOptions())
+    return withList('elections', this.show(result, ELECTIONS_VIEW))
   }
 }

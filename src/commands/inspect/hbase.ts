@@ -21,9 +21,7 @@ export default class InspectHbase extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<HbaseResult> {
-    const { args, flags } = await this.parse(InspectHbase)
-    const result = await inspectKind('hbase', this.inspectOptions(args, flags))
-    this.show(result, HBASE_VIEW)
-    return withList('clusters', result)
+    const result = await inspectKind('hbase', await this.parseOptions())
+    return withList('clusters', this.show(result, HBASE_VIEW))
   }
 }

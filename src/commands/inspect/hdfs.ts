@@ -21,9 +21,7 @@ export default class InspectHdfs extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<HdfsResult> {
-    const { args, flags } = await this.parse(InspectHdfs)
-    const result = await inspectKind('hdfs', this.inspectOptions(args, flags))
-    this.show(result, HDFS_VIEW)
-    return withList('nameservices', result)
+    const result = await inspectKind('hdfs', await this.parseOptions())
+    return withList('nameservices', this.show(result, HDFS_VIEW))
   }
 }

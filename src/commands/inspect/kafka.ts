@@ -21,9 +21,7 @@ export default class InspectKafka extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<KafkaResult> {
-    const { args, flags } = await this.parse(InspectKafka)
-    const result = await inspectKind('kafka', this.inspectOptions(args, flags))
-    this.show(result, KAFKA_VIEW)
-    return withList('clusters', result)
+    const result = await inspectKind('kafka', await this.parseOptions())
+    return withList('clusters', this.show(result, KAFKA_VIEW))
   }
 }

@@ -21,9 +21,7 @@ export default class InspectLocks extends InspectCommand {
   static override flags = { ...HISTORY, ...WATCHES, ...INSPECT }
 
   async run(): Promise<LocksResult> {
-    const { args, flags } = await this.parse(InspectLocks)
-    const result = await inspectKind('locks', this.inspectOptions(args, flags))
-    this.show(result, LOCKS_VIEW)
-    return withList('locks', result)
+    const result = await inspectKind('locks', await this.parseOptions())
+    return withList('locks', this.show(result, LOCKS_VIEW))
   }
 }

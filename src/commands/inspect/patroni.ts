@@ -21,9 +21,7 @@ export default class InspectPatroni extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<PatroniResult> {
-    const { args, flags } = await this.parse(InspectPatroni)
-    const result = await inspectKind('patroni', this.inspectOptions(args, flags))
-    this.show(result, PATRONI_VIEW)
-    return withList('clusters', result)
+    const result = await inspectKind('patroni', await this.parseOptions())
+    return withList('clusters', this.show(result, PATRONI_VIEW))
   }
 }

@@ -22,9 +22,7 @@ export default class InspectPulsar extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<PulsarResult> {
-    const { args, flags } = await this.parse(InspectPulsar)
-    const result = await inspectKind('pulsar', this.inspectOptions(args, flags))
-    this.show(result, PULSAR_VIEW)
-    return withList('clusters', result)
+    const result = await inspectKind('pulsar', await this.parseOptions())
+    return withList('clusters', this.show(result, PULSAR_VIEW))
   }
 }

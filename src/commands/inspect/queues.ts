@@ -21,9 +21,7 @@ export default class InspectQueues extends InspectCommand {
   static override flags = INSPECT
 
   async run(): Promise<QueuesResult> {
-    const { args, flags } = await this.parse(InspectQueues)
-    const result = await inspectKind('queues', this.inspectOptions(args, flags))
-    this.show(result, QUEUES_VIEW)
-    return withList('queues', result)
+    const result = await inspectKind('queues', await this.parseOptions())
+    return withList('queues', this.show(result, QUEUES_VIEW))
   }
 }

@@ -21,9 +21,7 @@ export default class InspectServices extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<ServicesResult> {
-    const { args, flags } = await this.parse(InspectServices)
-    const result = await inspectKind('services', this.inspectOptions(args, flags))
-    this.show(result, SERVICES_VIEW)
-    return withList('services', result)
+    const result = await inspectKind('services', await this.parseOptions())
+    return withList('services', this.show(result, SERVICES_VIEW))
   }
 }

@@ -22,9 +22,7 @@ export default class InspectSolr extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<SolrResult> {
-    const { args, flags } = await this.parse(InspectSolr)
-    const result = await inspectSolr(this.inspectOptions(args, flags))
-    this.show(result, SOLR_VIEW)
-    return withList('clusters', result)
+    const result = await inspectSolr(await this.parseOptions())
+    return withList('clusters', this.show(result, SOLR_VIEW))
   }
 }

@@ -21,9 +21,7 @@ export default class InspectYarn extends InspectCommand {
   static override flags = { ...HISTORY, ...INSPECT }
 
   async run(): Promise<YarnResult> {
-    const { args, flags } = await this.parse(InspectYarn)
-    const result = await inspectKind('yarn', this.inspectOptions(args, flags))
-    this.show(result, YARN_VIEW)
-    return withList('clusters', result)
+    const result = await inspectKind('yarn', await this.parseOptions())
+    return withList('clusters', this.show(result, YARN_VIEW))
   }
 }

@@ -1,9 +1,8 @@
 import * as Args from '@oclif/core/args'
-import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { juteMaxbuffer } from '../../cli/flags/common.ts'
+import { directoryFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
 import { openSides, type Side } from '../../input/sides.ts'
 import { type CompareLogsResult, compareLogs } from '../../operations/log/diff/compare.ts'
@@ -27,8 +26,8 @@ export default class LogDiff extends ZkopsCommand {
     b: Args.string({ description: 'log file, log directory or data directory of the other member' }),
   }
   static override flags = {
-    'data-a': Flags.string({ summary: 'Snapshot directory of A, if separate from its logs.', helpValue: '<dir>' }),
-    'data-b': Flags.string({ summary: 'Snapshot directory of B, if separate from its logs.', helpValue: '<dir>' }),
+    'data-a': directoryFlag({ summary: 'Snapshot directory of A, if separate from its logs.' }),
+    'data-b': directoryFlag({ summary: 'Snapshot directory of B, if separate from its logs.' }),
     ...MEMBERS,
     'jute-maxbuffer': juteMaxbuffer,
   }
@@ -41,9 +40,8 @@ export default class LogDiff extends ZkopsCommand {
       typeof side === 'string' ? { where: side, data } : { where: side.logs, opened: side }
     const inputs = [inputOf(a, flags['data-a']), inputOf(b, flags['data-b'])] as const
     const result = await compareLogs(inputs, this.input(flags))
-    this.print(diffText(result, this.stdoutTerminal.style))
     process.exitCode = exitCode(result)
-    return result
+    return this.present(result, diffText)
   }
 }
 

@@ -4,10 +4,11 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
+import { fileFlag } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
 import { DEFAULT_JSON_LIMIT, LOG_HISTORY_FLAGS, LOG_INPUTS_ARG } from '../../cli/flags/log.ts'
-import { valueOptions } from '../../cli/flags/value.ts'
+import { DECODE, valueOptions } from '../../cli/flags/value.ts'
 import { logHistory } from '../../datadir/history/log-history.ts'
 import { resolveSelection } from '../../datadir/read/log-selection.ts'
 import { openInput } from '../../input/open.ts'
@@ -35,15 +36,11 @@ export default class LogHistory extends ZkopsCommand {
   }
   static override flags = {
     recursive: Flags.boolean({ summary: 'Include all descendants.', char: 'r', default: false }),
-    audit: Flags.string({
+    audit: fileFlag({
       summary: 'Server audit logs, uncompressed or gzip, that supply the user and client address.',
-      helpValue: '<file>',
       multiple: true,
     }),
-    decode: Flags.boolean({
-      summary: 'Detect and decode the format of values. JSON and CSV output keep the raw data too.',
-      exclusive: ['no-data'],
-    }),
+    decode: DECODE,
     ...LOG_HISTORY_FLAGS,
     ...DATA_DIR_FLAGS,
     ...MEMBER,

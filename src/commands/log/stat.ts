@@ -2,7 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { juteMaxbuffer } from '../../cli/flags/common.ts'
+import { formatFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { html } from '../../cli/flags/html.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
@@ -39,7 +39,7 @@ export default class LogStat extends ZkopsCommand {
   static override strict = false
   static override args = { files: LOG_INPUTS_ARG }
   static override flags = {
-    format: Flags.option({ summary: 'Output format.', options: ['text', 'csv'] as const, default: 'text' as const })(),
+    format: formatFlag(['csv']),
     top: Flags.integer({
       summary: `Maximum rows per list (default: ${TOP}, or ${TOP_IN_TEXT} in text output).`,
       min: 1,

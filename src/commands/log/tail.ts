@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { StreamCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { juteMaxbuffer } from '../../cli/flags/common.ts'
+import { formatFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { DATA_DIR_FLAGS } from '../../cli/flags/data.ts'
 import { MEMBER } from '../../cli/flags/input.ts'
 import { TXN_DATA, TXN_SELECTION } from '../../cli/flags/log.ts'
@@ -34,11 +34,7 @@ export default class LogTail extends StreamCommand {
     place: Args.string({ description: 'data directory, version-2 directory or log file' }),
   }
   static override flags = {
-    format: Flags.option({
-      summary: 'Output format.',
-      options: ['text', 'jsonl', 'csv'] as const,
-      default: 'text' as const,
-    })(),
+    format: formatFlag(['jsonl', 'csv']),
     lines: Flags.integer({ char: 'n', summary: 'Number of existing records to print.', min: 0, default: 10 }),
     follow: Flags.boolean({ char: 'f', summary: 'Keep printing new entries until interrupted.' }),
     ...TXN_SELECTION,

@@ -28,8 +28,7 @@ export default class LogVerify extends ZkopsCommand {
     const { argv, flags } = await this.parse(LogVerify)
     const logs = await openInput({ ...this.input(flags), logPaths: argv as string[] }, 'logs')
     const result = await verifyLogs(logs)
-    this.print(verifyText(result, this.stdoutTerminal.style))
     process.exitCode = result.verdict === 'clean' ? ExitCode.Ok : ExitCode.Findings
-    return result
+    return this.present(result, verifyText)
   }
 }

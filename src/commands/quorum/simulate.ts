@@ -48,8 +48,7 @@ export default class QuorumSimulate extends ZkopsCommand {
       down: flags.down?.join(',') ?? '',
       emptyReturns: flags['empty-disks'],
     })
-    this.print(simulationText(result, this.stdoutTerminal.style))
     process.exitCode = result.safe ? ExitCode.Ok : ExitCode.Findings
-    return result
+    return this.present(result, simulationText)
   }
 }

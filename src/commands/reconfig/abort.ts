@@ -21,7 +21,6 @@ export default class ReconfigAbort extends ZkopsCommand {
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(ReconfigAbort)
     const aborted = await abortChange('reconfig', { live: liveOptions(flags), journal: flags.journal })
-    this.print(abortedText(aborted, this.stdoutTerminal.style))
-    return aborted
+    return this.present(aborted, abortedText)
   }
 }

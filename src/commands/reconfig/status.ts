@@ -21,8 +21,7 @@ export default class ReconfigStatus extends ZkopsCommand {
   async run(): Promise<Changes> {
     const { flags } = await this.parse(ReconfigStatus)
     const status = await changesOf('reconfig', { live: liveOptions(flags), all: flags.all })
-    this.print(reconfigStatusText(status, this.stdoutTerminal.style))
     process.exitCode = isUnfinished(status) ? ExitCode.Findings : ExitCode.Ok
-    return status
+    return this.present(status, reconfigStatusText)
   }
 }

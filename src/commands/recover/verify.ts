@@ -37,8 +37,7 @@ export default class RecoverVerify extends ZkopsCommand {
         : await (await import('../../operations/recover/check-ensemble.ts')).checkEnsemble(
             ...([directory, liveOptions(flags), liveContext(signal)] as const),
           )
-    this.print(verifiedText(result, this.stdoutTerminal.style))
     if (result.verified.some(({ ok }) => ok === false)) process.exitCode = ExitCode.Findings
-    return result
+    return this.present(result, verifiedText)
   }
 }

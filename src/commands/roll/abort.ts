@@ -21,7 +21,6 @@ export default class RollAbort extends ZkopsCommand {
   async run(): Promise<ChangeAborted> {
     const { flags } = await this.parse(RollAbort)
     const aborted = await abortChange('roll', { live: liveOptions(flags), journal: flags.journal })
-    this.print(abortedText(aborted, this.stdoutTerminal.style))
-    return aborted
+    return this.present(aborted, abortedText)
   }
 }

@@ -21,8 +21,7 @@ export default class RollStatus extends ZkopsCommand {
   async run(): Promise<Changes> {
     const { flags } = await this.parse(RollStatus)
     const status = await changesOf('roll', { live: liveOptions(flags), all: flags.all })
-    this.print(rollStatusText(status, this.stdoutTerminal.style))
     process.exitCode = isUnfinished(status) ? ExitCode.Findings : ExitCode.Ok
-    return status
+    return this.present(status, rollStatusText)
   }
 }

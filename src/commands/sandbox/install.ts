@@ -26,7 +26,6 @@ export default class SandboxInstall extends ZkopsCommand {
   async run(): Promise<VersionsResult> {
     const { argv } = await this.parse(SandboxInstall)
     const result = await installVersions(argv as string[], this.context)
-    this.print(versionsText(result, this.stdoutTerminal.style))
-    return result
+    return this.present(result, versionsText)
   }
 }

@@ -29,7 +29,6 @@ export default class SandboxJoin extends ZkopsCommand {
     const { args, flags } = await this.parse(SandboxJoin)
     const role = flags.observer ? 'observer' : 'participant'
     const status = await sandboxJoin(args.name, role, { timeoutMs: flags.timeout, ...this.context })
-    this.print(sandboxText(status, this.stdoutTerminal.style))
-    return status
+    return this.present(status, sandboxText)
   }
 }

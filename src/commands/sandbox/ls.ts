@@ -13,7 +13,6 @@ export default class SandboxLs extends ZkopsCommand {
   async run(): Promise<SandboxList> {
     await this.parse(SandboxLs)
     const list = await sandboxLs(this.context)
-    this.print(sandboxListText(list, this.stdoutTerminal.style))
-    return list
+    return this.present(list, sandboxListText)
   }
 }

@@ -20,7 +20,6 @@ export default class SandboxStatusCommand extends ZkopsCommand {
   async run(): Promise<SandboxStatus> {
     const { args } = await this.parse(SandboxStatusCommand)
     const status = await sandboxStatus(args.name, this.context)
-    this.print(sandboxText(status, this.stdoutTerminal.style))
-    return status
+    return this.present(status, sandboxText)
   }
 }

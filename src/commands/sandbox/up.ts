@@ -2,6 +2,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { BACKUP_SOURCE } from '../../cli/flags/backup.ts'
+import { directoryFlag, REPEATABLE } from '../../cli/flags/common.ts'
 import { inputOf } from '../../cli/flags/input.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { TREE } from '../../cli/flags/tree.ts'
@@ -34,22 +35,19 @@ export default class SandboxUp extends ZkopsCommand {
       summary: 'ZooKeeper release or release line (default: 3.9).',
       helpValue: '<3.9.5>',
     }),
-    'zookeeper-home': Flags.string({
+    'zookeeper-home': directoryFlag({
       summary: 'Extracted distribution to run (default: ZOOKEEPER_HOME, unless --zookeeper is passed).',
-      helpValue: '<dir>',
     }),
     name: Flags.string({ summary: 'Sandbox name.', helpValue: '<name>' }),
-    dir: Flags.string({ summary: 'Directory for the sandbox files. Must be new or empty.', helpValue: '<dir>' }),
+    dir: directoryFlag({ summary: 'Directory for the sandbox files. Must be new or empty.' }),
     property: Flags.string({
       summary: 'Setting to add to every zoo.cfg. Repeatable.',
-      multiple: true,
-      multipleNonGreedy: true,
+      ...REPEATABLE,
       helpValue: '<key=value>',
     }),
     'jvm-flag': Flags.string({
       summary: 'JVM flag for every server. Repeatable.',
-      multiple: true,
-      multipleNonGreedy: true,
+      ...REPEATABLE,
       helpValue: '<-D…>',
     }),
     timeout: ServerCommand.flags.timeout,
@@ -81,7 +79,6 @@ export default class SandboxUp extends ZkopsCommand {
       fromBackup === undefined
         ? await sandboxUp(options)
         : await (await import('../../operations/backup/sandbox.ts')).sandboxFromBackup(fromBackup)
-    this.print(sandboxText(status, this.stdoutTerminal.style))
-    return status
+    return this.present(status, sandboxText)
   }
 }

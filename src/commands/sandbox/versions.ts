@@ -14,7 +14,6 @@ export default class SandboxVersions extends ZkopsCommand {
   async run(): Promise<VersionsResult> {
     await this.parse(SandboxVersions)
     const result = await listVersions()
-    this.print(versionsText(result, this.stdoutTerminal.style))
-    return result
+    return this.present(result, versionsText)
   }
 }

@@ -3,10 +3,10 @@ import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
-import { znodePath } from '../../cli/flags/common.ts'
+import { REPEATABLE, znodePath } from '../../cli/flags/common.ts'
 import { zookeeperRelease } from '../../cli/flags/config.ts'
 import { output } from '../../cli/flags/log.ts'
-import { KEEP_SESSIONS } from '../../cli/flags/snapshot.ts'
+import { ACCEPTED_EPOCH, KEEP_SESSIONS } from '../../cli/flags/snapshot.ts'
 import { TREE_FILES } from '../../cli/flags/tree.ts'
 import { planBuild } from '../../operations/snapshot/build/build.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -47,19 +47,14 @@ export default class SnapshotBuild extends ChangeCommand {
     sessions: KEEP_SESSIONS,
     empty: znodePath({
       summary: 'Remove the descendants of this znode, and keep its data, ACL and sequence counter. Repeatable.',
-      multiple: true,
-      multipleNonGreedy: true,
+      ...REPEATABLE,
     }),
     'reset-acl': znodePath({
       summary: 'Set the ACL of this znode and its descendants to world:anyone:cdrwa. Repeatable.',
-      multiple: true,
-      multipleNonGreedy: true,
+      ...REPEATABLE,
     }),
     myid: Flags.integer({ summary: 'Server id to write to myid.', min: 0, max: 255 }),
-    epoch: Flags.integer({
-      summary: 'acceptedEpoch to write (default: 65536 above the highest in the source).',
-      min: 1,
-    }),
+    epoch: ACCEPTED_EPOCH,
     'keep-epoch': Flags.boolean({
       summary: 'Do not raise acceptedEpoch, so that the member can rejoin a running ensemble.',
       exclusive: ['epoch'],

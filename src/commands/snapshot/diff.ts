@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { juteMaxbuffer } from '../../cli/flags/common.ts'
+import { configFlag, directoryFlag, formatFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { MEMBERS, membersOf } from '../../cli/flags/input.ts'
 import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
@@ -35,21 +35,16 @@ export default class SnapshotDiff extends ZkopsCommand {
     b: Args.string({ description: 'later snapshot or directory, or that of another member' }),
   }
   static override flags = {
-    format: Flags.option({
-      summary: 'Output format; --json prints only the counts.',
-      options: ['text', 'jsonl'] as const,
-      default: 'text' as const,
-    })(),
+    format: formatFlag(['jsonl'], 'Output format; --json prints only the counts.'),
     'at-a': pointInTimeFlag({ summary: 'Point in time for A: a zxid, a time or an age such as 2h (default: latest).' }),
     'at-b': pointInTimeFlag({ summary: 'Point in time for B (default: latest).' }),
     ...TIME_ZONE,
-    config: Flags.string({
+    config: configFlag({
       summary: 'Server configuration file that sets dataDir and dataLogDir for an omitted argument.',
-      helpValue: '<zoo.cfg>',
     }),
-    'log-dir': Flags.string({ summary: 'Transaction log directory of both A and B, if separate.', helpValue: '<dir>' }),
-    'log-dir-a': Flags.string({ summary: 'Transaction log directory of A, if separate.', helpValue: '<dir>' }),
-    'log-dir-b': Flags.string({ summary: 'Transaction log directory of B, if separate.', helpValue: '<dir>' }),
+    'log-dir': directoryFlag({ summary: 'Transaction log directory of both A and B, if separate.' }),
+    'log-dir-a': directoryFlag({ summary: 'Transaction log directory of A, if separate.' }),
+    'log-dir-b': directoryFlag({ summary: 'Transaction log directory of B, if separate.' }),
     ...MEMBERS,
     stat: Flags.boolean({
       summary: 'Also report differences in zxids, times, cversion and per-server data.',

@@ -1,7 +1,7 @@
-import * as Flags from '@oclif/core/flags'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { usageFlags } from '../../cli/flags/browse.ts'
+import { fileFlag } from '../../cli/flags/common.ts'
 import { html } from '../../cli/flags/html.ts'
 import { TREE, TREE_INPUT_ARG, TREE_PATH, treeArguments, treeExitCode } from '../../cli/flags/tree.ts'
 import { writeHtmlReport } from '../../datadir/write/write-page.ts'
@@ -28,7 +28,7 @@ export default class SnapshotDu extends ZkopsCommand {
   static override args = { place: TREE_INPUT_ARG, path: TREE_PATH }
   static override flags = {
     ...usageFlags(DEFAULT_TOP),
-    ncdu: Flags.string({ summary: 'File to export the subtree to, for ncdu -f.', helpValue: '<file>' }),
+    ncdu: fileFlag({ summary: 'File to export the subtree to, for ncdu -f.' }),
     html,
     ...TREE,
   }

@@ -1,17 +1,16 @@
 import { StreamCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
-import { parquetOutputOf } from '../../cli/flags/parquet.ts'
 import {
   DUMP_FORMAT,
   kindFlag,
-  NODE_DATA,
   NODE_SELECTION,
+  NODE_VALUES,
   PATH_PATTERN,
   SNAPSHOT_INPUT_ARG,
 } from '../../cli/flags/snapshot.ts'
 import { TREE, treeExitCode } from '../../cli/flags/tree.ts'
-import { valueOptions } from '../../cli/flags/value.ts'
+import { DECODE, parquetOutputOf, valueOptions } from '../../cli/flags/value.ts'
 import { DUMP_KINDS, type DumpKind, dumpSnapshot } from '../../operations/snapshot/dump.ts'
 import { parquetSummary } from '../../render/parquet/summary.ts'
 import { type SnapshotRenderer, snapshotRenderer } from '../../render/snapshot/dump.ts'
@@ -44,7 +43,8 @@ export default class SnapshotDump extends StreamCommand {
     path: PATH_PATTERN,
     kind: kindFlag(DUMP_KINDS),
     ...NODE_SELECTION,
-    ...NODE_DATA,
+    decode: DECODE,
+    ...NODE_VALUES,
     ...TREE,
   }
 

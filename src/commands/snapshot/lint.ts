@@ -22,8 +22,7 @@ export default class SnapshotLint extends ZkopsCommand {
   async run(): Promise<LintSnapshotResult> {
     const { args, flags } = await this.parse(SnapshotLint)
     const result = await lintSnapshot({ ...this.input(flags), location: args.place })
-    this.print(snapshotLintText(result, this.stdoutTerminal.style))
     process.exitCode = exitCodeOfFindings(result.findings)
-    return result
+    return this.present(result, snapshotLintText)
   }
 }

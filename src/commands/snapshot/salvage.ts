@@ -3,7 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../cli/change-command.ts'
 import { example } from '../../cli/example.ts'
 import { ACCEPT_LOSS, checkConfirmed } from '../../cli/flags/accept-loss.ts'
-import { juteMaxbuffer } from '../../cli/flags/common.ts'
+import { directoryFlag, juteMaxbuffer } from '../../cli/flags/common.ts'
 import { output } from '../../cli/flags/log.ts'
 import { planSnapshotSalvage } from '../../operations/snapshot/salvage/salvage.ts'
 import type { ChangeResult, PlanResult } from '../../support/change.ts'
@@ -31,10 +31,7 @@ export default class SnapshotSalvage extends ChangeCommand {
       helpValue: '<path>',
       multiple: true,
     }),
-    logs: Flags.string({
-      summary: 'Directory of the logs between the older snapshots and the damaged one.',
-      helpValue: '<dir>',
-    }),
+    logs: directoryFlag({ summary: 'Directory of the logs between the older snapshots and the damaged one.' }),
     output,
     myid: Flags.integer({ summary: 'Server id to write to myid.', min: 0, max: 255 }),
     'jute-maxbuffer': juteMaxbuffer,

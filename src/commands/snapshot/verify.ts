@@ -29,8 +29,7 @@ export default class SnapshotVerify extends ZkopsCommand {
   async run(): Promise<VerifySnapshotResult> {
     const { args, flags } = await this.parse(SnapshotVerify)
     const result = await verifySnapshot({ ...this.input(flags), location: args.place, digest: !flags['no-digest'] })
-    this.print(snapshotVerifyText(result, this.stdoutTerminal.style))
     process.exitCode = result.verdict === 'valid' ? ExitCode.Ok : ExitCode.Findings
-    return result
+    return this.present(result, snapshotVerifyText)
   }
 }

@@ -4,13 +4,12 @@ import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { ExitCode } from '../../cli/exit-codes.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
-import { juteMaxbuffer, textOrJsonl } from '../../cli/flags/common.ts'
-import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { directoryFlag, juteMaxbuffer, textOrJsonl } from '../../cli/flags/common.ts'
+import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
 import { NODE_VALUES } from '../../cli/flags/snapshot.ts'
 import { TIME_ZONE } from '../../cli/flags/time.ts'
 import { pointInTimeFlag, TREE, treeExitCode } from '../../cli/flags/tree.ts'
 import { valueOptions } from '../../cli/flags/value.ts'
-import { RATE } from '../../cli/flags/znode.ts'
 import { accept, parseWritablePath } from '../../cli/flags/znode-change.ts'
 import { diffZnodes, type ZnodeDiffResult } from '../../operations/znode/diff/diff.ts'
 import { type DifferenceLine, differenceLine, diffSummaryText } from '../../render/znode/diff.ts'
@@ -47,8 +46,8 @@ export default class ZnodeDiff extends ZkopsCommand {
     'at-b': pointInTimeFlag({ summary: 'Point in time for B, if both sides are data directories.', helpGroup: 'TREE' }),
     ...TIME_ZONE,
     'log-dir': TREE['log-dir'],
-    'log-dir-a': Flags.string({ summary: 'Transaction log directory of A, if separate.', helpValue: '<dir>' }),
-    'log-dir-b': Flags.string({ summary: 'Transaction log directory of B, if separate.', helpValue: '<dir>' }),
+    'log-dir-a': directoryFlag({ summary: 'Transaction log directory of A, if separate.' }),
+    'log-dir-b': directoryFlag({ summary: 'Transaction log directory of B, if separate.' }),
     'jute-maxbuffer': juteMaxbuffer,
     's3-endpoint': REPO['s3-endpoint'],
     ...IDENTITY,

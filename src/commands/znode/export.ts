@@ -1,12 +1,11 @@
-import * as Flags from '@oclif/core/flags'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
 import { IDENTITY, REPO } from '../../cli/flags/backup.ts'
-import { LIVE, liveContext, liveOptions } from '../../cli/flags/live.ts'
+import { fileFlag } from '../../cli/flags/common.ts'
+import { LIVE, liveContext, liveOptions, RATE } from '../../cli/flags/live.ts'
 import { treeExitCode } from '../../cli/flags/tree.ts'
 import { SECRETS } from '../../cli/flags/value.ts'
-import { RATE } from '../../cli/flags/znode.ts'
 import { FROM, ZNODE_PATH } from '../../cli/flags/znode-change.ts'
 import { openInput } from '../../input/open.ts'
 import { type ExportResult, exportLive, exportOffline } from '../../operations/znode/export.ts'
@@ -33,11 +32,10 @@ export default class ZnodeExport extends ZkopsCommand {
   static override needsServer = true
   static override args = { znode: ZNODE_PATH }
   static override flags = {
-    output: Flags.string({
+    output: fileFlag({
       char: 'o',
       summary: 'New file to write, or - for standard output. A name that ends in .gz is compressed.',
       required: true,
-      helpValue: '<file>',
     }),
     ...SECRETS,
     ...RATE,

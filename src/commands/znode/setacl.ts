@@ -3,6 +3,7 @@ import * as Flags from '@oclif/core/flags'
 import { parseAcl } from '../../change/znodes/acl.ts'
 import { withConnection } from '../../change/znodes/connection.ts'
 import { example } from '../../cli/example.ts'
+import { fileFlag } from '../../cli/flags/common.ts'
 import { liveContext, liveOptions } from '../../cli/flags/live.ts'
 import {
   accept,
@@ -36,7 +37,7 @@ export default class ZnodeSetAcl extends ZnodeChangeCommand {
     acl: Args.string({ description: 'scheme:id:perms entries separated by commas, or - for standard input' }),
   }
   static override flags = {
-    file: Flags.string({ summary: 'File with the ACL entries, or - for standard input.', helpValue: '<file>' }),
+    file: fileFlag({ summary: 'File with the ACL entries, or - for standard input.' }),
     recursive: Flags.boolean({ char: 'r', charAliases: ['R'], summary: 'Also set the ACL of all descendants.' }),
     ...accept('lockout'),
     ...CONFIRM,

@@ -1,7 +1,6 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
-import { liveContext, liveOptions } from '../../cli/flags/live.ts'
-import { ZNODE, ZNODE_FLAGS } from '../../cli/flags/znode.ts'
+import { liveContext, liveOptions, ZNODE, ZNODE_FLAGS } from '../../cli/flags/live.ts'
 import { treeStateJson, znodeJson } from '../../render/znode/json.ts'
 import type { ZnodeStatJson } from '../../render/znode/json-types.ts'
 import { statText } from '../../render/znode/text.ts'

@@ -1,6 +1,7 @@
 import * as Flags from '@oclif/core/flags'
 import { ChangeCommand } from '../../../cli/change-command.ts'
 import { example } from '../../../cli/example.ts'
+import { configFlag } from '../../../cli/flags/common.ts'
 import { CREDENTIAL_FILES, credentialFileOptions, LIVE } from '../../../cli/flags/live.ts'
 import { planInit } from '../../../operations/config/inventory/init.ts'
 import { fmtText } from '../../../render/config/fmt.ts'
@@ -22,9 +23,8 @@ export default class ConfigInventoryInit extends ChangeCommand {
   ]
   static override related = ['ensemble status']
   static override flags = {
-    config: Flags.string({
+    config: configFlag({
       summary: 'Configuration file of a member, or a directory with a subdirectory per member.',
-      helpValue: '<zoo.cfg>',
       exactlyOne: ['config', 'connect'],
     }),
     connect: Flags.string({
