@@ -18,10 +18,9 @@ import { interrupted, ZkopsError } from '../support/errors.ts'
 import type { Progress } from '../support/progress.ts'
 import { sandboxesDirectory } from './directories.ts'
 import { removeFiles, restoreMembership, serverFiles, writeFiles } from './files.ts'
-import { identityOf } from './identity.ts'
 import type { Installation } from './locate.ts'
 import { newServers } from './new-servers.ts'
-import { isServing, observe, type SandboxStatus } from './observe.ts'
+import { identityOf, isServing, observe, type SandboxStatus } from './observe.ts'
 import {
   forbidStart,
   isPaused,

@@ -8,12 +8,13 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { releaseOf } from '../config/release.ts'
 import { createAppDirectory } from '../support/app-directory.ts'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
+import { statOf } from '../support/file-status.ts'
 import { packageRoot } from '../support/package-root.ts'
 import type { Progress } from '../support/progress.ts'
 import { renderTemplate } from '../support/template.ts'
@@ -28,10 +29,6 @@ export function releaseDirectory(version: string): string {
   return join(cacheDirectory(), 'zookeeper', version)
 }
 
-async function isInstalled(version: string): Promise<boolean> {
-  return (await stat(join(releaseDirectory(version), 'lib')).catch(() => undefined))?.isDirectory() === true
-}
-
 /**
  * Installs `version` if necessary, and returns its directory. The jars are in `lib/`.
  * Throws `environment.java`, `environment.maven` or `environment.install`.
@@ -41,7 +38,7 @@ export async function installRelease(
   { progress, signal }: { readonly progress: Progress; readonly signal?: AbortSignal | undefined },
 ): Promise<string> {
   const directory = releaseDirectory(version)
-  if (await isInstalled(version)) return directory
+  if (statOf(join(directory, 'lib'))?.isDirectory()) return directory
   findJava()
   const maven = findMaven()
   const parent = join(directory, '..')

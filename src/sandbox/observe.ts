@@ -1,8 +1,11 @@
+import { existsSync, readFileSync } from 'node:fs'
 import { fourLetterCommand } from '../net/admin/four-letter.ts'
+import { attempt } from '../support/attempt.ts'
+import { namesIn } from '../support/file-status.ts'
 import type { Int } from '../support/json-types.ts'
+import { processIdentity } from '../support/process-identity.ts'
 import { passwordFile, serverFiles } from './files.ts'
-import { identityOf } from './identity.ts'
-import { isPaused, isRunning } from './process.ts'
+import { isPaused, isRunning, type ProcessIdentity, readIdentity } from './process.ts'
 import type { SandboxSpec, ServerSpec } from './state.ts'
 
 export type ServerState =
@@ -86,4 +89,21 @@ export function isServing({ servers }: SandboxStatus): boolean {
   const leaders = servers.filter(({ state }) => state === 'leading').length
   const learners = servers.filter(({ state }) => state === 'following' || state === 'observing').length
   return leaders === 1 && leaders + learners === servers.length
+}
+
+/**
+ * Returns the most recently started process of a server from its pid file. If the server's directory was deleted, the
+ * process is found by the path of its zoo.cfg, which no other process has on its command line.
+ */
+export function identityOf(spec: SandboxSpec, server: ServerSpec): ProcessIdentity | undefined {
+  const { directory, config, pidFile } = serverFiles(spec, server)
+  if (existsSync(directory)) return readIdentity(pidFile)
+  const pids = namesIn('/proc').map(Number).filter(Number.isInteger)
+  const pid = pids.find((pid) => argumentsOf(pid).includes(config))
+  return pid === undefined ? undefined : processIdentity(pid)
+}
+
+function argumentsOf(pid: number): readonly string[] {
+  // The process may already have exited.
+  return attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')) ?? []
 }

@@ -6,7 +6,7 @@ import {
   type ReleaseLine,
   releaseOf,
 } from '../config/release.ts'
-import { didYouMean } from '../support/did-you-mean.ts'
+import { suggestionFor } from '../support/did-you-mean.ts'
 import { ZkopsError } from '../support/errors.ts'
 import { compareVersions, versionOf } from '../support/version.ts'
 
@@ -75,9 +75,8 @@ export function resolveRelease(input: string): string {
   const release = releaseOf(wanted)
   if (release?.name === wanted) return wanted === release.line ? newestTestedOf(release.line) : wanted
   const known = RELEASE_LINES.map(newestTestedOf)
-  const nearest = didYouMean(wanted, known)
   throw new ZkopsError('usage', `unknown ZooKeeper release "${wanted}": expected ${KNOWN_RELEASES}`, {
-    hint: nearest === undefined ? `For example: ${known.join(', ')}.` : `Did you mean ${nearest}?`,
+    hint: suggestionFor(wanted, known) ?? `For example: ${known.join(', ')}.`,
   })
 }
 

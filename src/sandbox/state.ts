@@ -3,10 +3,11 @@
  * sandbox, so that `down` can clean up after an interrupted `up`. Pids are stored separately, by each server's wrapper
  * (process.ts).
  */
+
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createAppDirectory } from '../support/app-directory.ts'
-import { didYouMean } from '../support/did-you-mean.ts'
+import { suggestionFor } from '../support/did-you-mean.ts'
 import { systemErrorCode, ZkopsError } from '../support/errors.ts'
 import type { Port, PositiveInt } from '../support/json-types.ts'
 import { withLock as waitForLock } from '../support/lock.ts'
@@ -63,12 +64,9 @@ export async function findSandbox(name: string | undefined): Promise<SandboxSpec
   }
   const spec = all.find((one) => one.name === name)
   if (spec !== undefined) return spec
-  const nearest = didYouMean(
-    name,
-    all.map((one) => one.name),
-  )
+  const known = all.map((one) => one.name)
   throw new ZkopsError('input.no-sandbox', `sandbox ${name} does not exist`, {
-    hint: nearest === undefined ? 'Run "zkops sandbox ls" to list the sandboxes.' : `Did you mean ${nearest}?`,
+    hint: suggestionFor(name, known) ?? 'Run "zkops sandbox ls" to list the sandboxes.',
   })
 }
 

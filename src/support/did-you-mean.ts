@@ -12,6 +12,12 @@ export function didYouMean(word: string, candidates: Iterable<string>): string |
   return best
 }
 
+/** A hint that names the closest candidate, or undefined if none is close. */
+export function suggestionFor(word: string, candidates: Iterable<string>): string | undefined {
+  const nearest = didYouMean(word, candidates)
+  return nearest === undefined ? undefined : `Did you mean ${nearest}?`
+}
+
 /** Damerau-Levenshtein distance (adjacent swaps count one); `limit` or more means "too far". */
 function editDistance(a: string, b: string, limit: number): number {
   if (Math.abs(a.length - b.length) >= limit) return limit

@@ -1,3 +1,4 @@
+import { groupBy } from './group.ts'
 import type { Count } from './json-types.ts'
 
 /**
@@ -89,4 +90,16 @@ export function errorCatalogue<Code extends string>(
     return [code, { summary, cause, evidence, remedy, source }]
   })
   return Object.fromEntries(complete)
+}
+
+/** Equal for the same finding in the files of different members. */
+export const findingIdentity = ({ code, level, key, message, remedy }: Finding): string =>
+  JSON.stringify([code, level, key, message, remedy])
+
+/** Groups the findings that occur once in every member's file. Every other finding forms its own group. */
+export function groupCommonFindings(findings: readonly Finding[], members: number): readonly (readonly Finding[])[] {
+  return [...groupBy(findings, findingIdentity).values()].flatMap((group) => {
+    const isCommon = group.length === members && new Set(group.map(({ file }) => file)).size === members
+    return isCommon ? [group] : group.map((finding) => [finding])
+  })
 }

@@ -11,45 +11,27 @@ export interface OrderInput {
   readonly changes: readonly ConfigChange[]
 }
 
-export function rollingOrder({ release, lacksClientAddresses, moved, changes }: OrderInput): readonly string[] {
-  if (changes.length === 0) return []
+export function* rollingOrder({ release, lacksClientAddresses, moved, changes }: OrderInput): Generator<string> {
+  if (changes.length === 0) return
   const isUpgradeFrom34 = lacksClientAddresses && release.minor > 4
   const changesServerEntries = changes.some(({ key }) => key.startsWith('server.'))
   const newlyEffectiveKeys = [...new Set(changes.filter(({ takesEffect }) => takesEffect).map(({ key }) => key))]
-  const before = [
-    ...(isUpgradeFrom34
-      ? [
-          'First upgrade every member, one at a time and with its current files, to a release that reads the new files. From 3.4, upgrade to the latest 3.5 or 3.6 before any later release. A 3.4 member that never wrote a snapshot does not start on 3.5 or later (zkops data doctor reports this): set snapshot.trust.empty=true for its first start, and remove it afterwards.',
-        ]
-      : []),
-    ...(newlyEffectiveKeys.length === 0
-      ? []
-      : [
-          `Review the settings that now take effect, and use the same values on all members: ${newlyEffectiveKeys.join(', ')}.`,
-        ]),
-  ]
-  const after = [
-    ...(changesServerEntries && release.minor > 4
-      ? [
-          'When all members run with the new files, verify that they list the same membership (zkops config lint on all files, conf on each member).',
-        ]
-      : []),
-    ...(moved === 'dynamic'
-      ? [
-          'To change the membership without restarts, set standaloneEnabled=false and reconfigEnabled=true on all members with a rolling restart, and grant write access to /zookeeper/config. After that, only the servers may write the dynamic file.',
-        ]
-      : []),
-    ...(moved === 'static'
-      ? [
-          'Also set reconfigEnabled=false on all members: with reconfigEnabled=true, a server splits the file again at its next start.',
-        ]
-      : []),
-  ]
-  return [
-    ...before,
-    'Verify that all members are up and in sync. These files do not change which members vote, so old and new files can coexist during the rollout.',
-    "Update observers first, then followers, and the leader last, checking the roles again before each member. Stop the server, install its files, start it, and wait until srvr reports Mode: follower (or observer) with a zxid close to the leader's.",
-    'If a member does not rejoin, restore its old files and start it again before you change another member.',
-    ...after,
-  ]
+  if (isUpgradeFrom34) {
+    yield 'First upgrade every member, one at a time and with its current files, to a release that reads the new files. From 3.4, upgrade to the latest 3.5 or 3.6 before any later release. A 3.4 member that never wrote a snapshot does not start on 3.5 or later (zkops data doctor reports this): set snapshot.trust.empty=true for its first start, and remove it afterwards.'
+  }
+  if (newlyEffectiveKeys.length > 0) {
+    yield `Review the settings that now take effect, and use the same values on all members: ${newlyEffectiveKeys.join(', ')}.`
+  }
+  yield 'Verify that all members are up and in sync. These files do not change which members vote, so old and new files can coexist during the rollout.'
+  yield "Update observers first, then followers, and the leader last, checking the roles again before each member. Stop the server, install its files, start it, and wait until srvr reports Mode: follower (or observer) with a zxid close to the leader's."
+  yield 'If a member does not rejoin, restore its old files and start it again before you change another member.'
+  if (changesServerEntries && release.minor > 4) {
+    yield 'When all members run with the new files, verify that they list the same membership (zkops config lint on all files, conf on each member).'
+  }
+  if (moved === 'dynamic') {
+    yield 'To change the membership without restarts, set standaloneEnabled=false and reconfigEnabled=true on all members with a rolling restart, and grant write access to /zookeeper/config. After that, only the servers may write the dynamic file.'
+  }
+  if (moved === 'static') {
+    yield 'Also set reconfigEnabled=false on all members: with reconfigEnabled=true, a server splits the file again at its next start.'
+  }
 }

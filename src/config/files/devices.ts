@@ -51,11 +51,7 @@ export function nearestExisting(path: string): string {
   return directory
 }
 
+/** The kernel names a device `major:minor`. */
 function sysfsPath(device: number): string {
-  return `/sys/dev/block/${deviceNumbers(device)}`
-}
-
-/** `major:minor`, as the kernel names a device. */
-function deviceNumbers(device: number): string {
-  return `${(device >> 8) & 0xfff}:${(device & 0xff) | ((device >> 12) & 0xfff00)}`
+  return `/sys/dev/block/${(device >> 8) & 0xfff}:${(device & 0xff) | ((device >> 12) & 0xfff00)}`
 }

@@ -30,7 +30,8 @@ export function configsAt(inputPath: string): readonly ConfigLocation[] {
 }
 
 function* walkConfigFiles(root: string, directory: string, depth: number): Generator<string> {
-  const entries = entriesOf(join(root, directory))
+  // A directory that cannot be listed is treated as empty.
+  const entries = attempt(() => readdirSync(join(root, directory), { withFileTypes: true })) ?? []
   for (const entry of entries)
     if (CONFIG_NAMES.includes(entry.name) && !entry.isDirectory()) yield join(directory, entry.name)
   if (depth === 0) return
@@ -40,11 +41,6 @@ function* walkConfigFiles(root: string, directory: string, depth: number): Gener
     // Symbolic links to directories are not followed, because they could form a cycle.
     if (entry.isDirectory()) yield* walkConfigFiles(root, join(directory, entry.name), depth - 1)
   }
-}
-
-function entriesOf(directory: string) {
-  // A directory that cannot be listed is treated as empty.
-  return attempt(() => readdirSync(directory, { withFileTypes: true })) ?? []
 }
 
 function isDirectory(inputPath: string): boolean {

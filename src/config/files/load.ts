@@ -1,7 +1,11 @@
 /* Loads a configuration file with its myid, dynamic file and java.env, falling back to copies in its directory. */
+
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative } from 'node:path'
+import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
+import { LIMITS } from '../../support/limits.ts'
+import { readBoundedInput } from '../../support/read-file.ts'
 import { readEnsemble } from '../ensemble.ts'
 import { lastEntries, parseProperties } from '../java/properties.ts'
 import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'
@@ -128,4 +132,13 @@ export function readMyId(dataDir: string | undefined, view: DiskView): MyId {
     if (!(error instanceof JavaError)) throw error
     return { state: 'bad', text: state.line }
   }
+}
+
+/**
+ * Reads all of standard input (`-`) or of a pipe (a shell's `<(…)`). Returns undefined for any other path, which the
+ * caller reads directly. Throws `input.too-long` to bound memory use.
+ */
+export async function readPipe(path: string, signal: AbortSignal): Promise<Uint8Array | undefined> {
+  if (path !== '-' && !statOf(path)?.isFIFO()) return undefined
+  return readBoundedInput(path, LIMITS.configuration, signal)
 }

@@ -42,8 +42,7 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
     },
     myid(dataDir) {
       const path = `${dataDir}/myid`
-      if (!ids.has(path)) ids.set(path, readFirstLine(pathOverrides?.get(path) ?? path))
-      return ids.get(path)!
+      return getOrInsert(ids, path, () => readFirstLine(pathOverrides?.get(path) ?? path))
     },
     lookup(host) {
       const found = names.get(host)

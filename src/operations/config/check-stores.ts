@@ -9,10 +9,10 @@ const EXPIRY_WARNING_DAYS = 30
 
 /** Checks the key stores and trust stores that a member is configured with. */
 export function checkStores(member: Member, now: number): readonly Finding[] {
-  return storesOf(member).flatMap((store) => checkStore(member, store, now))
+  return storesOf(member).flatMap((store) => [...checkStore(member, store, now)])
 }
 
-function checkStore(member: Member, { role, location, outcome }: MemberStore, now: number): readonly Finding[] {
+function* checkStore(member: Member, { role, location, outcome }: MemberStore, now: number): Generator<Finding> {
   const storeFinding = (
     code: keyof typeof OTHER_FINDINGS,
     severity: Severity,
@@ -27,37 +27,29 @@ function checkStore(member: Member, { role, location, outcome }: MemberStore, no
     key: location.key,
     evidence: { line: location.line, store: location.value, ...evidence },
   })
-  if (outcome.state === 'missing') return [storeFinding('config.store-missing', 'error', outcome.why)]
-  if (outcome.state === 'password-file') return [storeFinding('config.store-password', 'error', outcome.why)]
+  if (outcome.state === 'missing') return yield storeFinding('config.store-missing', 'error', outcome.why)
+  if (outcome.state === 'password-file') return yield storeFinding('config.store-password', 'error', outcome.why)
   if (outcome.state !== 'opened') {
     const [code, severity] = STORE_FAILURES[outcome.state]
-    return [storeFinding(code, severity, `${location.value}: ${outcome.why}`)]
+    return yield storeFinding(code, severity, `${location.value}: ${outcome.why}`)
   }
-  const findings: Finding[] = []
   const isKeyStore = role === 'keyStore'
   if (isKeyStore && !outcome.hasKey)
-    findings.push(storeFinding('config.store-no-key', 'error', `${location.value} contains no private key`))
+    yield storeFinding('config.store-no-key', 'error', `${location.value} contains no private key`)
   for (const certificate of outcome.certificates) {
     const validity = validityOf(certificate, now)
     if (validity !== undefined)
-      findings.push(storeFinding(validity.code, validity.severity, validity.message, validity.evidence))
+      yield storeFinding(validity.code, validity.severity, validity.message, validity.evidence)
   }
   const [own] = outcome.certificates
   const host = ownHost(member)
   if (isKeyStore && own !== undefined && host !== undefined && !matchesHost(own, host)) {
-    findings.push(
-      storeFinding(
-        'config.certificate-host',
-        'warning',
-        `the certificate in ${location.value} is not valid for ${host}`,
-        {
-          host,
-          names: own.subjectAltName ?? own.subject,
-        },
-      ),
-    )
+    const message = `the certificate in ${location.value} is not valid for ${host}`
+    yield storeFinding('config.certificate-host', 'warning', message, {
+      host,
+      names: own.subjectAltName ?? own.subject,
+    })
   }
-  return findings
 }
 
 const STORE_FAILURES = {

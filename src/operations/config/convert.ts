@@ -81,13 +81,8 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
   })
   const drafts = converted.flatMap((one) => draftsOf(one, output !== undefined))
   const base = { from: inputPath, zookeeper: release.line, layout }
-  const change = createWriteChange(
-    'config convert',
-    drafts,
-    base,
-    output ?? dirname(others[0]!.file),
-    findingsOf(converted, release),
-  )
+  const findings = converted.flatMap((one) => [...findingsOf(one, release)])
+  const change = createWriteChange('config convert', drafts, base, output ?? dirname(others[0]!.file), findings)
   const refused = refusal(converted, options, release)
   if (refused !== undefined) {
     return { change: refusedChange(change.plan, refused, change.findings), diffs: [], members: [], order: [] }
@@ -101,7 +96,7 @@ export function planConvert(options: ConvertOptions): PlannedConvert {
     change,
     diffs: drafts.flatMap(diffOf),
     members: converted.map(({ member, result }) => ({ file: member.file, changes: result.changes.map(redactChange) })),
-    order: rollingOrder({ release, lacksClientAddresses, moved, changes: all }),
+    order: [...rollingOrder({ release, lacksClientAddresses, moved, changes: all })],
   }
 }
 
@@ -203,55 +198,31 @@ function verdictOf(member: Member, dynamicFile: string, { zooCfg, dynamic, env }
   )
 }
 
-function findingsOf(converted: readonly Converted[], release: Release): readonly Finding[] {
-  return converted.flatMap(({ member, result }) => {
-    const { file } = member
-    const one: typeof convertFinding = (code, severity, message, more) =>
-      convertFinding(code, severity, message, { file, ...more })
-    const ids = result.assumed.map(String)
-    const entriesWithoutClient = [...(member.dynamic === null ? [] : member.ensemble.servers.values())].filter(
-      ({ client }) => client === null,
-    )
-    const isAdminOff =
-      isAdminOptIn(release) &&
-      settingOf(member, 'admin.enableServer') === undefined &&
-      !result.changes.some(({ key }) => key.endsWith('admin.enableServer'))
-    return [
-      ...(isAdminOff
-        ? [
-            one(
-              'convert.admin-off',
-              'warning',
-              `${release.name} starts no AdminServer without admin.enableServer=true`,
-              {},
-            ),
-          ]
-        : []),
-      ...result.changes
-        .filter(({ takesEffect }) => takesEffect)
-        .map(({ key, before }) =>
-          one('convert.takes-effect', 'warning', `${key}=${displaySettingValue(key, before!)} now takes effect`, {
-            key,
-          }),
-        ),
-      ...result.manualKeys.map((key) => one('convert.by-hand', 'warning', `${key} belongs in java.env`, { key })),
-      ...(ids.length === 0
-        ? []
-        : [
-            one('convert.assumed-port', 'info', `the client port of ${ids.join(', ')} is assumed from this file`, {
-              evidence: { ids },
-            }),
-          ]),
-      ...(entriesWithoutClient.length === 0 || result.changes.some(({ key }) => key === 'dynamicConfigFile')
-        ? []
-        : [
-            one(
-              'convert.members-untouched',
-              'info',
-              `${entriesWithoutClient.length} server entries have no client address`,
-              {},
-            ),
-          ]),
-    ]
-  })
+function* findingsOf({ member, result }: Converted, release: Release): Generator<Finding> {
+  const { file, dynamic, ensemble } = member
+  const isAdminOff =
+    isAdminOptIn(release) &&
+    settingOf(member, 'admin.enableServer') === undefined &&
+    !result.changes.some(({ key }) => key.endsWith('admin.enableServer'))
+  if (isAdminOff) {
+    const message = `${release.name} starts no AdminServer without admin.enableServer=true`
+    yield convertFinding('convert.admin-off', 'warning', message, { file })
+  }
+  for (const { key, before } of result.changes.filter(({ takesEffect }) => takesEffect)) {
+    const message = `${key}=${displaySettingValue(key, before!)} now takes effect`
+    yield convertFinding('convert.takes-effect', 'warning', message, { file, key })
+  }
+  for (const key of result.manualKeys) {
+    yield convertFinding('convert.by-hand', 'warning', `${key} belongs in java.env`, { file, key })
+  }
+  const ids = result.assumed.map(String)
+  if (ids.length > 0) {
+    const message = `the client port of ${ids.join(', ')} is assumed from this file`
+    yield convertFinding('convert.assumed-port', 'info', message, { file, evidence: { ids } })
+  }
+  const withoutClient = [...ensemble.servers.values()].filter(({ client }) => client === null)
+  if (dynamic !== null && withoutClient.length > 0 && !result.changes.some(({ key }) => key === 'dynamicConfigFile')) {
+    const message = `${withoutClient.length} server entries have no client address`
+    yield convertFinding('convert.members-untouched', 'info', message, { file })
+  }
 }

@@ -1,9 +1,11 @@
 /* config diff: semantically compares two configurations, two directories of members, or a file and a running member. */
+
 import { compareMembers, type Difference, type Side } from '../../config/compare.ts'
 import { type ConfigLocation, configsAt } from '../../config/files/find-configs.ts'
 import { loadMember } from '../../config/files/load.ts'
 import { readMember, requireReadable } from '../../config/files/read-member.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
+import type { Release } from '../../config/release.ts'
 import { releaseFor } from './lint.ts'
 import type { LiveQuery } from './live.ts'
 
@@ -45,7 +47,10 @@ export function diffConfigs({ a, b, zookeeper }: DiffOptions): DiffResult {
   })
   const unmatched = (locations: readonly ConfigLocation[], others: readonly ConfigLocation[]) =>
     locations.filter((location) => counterpart(location, others) === undefined).map(({ file }) => file)
-  const [onlyA, onlyB] = [unmatched(left, right), unmatched(right, left)]
+  return diffResult(release, pairs, unmatched(left, right), unmatched(right, left))
+}
+
+function diffResult(release: Release, pairs: DiffedPair[], onlyA: string[] = [], onlyB: string[] = []): DiffResult {
   const different = onlyA.length + onlyB.length > 0 || pairs.some(({ differences }) => differences.length > 0)
   return { verdict: different ? 'different' : 'equal', zookeeper: release.name, pairs, onlyA, onlyB }
 }
@@ -63,13 +68,5 @@ export async function diffRunning(options: DiffLiveOptions, signal: AbortSignal)
   const release = releaseFor(assumeRelease(zookeeper).zookeeper)
   const { member } = readMember(a)
   const { diffLive } = await import('./live.ts')
-  const { b, differences } = await diffLive(member, wanted, options, release, signal)
-  const pairs = [{ a: member.file, b, differences }]
-  return {
-    verdict: differences.length > 0 ? 'different' : 'equal',
-    zookeeper: release.name,
-    pairs,
-    onlyA: [],
-    onlyB: [],
-  }
+  return diffResult(release, [{ a: member.file, ...(await diffLive(member, wanted, options, release, signal)) }])
 }

@@ -1,4 +1,5 @@
 /* config explain: describes a key, or lists the effective values of a file and their origins. */
+
 import { existsSync } from 'node:fs'
 import { type EffectiveValue, effectiveValues } from '../../config/effective.ts'
 import { readMember } from '../../config/files/read-member.ts'
@@ -6,7 +7,7 @@ import { aliasOf, defaultOf, isReadBy, KEYS, keySpec, propertyOf } from '../../c
 import type { KeySpec } from '../../config/keys/types.ts'
 import { assumeRelease } from '../../config/newer-release.ts'
 import { RELEASE_LINES, releaseOf } from '../../config/release.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { releaseFor } from './lint.ts'
 
@@ -54,12 +55,9 @@ export function explainConfig({ subject, zookeeper }: ExplainOptions): ExplainRe
     const { member } = readMember(subject)
     return { file: member.file, zookeeper: release.name, values: effectiveValues(member, release) }
   }
-  const suggestion = didYouMean(
-    subject,
-    KEYS.map(({ name }) => name),
-  )
+  const known = KEYS.map(({ name }) => name)
   throw new ZkopsError('usage.unknown-key', `${subject} is neither a known configuration key nor a file`, {
-    hint: suggestion === undefined ? 'Run "zkops config explain" to list all keys.' : `Did you mean ${suggestion}?`,
+    hint: suggestionFor(subject, known) ?? 'Run "zkops config explain" to list all keys.',
   })
 }
 

@@ -11,9 +11,8 @@
 
 import { asDynamicFile, isDynamicFile, isMembershipFinding } from '../../config/files/dynamic-file.ts'
 import { configsAt } from '../../config/files/find-configs.ts'
-import { type LoadedMember, loadMember } from '../../config/files/load.ts'
+import { type LoadedMember, loadMember, readPipe } from '../../config/files/load.ts'
 import { resolveForServer } from '../../config/files/names.ts'
-import { readPipe } from '../../config/files/read-pipe.ts'
 import { OTHER_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
 import { assumeRelease, inferRelease, patchFindings } from '../../config/newer-release.ts'

@@ -11,6 +11,9 @@ import { isKind, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostPort, unbracketed } from '../../support/host-port.ts'
 import { settingAdvice } from '../../support/setup-gaps.ts'
+import type { DiffedPair } from './diff.ts'
+
+const NOT_SEEN = { code: 'config.live-not-seen', severity: 'info', level: 'INFO' } as const
 
 /** Returns the given target, or else all members in the files, preferring the address in a member's own file. */
 function resolveLiveOptions({ options, timeoutMs }: LiveQuery, members: readonly Member[]): LiveOptions {
@@ -49,8 +52,7 @@ export async function compareLive(
   )
   if (running instanceof ZkopsError) {
     const message = `not compared with the running configuration: ${running.message}`
-    const note = { code: 'config.live-not-seen', severity: 'info', level: 'INFO', message } as const
-    return { findings: () => members.map(({ file }) => ({ ...note, file })) }
+    return { findings: () => members.map(({ file }) => ({ ...NOT_SEEN, message, file })) }
   }
   return {
     zookeeper: running.zookeeper,
@@ -64,33 +66,12 @@ function findingsOf(member: Member, running: RunningConfig, release: Release): r
   const own = runningMember(member, running)
   if (own === undefined) {
     const cause = id === null ? 'the member cannot be identified without myid' : `server ${id} does not respond`
-    return [
-      {
-        code: 'config.live-not-seen',
-        severity: 'info',
-        level: 'INFO',
-        message: `not compared with the running configuration: ${cause}`,
-        ...location,
-      },
-    ]
+    return [{ ...NOT_SEEN, message: `not compared with the running configuration: ${cause}`, ...location }]
   }
-  const unreportedFindings: Finding[] =
-    own.requiredSetting === null
-      ? []
-      : [
-          {
-            code: 'config.live-not-seen',
-            severity: 'info',
-            level: 'INFO',
-            ...location,
-            message: `${own.name} does not report its settings`,
-            evidence: { setting: own.requiredSetting },
-          },
-        ]
-  return [
-    ...unreportedFindings,
-    ...differencesOf(member, own, running, release).map((one) => differenceFinding(one, own, location)),
-  ]
+  const differences = differencesOf(member, own, running, release).map((one) => differenceFinding(one, own, location))
+  if (own.requiredSetting === null) return differences
+  const message = `${own.name} does not report its settings`
+  return [{ ...NOT_SEEN, ...location, message, evidence: { setting: own.requiredSetting } }, ...differences]
 }
 
 function differenceFinding(
@@ -130,11 +111,6 @@ function differencesOf(
   return compareRunning(member, { name, id, settings, membership: votersOnly ? null : membership }, release)
 }
 
-export interface LivePair {
-  readonly b: string
-  readonly differences: readonly Difference[]
-}
-
 /** Compares a file with one running member, given as an id or `host:port`. Throws `usage`, `server.*`. */
 export async function diffLive(
   member: Member,
@@ -142,7 +118,7 @@ export async function diffLive(
   query: LiveQuery,
   release: Release,
   signal: AbortSignal,
-): Promise<LivePair> {
+): Promise<Omit<DiffedPair, 'a'>> {
   const byId = /^\d+$/.test(wanted)
   const singleServer = {
     ...query.options,

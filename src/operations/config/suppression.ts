@@ -4,7 +4,7 @@ import type { LoadedMember } from '../../config/files/load.ts'
 import { readBytes } from '../../config/files/server-view.ts'
 import { CONFIG_FINDINGS } from '../../config/findings.ts'
 import type { Member } from '../../config/member.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 
@@ -24,9 +24,8 @@ export function ignoredCodes(values: readonly string[]): ReadonlySet<string> {
   const codes = values.map((value) => fullCode(value.trim()))
   const unknown = codes.find((code) => !(code in CONFIG_FINDINGS))
   if (unknown === undefined) return new Set(codes)
-  const nearest = didYouMean(unknown, Object.keys(CONFIG_FINDINGS))
   throw new ZkopsError('usage', `invalid --ignore "${unknown}": expected a finding code of config lint`, {
-    hint: nearest === undefined ? 'Run "zkops explain" to list the codes.' : `Did you mean ${nearest}?`,
+    hint: suggestionFor(unknown, Object.keys(CONFIG_FINDINGS)) ?? 'Run "zkops explain" to list the codes.',
   })
 }
 

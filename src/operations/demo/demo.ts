@@ -4,10 +4,10 @@
  * Every step is the command that a user would type, run as a child process with the same output. The demo has a time
  * limit, cleans up after itself, and reports the steps that it skipped.
  */
-import { missingPrograms } from './children.ts'
+
 import { showEnsemble } from './ensemble.ts'
 import { corruptSamples, showFiles, showGenerate, showIncidents } from './samples.ts'
-import { type DemoOptions, type DemoResult, guideOf } from './steps.ts'
+import { type DemoOptions, type DemoResult, guideOf, missingPrograms } from './steps.ts'
 
 export type { DemoResult } from './steps.ts'
 
@@ -18,7 +18,7 @@ const TIME_LIMIT_MS = 370_000
 export async function runDemo(options: DemoOptions): Promise<DemoResult> {
   const guide = guideOf(options, AbortSignal.any([options.signal, AbortSignal.timeout(TIME_LIMIT_MS)]))
   await showGenerate(guide)
-  const missing = await missingPrograms(['java', 'mvn'])
+  const missing = missingPrograms(['java', 'mvn'])
   if (missing.length === 0) {
     await showEnsemble(guide)
   } else {

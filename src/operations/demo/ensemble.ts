@@ -3,12 +3,14 @@
  * four members and restarted without downtime. One member's log is then corrupted, diagnosed by the doctor and repaired
  * from the other members' records, and the member rejoins. The sandbox is always removed.
  */
+
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { withSession } from '../../net/client/session.ts'
-import { run, zkopsOutput } from './children.ts'
+import type { SandboxServer, SandboxStatus } from '../../sandbox/observe.ts'
 import { showFiles } from './samples.ts'
 import type { Guide } from './steps.ts'
+import { run, zkopsOutput } from './steps.ts'
 
 const TIMEOUT_MS = 15_000
 const CONFIG = '/demo/config'
@@ -17,16 +19,6 @@ const WRITES: readonly (readonly [path: string, first: string, second: string])[
   [CONFIG, '{"replicas":2}', '{"replicas":3}'],
 ]
 const PATHS = WRITES.map(([path]) => path).join(', ')
-
-interface Sandbox {
-  readonly connect: string
-  readonly servers: readonly {
-    readonly id: number
-    readonly state: string
-    readonly config: string
-    readonly logDir: string
-  }[]
-}
 
 export async function showEnsemble(guide: Guide): Promise<void> {
   const { root, zkops } = guide
@@ -53,10 +45,7 @@ async function runScenario(guide: Guide, name: string): Promise<void> {
   await zkops('Perform a rolling restart, leader last', ...roll)
   await showFiles(guide)
   const { servers } = await statusOf(guide, name)
-  const [broken, peer] = servers.filter(({ state }) => state === 'following') as [
-    Sandbox['servers'][0],
-    Sandbox['servers'][0],
-  ]
+  const [broken, peer] = servers.filter(({ state }) => state === 'following') as [SandboxServer, SandboxServer]
   const id = String(broken.id)
   await zkops('Stop one follower', 'sandbox', 'stop', name, id)
   await damage(guide, broken.logDir)
@@ -72,8 +61,8 @@ async function runScenario(guide: Guide, name: string): Promise<void> {
   await exiting([0, 1], 'Check health, as cron or monitoring would', 'health', 'check', ...ensemble)
 }
 
-async function statusOf({ root, signal }: Guide, name: string): Promise<Sandbox> {
-  return JSON.parse(await zkopsOutput(root, ['sandbox', 'status', name, '--json'], signal)) as Sandbox
+async function statusOf({ root, signal }: Guide, name: string): Promise<SandboxStatus> {
+  return JSON.parse(await zkopsOutput(root, ['sandbox', 'status', name, '--json'], signal)) as SandboxStatus
 }
 
 /** Corrupts a few bytes of the record that set the value, so that its checksum no longer matches. */
@@ -93,7 +82,7 @@ async function damage({ root, signal, step }: Guide, logDir: string): Promise<vo
   })
 }
 
-async function write(guide: Guide, { connect }: Sandbox): Promise<void> {
+async function write(guide: Guide, { connect }: SandboxStatus): Promise<void> {
   const { signal } = guide
   await guide.step('Write some data', `(a client of ${connect}) create and set ${PATHS}`, () =>
     withSession({ connect, timeoutMs: TIMEOUT_MS, routes: null, signal }, async (session) => {

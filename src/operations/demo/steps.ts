@@ -1,8 +1,11 @@
-import { join } from 'node:path'
+/* Runs the demo's steps as child processes, just as a user would run them. */
+
+import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Count, Int } from '../../support/json-types.ts'
 import { quoted } from '../../support/shell-words.ts'
-import { run } from './children.ts'
 
 export interface DemoOptions {
   /** The package directory, which contains bin/run.js and templates/samples. */
@@ -68,4 +71,43 @@ export function guideOf(options: DemoOptions, signal: AbortSignal): Guide {
     skip: (what, why) => skipped.push({ what, why }),
     result: () => ({ steps, skipped }),
   }
+}
+
+type Output = number | 'ignore'
+
+/** Returns the child's exit code. On an interruption, the child is given time to clean up. */
+export function run(
+  program: string,
+  args: readonly string[],
+  signal: AbortSignal | undefined,
+  stdio: ['ignore', Output, Output],
+): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { stdio })
+    const stop = () => child.kill('SIGTERM')
+    signal?.addEventListener('abort', stop)
+    child.on('error', reject)
+    child.on('close', (code) => {
+      signal?.removeEventListener('abort', stop)
+      resolve(code ?? 1)
+    })
+  })
+}
+
+/** Runs a zkops command and returns its standard output. */
+export async function zkopsOutput(root: string, args: readonly string[], signal: AbortSignal): Promise<string> {
+  const chunks: Buffer[] = []
+  const child = spawn(process.execPath, [join(root, 'bin/run.js'), ...args], {
+    signal,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  child.stdout.on('data', (chunk: Buffer) => chunks.push(chunk))
+  await new Promise((resolve, reject) => child.on('close', resolve).on('error', reject))
+  return Buffer.concat(chunks).toString()
+}
+
+/** Returns the programs that are not in PATH. */
+export function missingPrograms(programs: readonly string[]): readonly string[] {
+  const pathEntries = (process.env.PATH ?? '').split(delimiter).filter((directory) => directory !== '')
+  return programs.filter((program) => !pathEntries.some((directory) => existsSync(join(directory, program))))
 }

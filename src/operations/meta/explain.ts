@@ -1,4 +1,4 @@
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { FindingCatalogue, FindingExplanation } from '../../support/finding.ts'
 import { CATALOGUES } from './catalogues.ts'
@@ -61,11 +61,8 @@ export async function explain(code: string): Promise<Explanation> {
   if (Object.hasOwn(catalogue, code)) return { code, ...catalogue[code]! }
   const stopped = code.startsWith('stopped.') ? await explainStopped(code) : undefined
   if (stopped !== undefined) return stopped
-  const nearest = didYouMean(
-    code,
-    (await listExplanations()).map((known) => known.code),
-  )
+  const known = (await listExplanations()).map((one) => one.code)
   throw new ZkopsError('usage.unknown-code', `unknown code "${code}"`, {
-    hint: nearest === undefined ? 'Run "zkops explain" to list the codes.' : `Did you mean ${nearest}?`,
+    hint: suggestionFor(code, known) ?? 'Run "zkops explain" to list the codes.',
   })
 }

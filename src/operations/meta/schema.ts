@@ -1,5 +1,5 @@
 import { type JsonSchema, SCHEMAS } from '../../schemas/index.ts'
-import { didYouMean } from '../../support/did-you-mean.ts'
+import { suggestionFor } from '../../support/did-you-mean.ts'
 import { ZkopsError } from '../../support/errors.ts'
 
 /** Names of all published schemas, sorted. */
@@ -12,8 +12,7 @@ export async function findSchema(words: readonly string[]): Promise<JsonSchema> 
   const name = words.join('-').replaceAll(/[: ]/g, '-')
   const load = Object.hasOwn(SCHEMAS, name) ? SCHEMAS[name] : undefined
   if (load !== undefined) return load()
-  const nearest = didYouMean(name, listSchemas())
   throw new ZkopsError('usage.unknown-schema', `unknown schema "${name}"`, {
-    hint: nearest === undefined ? 'Run "zkops schema" to list the schemas.' : `Did you mean ${nearest}?`,
+    hint: suggestionFor(name, listSchemas()) ?? 'Run "zkops schema" to list the schemas.',
   })
 }

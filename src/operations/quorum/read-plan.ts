@@ -84,11 +84,7 @@ function addMembership(parts: PlanParts, list: string, method: Method, open = tr
 function addLine(parts: PlanParts, line: string, number: number, method: Method): void {
   const text = line.replace(/(^|\s)#.*/s, '').trim()
   if (text === '') return
-  const [, keyword, list] = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s.exec(text) as unknown as [
-    string,
-    string | undefined,
-    string,
-  ]
+  const [, keyword, list = ''] = /^(?:([a-z-]+)(?:\s+|$))?(.*)$/s.exec(text)!
   try {
     addKeyword(parts, keyword, list, method)
   } catch (error) {

@@ -48,26 +48,22 @@ export async function checkFiles(options: CheckFilesOptions): Promise<VerifyReco
 
 function checkSameMembership(memberDirectories: readonly MemberDirectory[]): Check {
   const check = 'one membership'
+  const failed = (detail: string): Check => ({ check, ok: false, detail })
   const [first] = memberDirectories
   const members = first!.membership
-  if (members === null) return { check, ok: false, detail: `${first!.directory} lists no members` }
+  if (members === null) return failed(`${first!.directory} lists no members`)
   const other = memberDirectories.find(({ membership }) => membership?.text !== members.text)
-  if (other !== undefined)
-    return { check, ok: false, detail: `members differ: ${other.directory}, ${first!.directory}` }
+  if (other !== undefined) return failed(`members differ: ${other.directory}, ${first!.directory}`)
   const versioned = memberDirectories.find(({ membership }) => membership?.version != null)
   if (versioned !== undefined) {
-    return {
-      check,
-      ok: false,
-      detail: `${versioned.directory} has a version= line: members would treat the configuration as committed`,
-    }
+    return failed(`${versioned.directory} has a version= line: members would treat the configuration as committed`)
   }
   const ids = [...members.servers.keys()].map(Number).sort((a, b) => a - b)
   const missing = ids.filter(
     (id) => !memberDirectories.some((memberDirectory) => memberDirectory.id === id && memberDirectory.myid === id),
   )
   if (missing.length > 0) {
-    return { check, ok: false, detail: `no directory has myid ${missing.join(', ')}` }
+    return failed(`no directory has myid ${missing.join(', ')}`)
   }
   return {
     check,

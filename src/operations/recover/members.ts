@@ -2,16 +2,17 @@
 
 import { loadMember } from '../../config/files/load.ts'
 import { readMember } from '../../config/files/read-member.ts'
-import { completeJoiner, type Joiner, type JoinerFile, joinerFiles } from '../../config/joiner/joiner.ts'
+import { completeJoiner, type Joiner, joinerFiles } from '../../config/joiner/joiner.ts'
 import { type Member, type Setting, settingOf } from '../../config/member.ts'
 import { memberLine, type NewMember, newMembers } from '../../config/profiles/members.ts'
+import type { MemberPaths } from '../../config/profiles/values.ts'
 import type { Release } from '../../config/release.ts'
 import { isAdminOptIn } from '../../config/topology.ts'
 import type { RequiredProperty } from '../../datadir/write/server-needs.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { inventoryMembers } from '../config/generate/from-inventory.ts'
-import { companionsOf, parserRefusal } from '../config/joiner/member-files.ts'
+import { companionsOf, type JoinerOutput, parserRefusal } from '../config/joiner/member-files.ts'
 import { withRequired } from '../snapshot/build/server-settings.ts'
 
 export interface MembersOptions {
@@ -39,13 +40,7 @@ export interface WantedMembers {
   readonly findings: readonly Finding[]
 }
 
-export interface GeneratedMember {
-  readonly own: Joiner
-  readonly dataDir: string
-  readonly logDir: string | null
-  readonly confDir: string
-  readonly files: readonly JoinerFile[]
-}
+export interface GeneratedMember extends JoinerOutput, MemberPaths {}
 
 export const PLAIN_SETTINGS = 'tickTime=2000\ninitLimit=10\nsyncLimit=5\n'
 export const CONF_DIR_NOTE =
@@ -95,6 +90,7 @@ export function generateMembers(
   const companions = plain ? [] : companionsOf(base)
   // Keep the survivor's layout: a static list or a dynamic file.
   const layout = release.minor === 4 || (!plain && base.dynamic === null) ? 'static' : 'dynamic'
+  const firstAdminPort = Number(settingOf(base, 'admin.serverPort')?.value ?? 8080)
   let refused: Refusal | null = null
   const generated = members.map(({ own: paths, onHost, adminPort }, i): GeneratedMember => {
     const own = joiners[i]!
@@ -105,7 +101,7 @@ export function generateMembers(
     const confDir = paths.confDir ?? perMember(given.confDir)
     // Setting the port enables the AdminServer in releases where it is off by default.
     const setsAdminPort = onHost !== null || (plain && isAdminOptIn(release))
-    const admin = adminPort ?? (setsAdminPort ? Number(adminPortOf(base)) + (onHost ?? 0) : undefined)
+    const admin = adminPort ?? (setsAdminPort ? firstAdminPort + (onHost ?? 0) : undefined)
     const inputs = { base, release, present: groups, joiners, companions, layout } as const
     const at = { confDir, dataDir, logDir, adminPort: release.minor === 4 ? undefined : admin }
     const files = withRequired(joinerFiles(own, { ...inputs, paths: at }), required, base)
@@ -113,8 +109,4 @@ export function generateMembers(
     return { own, dataDir, logDir: logDir ?? null, confDir, files }
   })
   return { generated, refused }
-}
-
-function adminPortOf(base: Member): string {
-  return settingOf(base, 'admin.serverPort')?.value ?? '8080'
 }

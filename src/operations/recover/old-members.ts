@@ -16,7 +16,7 @@ export interface OldMembers {
   /** Whether a majority of the voters survived, so that no acknowledged write is missing. */
   readonly majority: boolean
   /** `zxid` is the last recovered transaction. */
-  findings(zxid: bigint, generated: readonly GeneratedMember[]): readonly Finding[]
+  findings(zxid: bigint, generated: readonly GeneratedMember[]): Iterable<Finding>
 }
 
 /** Reads the membership from the tree, or else from a survivor's configuration. */
@@ -42,27 +42,25 @@ export async function oldMembers(
   return {
     lost: lost?.map(Number) ?? null,
     majority,
-    findings: (zxid, generated) => {
+    *findings(zxid, generated) {
       const reused = generated.flatMap(({ own }) => (lost?.includes(own.id) ? [String(own.id)] : []))
       const voters = votersOf(ensemble).map(({ id }) => String(id))
-      const findings: Finding[] = []
       if (majority) {
         const here = [...survivorIds].map(String)
         const message = `servers ${here.join(', ')} are a majority of the voters ${voters.join(', ')}`
-        findings.push(recoverFinding('recover.has-majority', 'warning', message, { evidence: { here, voters } }))
+        yield recoverFinding('recover.has-majority', 'warning', message, { evidence: { here, voters } })
       } else {
         const message = `transactions after ${hex64(zxid)} that only lost members acknowledged are lost; their number is unknown`
-        findings.push(recoverFinding('recover.unknown-loss', 'warning', message, { evidence: { lastZxid: zxid } }))
+        yield recoverFinding('recover.unknown-loss', 'warning', message, { evidence: { lastZxid: zxid } })
       }
       if (!known) {
         const message = 'no survivor records the previous membership'
-        findings.push(recoverFinding('recover.members-unknown', 'info', message, { evidence: {} }))
+        yield recoverFinding('recover.members-unknown', 'info', message, { evidence: {} })
       }
       if (reused.length > 0) {
         const message = `ids of lost members are reused: ${reused.join(', ')}`
-        findings.push(recoverFinding('recover.reused-id', 'warning', message, { evidence: { ids: reused } }))
+        yield recoverFinding('recover.reused-id', 'warning', message, { evidence: { ids: reused } })
       }
-      return findings
     },
   }
 }

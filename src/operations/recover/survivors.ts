@@ -12,9 +12,10 @@ import { type Refusal, refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
+import { plural } from '../../support/plural.ts'
 import { type CompareDataResult, compareMembers } from '../data/compare.ts'
 import { type EpochOptions, highestKnownEpoch, type MemberEpochs, readMembers } from '../data/epoch/inspect.ts'
-import { RECOVER_FINDINGS } from './findings.ts'
+import { recoverFinding } from './findings.ts'
 
 export interface SurvivorOptions extends EpochOptions {
   /** One of the directories, to override the automatic choice. */
@@ -99,15 +100,11 @@ function droppedRangesOf({ only, directories }: CompareDataResult, authoritative
 }
 
 function droppedRangeFinding({ where, fromZxid, toZxid, records, extendsFurther }: DroppedRange): Finding {
-  const code = 'recover.left-out'
   const range = fromZxid === toZxid ? hex64(fromZxid) : `${hex64(fromZxid)} to ${hex64(toZxid)}`
-  const message = `not recovered from this survivor: ${range} (${records} ${records === 1 ? 'transaction' : 'transactions'})`
+  const message = `not recovered from this survivor: ${range} (${plural(records, 'transaction')})`
   const evidence = { fromZxid, toZxid, records }
-  const { remedy: defaultRemedy } = RECOVER_FINDINGS[code]
-  const remedy = extendsFurther
-    ? `To recover them up to the damage, pass --truth ${where} --accept-loss.`
-    : defaultRemedy
-  return { code, severity: 'warning', message, file: where, zxid: fromZxid, evidence, remedy }
+  const remedy = extendsFurther ? `To recover them up to the damage, pass --truth ${where} --accept-loss.` : undefined
+  return recoverFinding('recover.left-out', 'warning', message, { file: where, zxid: fromZxid, evidence, remedy })
 }
 
 function noTruthRefusal({ why, directories }: CompareDataResult): Refusal {

@@ -2,6 +2,7 @@ import { basename } from 'node:path'
 import { byLevel } from '../../config/rules/rule.ts'
 import type { FileVerdict, LintResult } from '../../operations/config/lint.ts'
 import type { Finding } from '../../support/finding.ts'
+import { findingIdentity } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { plural } from '../../support/plural.ts'
 import { SEVERITY_COLORS } from '../common/colors.ts'
@@ -50,9 +51,7 @@ export function lintText(result: LintResult, style: Style, fails: (finding: Find
 /** Groups identical findings. Within a level, those about explicit settings precede those about defaults. */
 function equalFindings(findings: readonly Finding[]): readonly (readonly Finding[])[] {
   const sorted = findings.toSorted((a, b) => byLevel(a, b) || lineOf(a) - lineOf(b))
-  const identity = ({ code, level, key, message, remedy }: Finding) =>
-    JSON.stringify([code, level, key, message, remedy])
-  return [...groupBy(sorted, identity).values()]
+  return [...groupBy(sorted, findingIdentity).values()]
 }
 
 function headingOf(files: readonly string[], { files: all, findings }: LintResult): string {

@@ -1,7 +1,7 @@
 import type { LintResult } from '../../operations/config/lint.ts'
 import type { Explanation } from '../../operations/meta/explain.ts'
-import { groupCommonFindings } from '../../support/common-findings.ts'
 import type { Finding, Severity } from '../../support/finding.ts'
+import { groupCommonFindings } from '../../support/finding.ts'
 import { jsonText } from '../common/json.ts'
 
 const LEVELS: Readonly<Record<Severity, 'error' | 'warning' | 'note'>> = {

@@ -91,22 +91,9 @@ function findingList(findings: readonly DiagnosisFinding[]): Content {
 }
 
 function findingItem(finding: DiagnosisFinding): Markup {
-  const {
-    severity,
-    message,
-    source,
-    file,
-    line,
-    excerpt,
-    alternatives,
-    consequenceOf,
-    remedy,
-    next,
-    zxid: _,
-    ...rest
-  } = finding
-  const locations =
-    source === 'log' ? [whenText(finding)] : findingLocations({ ...rest, severity, message, ...(file ? { file } : {}) })
+  const { severity, message, source, file, line, excerpt, alternatives, consequenceOf, remedy, next } = finding
+  const { zxid: _zxid, file: _file, ...rest } = finding
+  const locations = source === 'log' ? [whenText(finding)] : findingLocations(file ? { ...rest, file } : rest)
   const detail = (label: string, content: Content | undefined): Content =>
     content === undefined ? null : html`<p class="remedy"><b>${label}</b> ${content}</p>`
   return html`<li class="${SEVERITY_TONES[severity]}"><p><strong>${severity}</strong> ${code(finding.code)} <span class="places">${locations.join(', ')}</span></p>

@@ -38,7 +38,11 @@ export function topFrame(
   { columns, rows }: FrameSize,
   style: Style,
 ): TopFrame {
-  if (update === undefined) return waitingFrame({ columns, rows }, style)
+  if (update === undefined) {
+    // This frame is shown until the first sample arrives.
+    const lines = ['zkops top', '', 'querying the members', '', '', 'q quit'].slice(0, rows)
+    return { lines: lines.map((line) => fitted(line, columns, style)), page: 0, hiddenLines: 0 }
+  }
   const head = headLines(update, view, columns, style)
   const body = view.help ? HELP.map((line) => fitted(line, columns, style)) : bodyLines(update, view, columns, style)
   const page = Math.max(0, rows - head.length - 1)
@@ -56,12 +60,6 @@ export function topFrame(
 /** Renders a sample as plain text, for output that is not a full screen. */
 export function topText(update: TopUpdate, view: TopView, columns: number, style: Style): string {
   return `${[...headLines(update, view, columns, style), ...bodyLines(update, view, columns, style)].join('\n')}\n\n`
-}
-
-/** The frame that is shown until the first sample arrives. */
-function waitingFrame({ columns, rows }: FrameSize, style: Style): TopFrame {
-  const lines = ['zkops top', '', 'querying the members', '', '', 'q quit'].map((line) => fitted(line, columns, style))
-  return { lines: lines.slice(0, rows), page: 0, hiddenLines: 0 }
 }
 
 /** The time is omitted if it would leave fewer columns than this for the title. */

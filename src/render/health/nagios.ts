@@ -7,7 +7,6 @@
  */
 import type { CanaryResult } from '../../operations/health/canary/run.ts'
 import type { HealthResult } from '../../operations/health/check.ts'
-import type { HealthStatus } from '../../operations/health/judge.ts'
 import type { HealthMetric } from '../../operations/health/metrics.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hostText } from '../../support/host-port.ts'
@@ -87,11 +86,7 @@ function truncated(text: string, bytes: number): string {
   return `${text.slice(0, read)}...`
 }
 
-interface CheckOutcome {
-  readonly status: HealthStatus
-  readonly findings: readonly Finding[]
-  readonly metrics: readonly HealthMetric[]
-}
+type CheckOutcome = Pick<HealthResult, 'status' | 'findings' | 'metrics'>
 
 /** The output of a check that could not run, for example because of invalid flags or unreadable files. */
 export function nagiosUnknown(message: string): string {

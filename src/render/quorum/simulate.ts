@@ -17,7 +17,8 @@ export function simulationText(result: SimulateResult, style: Style): string {
     step.survives < 0 ? 'no quorum' : String(step.survives),
   ])
   const [title, ...lines] = columns([head, ...rows])
-  const diagram = lines.map((line, i) => `${line}${example?.step === i ? color.red(arrow(style)) : ''}\n`).join('')
+  const arrow = style.unicode ? '  ← here' : '  <- here'
+  const diagram = lines.map((line, i) => `${line}${example?.step === i ? color.red(arrow) : ''}\n`).join('')
   const failuresText =
     failures === 0 ? 'assuming no failures' : `with any ${failures === 1 ? 'one failure' : `${failures} failures`}`
   const methodText = method === null ? '' : ` ${METHODS[method]}`
@@ -42,10 +43,6 @@ function mark({ role, runs }: SimulatedStep['servers'][number], { unicode }: Sty
 
 function legend({ unicode }: Style): string {
   return unicode ? '● voter  ○ observer  ✗ down  · not a member' : '* voter  o observer  x down  . not a member'
-}
-
-function arrow({ unicode }: Style): string {
-  return unicode ? '  ← here' : '  <- here'
 }
 
 /** Reports whether the other method (files or reconfig) would be safe. */

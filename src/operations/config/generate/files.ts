@@ -46,7 +46,7 @@ export function confFiles({ release, profile, label, values, zookeeperHome }: Co
   // ZooKeeper 3.4 has no dynamic file, so its groups and weights belong in zoo.cfg.
   const lines = formatWithComments(
     [...valuesIn('zoo.cfg'), ...(release.minor > 4 ? [] : valuesIn('dynamic'))],
-    propertyLine,
+    ({ key, value }) => formatEntry(key, value),
   )
   const needsSuperuser =
     values.some(({ key }) => key === SUPER_DIGEST_KEY) &&
@@ -99,10 +99,6 @@ function formatWithComments(
   line: (value: GeneratedValue, i: number) => string,
 ): string {
   return values.map((value, i) => `# ${value.why}\n${line(value, i)}`).join('\n\n')
-}
-
-function propertyLine({ key, value }: GeneratedValue): string {
-  return formatEntry(key, value)
 }
 
 function flagLine({ key, value }: GeneratedValue, i: number): string {

@@ -34,8 +34,7 @@ import { quoted } from '../../../support/shell-words.ts'
 import { checkedPath } from '../generate/options.ts'
 import { releaseFor } from '../lint.ts'
 import { type GeneratedJoiner, ownFiles, parserRefusal } from './member-files.ts'
-import { nextSteps } from './next-steps.ts'
-import { DEFAULT_UNIT, homeText, serviceFiles, serviceFindings, unitOf } from './service.ts'
+import { DEFAULT_UNIT, homeText, nextSteps, serviceFiles, serviceFindings, unitOf } from './service.ts'
 import { localSource } from './source.ts'
 
 export interface JoinerOptions {

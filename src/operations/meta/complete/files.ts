@@ -1,8 +1,10 @@
 /* Completes paths. The candidates are all subdirectories and the files of the requested kind. */
+
 import type { Dirent } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { zxidFromName } from '../../../datadir/names.ts'
+import { statOf } from '../../../support/file-status.ts'
 import { homeDirectory } from '../../../support/user.ts'
 import type { Candidate } from './request.ts'
 
@@ -26,19 +28,9 @@ export async function fileCandidates(kind: FileKind, typed: string): Promise<rea
   const matches = entries.filter(
     ({ name }) => name.startsWith(namePrefix) && (!name.startsWith('.') || namePrefix !== ''),
   )
-  const found = await Promise.all(
-    matches.map(async (entry) => {
-      const isDir =
-        entry.isDirectory() || (entry.isSymbolicLink() && (await linksToDirectory(join(directoryPath, entry.name))))
-      return isDir ? `${parentPath}${entry.name}/` : IS_OF_KIND[kind](entry.name) ? parentPath + entry.name : undefined
-    }),
-  )
-  return found.filter((value) => value !== undefined).map((value) => ({ value }))
-}
-
-async function linksToDirectory(file: string): Promise<boolean> {
-  return stat(file).then(
-    (found) => found.isDirectory(),
-    () => false,
-  )
+  return matches.flatMap((entry) => {
+    const target = entry.isSymbolicLink() ? statOf(join(directoryPath, entry.name)) : entry
+    if (target?.isDirectory()) return { value: `${parentPath}${entry.name}/` }
+    return IS_OF_KIND[kind](entry.name) ? { value: parentPath + entry.name } : []
+  })
 }
