@@ -3,6 +3,7 @@ import { closeSync, openSync, writeSync } from 'node:fs'
 import { OPEN_ACL } from '../src/formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../src/formats/snapshot/kernel/create.ts'
 import { snapshotWriter } from '../src/formats/snapshot/writer.ts'
+import { encodeNode } from '../test/helpers/builders/encode.ts'
 
 /** Parents come first. */
 export type Entry = readonly [path: string, data?: string | Uint8Array, ephemeral?: boolean, creates?: number]
@@ -74,18 +75,20 @@ export function generateApplications(file: string, nodes: number): void {
 export function writeEntries(file: string, entries: Iterable<Entry>, nodes: number): void {
   const fd = openSync(file, 'w')
   const writer = snapshotWriter(createSnapshotKernel(), (piece) => writeSync(fd, piece))
-  writer.begin({ sessions: [{ id: SESSION, timeoutMs: 30_000 }], sessionCount: 1, acls: [[1n, OPEN_ACL]], aclCount: 1 })
+  writer.begin({ sessions: [{ id: SESSION, timeoutMs: 30_000 }], sessionCount: 1, acls: [[1n, OPEN_ACL]] })
   const times = { ctimeMs: 1_763_000_000_000n, mtimeMs: 1_763_000_000_000n }
   const stat = { ...times, czxid: 1n, mzxid: 1n, pzxid: 1n, version: 0, aversion: 0 }
   let written = 0
   for (const [path, data = '', ephemeral, cversion = 0] of entries) {
     const ephemeralOwner = ephemeral ? SESSION : 0n
-    writer.node({
-      path: Buffer.from(path),
-      data: Buffer.from(data),
-      aclRef: 1n,
-      stat: { ...stat, cversion, ephemeralOwner },
-    })
+    writer.rawNodes(
+      encodeNode({
+        path: Buffer.from(path),
+        data: Buffer.from(data),
+        aclRef: 1n,
+        stat: { ...stat, cversion, ephemeralOwner },
+      }),
+    )
     if (++written >= nodes) break
   }
   writer.end({ digest: { zxid: 1n, version: 2, value: writer.digest() }, lastZxid: 1n })

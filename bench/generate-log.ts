@@ -1,10 +1,10 @@
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { createKernel } from '../src/formats/kernel/create.ts'
 import { FIRST_FREE } from '../src/formats/kernel/kernel.ts'
-import { encodeTxn } from '../src/formats/txnlog/encode.ts'
 import { writeLogHeader } from '../src/formats/txnlog/header.ts'
 import { OP } from '../src/formats/txnlog/ops.ts'
 import type { AclList, TxnBody } from '../src/formats/txnlog/types.ts'
+import { encodeTxn } from '../test/helpers/builders/encode.ts'
 
 const PIECE = 8 << 20
 

@@ -3,6 +3,7 @@ import { OPEN_ACL } from '../src/formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../src/formats/snapshot/kernel/create.ts'
 import { snapshotWriter } from '../src/formats/snapshot/writer.ts'
 import type { AclList } from '../src/formats/txnlog/types.ts'
+import { encodeNode } from '../test/helpers/builders/encode.ts'
 
 const ZXID = 0x500000000n
 
@@ -19,29 +20,31 @@ export function generateSnapshot(file: string, nodes: number, changed = 0): numb
   const lists = Array.from({ length: 40 }, (_, i) => [BigInt(i + 2), pair(i)] as const)
   const sessions = Array.from({ length: 1000 }, (_, i) => ({ id: 0x100004bec300000n + BigInt(i), timeoutMs: 30_000 }))
   const acls = [[1n, OPEN_ACL] as const, ...lists]
-  writer.begin({ sessions, sessionCount: sessions.length, acls, aclCount: acls.length })
+  writer.begin({ sessions, sessionCount: sessions.length, acls })
   let written = 0
   const put = (path: string, data = value(random), owner = 0n): void => {
     if (changed > 0 && written % changed === 0 && data.length > 0) data[0]! ^= 1
     const zxid = BigInt(1 + Math.floor(random() * 0x4ffffffff))
     const time = 1_763_000_000_000n + zxid / 20n
-    writer.node({
-      path: Buffer.from(path),
-      data,
-      aclRef: random() < 0.1 ? BigInt(2 + Math.floor(random() * 40)) : 1n,
-      stat: {
-        // servers make the root without a transaction
-        czxid: path === '' ? 0n : zxid,
-        mzxid: zxid + 5n,
-        ctimeMs: time,
-        mtimeMs: time + 777n,
-        version: written & 7,
-        cversion: 0,
-        aversion: 0,
-        ephemeralOwner: owner,
-        pzxid: zxid,
-      },
-    })
+    writer.rawNodes(
+      encodeNode({
+        path: Buffer.from(path),
+        data,
+        aclRef: random() < 0.1 ? BigInt(2 + Math.floor(random() * 40)) : 1n,
+        stat: {
+          // servers make the root without a transaction
+          czxid: path === '' ? 0n : zxid,
+          mzxid: zxid + 5n,
+          ctimeMs: time,
+          mtimeMs: time + 777n,
+          version: written & 7,
+          cversion: 0,
+          aversion: 0,
+          ephemeralOwner: owner,
+          pzxid: zxid,
+        },
+      }),
+    )
     written++
   }
   put('', Buffer.alloc(0))

@@ -13,6 +13,8 @@
  *    the transaction of its digest. The comparison starts while the tree is ahead of the log, and must match later.
  * 6. undigested-history: the transactions before the first digest had none (an upgrade from 3.5, digests disabled).
  */
+
+import { nodeKind } from '../formats/snapshot/owner.ts'
 import { CHARSET, type Charset, type TreeKernel } from './kernel/tree-kernel.ts'
 
 export type MismatchCause =
@@ -31,7 +33,8 @@ export function explainMismatch(kernel: TreeKernel, expected: bigint, before: bi
   if (adoptCharset(kernel, expected)) return 'charset'
   const wanted = BigInt.asUintN(64, expected)
   const dead = [...kernel.deadEphemerals().values()].flat()
-  const ttls = kernel.counts().ttls === 0 ? [] : [...kernel.rows()].filter((row) => isTtl(kernel.ownerOf(row)))
+  const isTtl = (row: number): boolean => nodeKind(kernel.ownerOf(row)) === 'ttl'
+  const ttls = kernel.counts().ttls === 0 ? [] : [...kernel.rows()].filter(isTtl)
   const cleanups: readonly (readonly [MismatchCause, readonly number[]])[] = [
     ['dead-sessions', dead],
     ['lost-ttl', [...dead, ...ttls]],
@@ -53,11 +56,6 @@ export function adoptCharset(kernel: TreeKernel, expected: bigint): boolean {
   if (matchingCharset === undefined) return false
   kernel.digestIn(matchingCharset, true)
   return true
-}
-
-/** A TTL node's owner encodes feature 0 of the extended types. */
-function isTtl(owner: bigint): boolean {
-  return BigInt.asUintN(64, owner) >> 40n === 0xff0000n
 }
 
 /** The change in the tree digest if these rows are deleted at `zxid`. */

@@ -12,11 +12,11 @@
  * A snapshot loads if it is valid for any server settings. The optional sections are detected from the trailing bytes.
  */
 import { FormatError } from '../formats/errors.ts'
-import { type JuteWriter, juteWriter } from '../formats/jute/writer.ts'
+import { juteWriter } from '../formats/jute/writer.ts'
 import { FIRST_FREE } from '../formats/kernel/kernel.ts'
 import { CHUNK_BYTES, type ReadBytes, Window } from '../formats/kernel/window.ts'
 import type { DigestBlock } from '../formats/snapshot/trailer.ts'
-import { writeAcls } from '../formats/txnlog/txn/acl.ts'
+import { encodeAcls } from '../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../formats/txnlog/types.ts'
 import { LOAD } from './kernel/tree-kernel.ts'
 import { RULE } from './rules.ts'
@@ -64,6 +64,7 @@ export async function loadSnapshot(
   let adler = 1
   const view = () => new DataView(kernel.log.bytes().buffer)
   const currentOffset = () => window.base + window.head
+  const invalid = (message: string): FormatError => new FormatError('value', message, currentOffset())
   const ensureBuffered = async (bytes: number): Promise<void> => {
     while (window.fill - window.head < bytes) {
       if (!(await window.more())) throw new FormatError('short', 'the snapshot is truncated', window.base + window.fill)
@@ -114,11 +115,7 @@ export async function loadSnapshot(
       throw new FormatError('short', 'the snapshot ends inside its znodes', window.base + window.fill)
     if (stop === LOAD.badLength)
       throw new FormatError('length', badLengthMessage(view().getInt32(window.head)), currentOffset())
-    throw new FormatError(
-      'value',
-      stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path',
-      currentOffset(),
-    )
+    throw invalid(stop === LOAD.noParent ? 'a znode has no parent' : 'a znode has an invalid path')
   }
   if (acceptedTrailer !== undefined) {
     while (window.fill - window.head < CHECKSUM_BYTES + DIGEST_BYTES && (await window.more()));
@@ -136,11 +133,7 @@ export async function loadSnapshot(
   const hasDigest = left === DIGEST_BYTES + CHECKSUM_BYTES || left === DIGEST_BYTES + 8 + 2 * CHECKSUM_BYTES
   const hasLastZxid = left === 8 + CHECKSUM_BYTES || left === DIGEST_BYTES + 8 + 2 * CHECKSUM_BYTES
   if (left !== 0 && !hasDigest && !hasLastZxid) {
-    throw new FormatError(
-      'value',
-      `${left} bytes follow the znodes, which matches the format of no release`,
-      currentOffset(),
-    )
+    throw invalid(`${left} bytes follow the znodes, which matches the format of no release`)
   }
   const digest = hasDigest ? { zxid: await long(), version: await int(), value: await long() } : null
   if (hasDigest) await verifyChecksum()
@@ -185,31 +178,23 @@ async function aclListBytes(
 /** Loads the tree of a server without a snapshot (DataTree's constructor), with /zookeeper/config since 3.5. */
 export function loadFresh(tree: Tree, hasConfig = (tree.rules & RULE.containers) !== 0): void {
   const { kernel } = tree
-  const put = (write: (output: JuteWriter) => void): number => {
-    const output = juteWriter()
-    write(output)
-    kernel.log.bytes().set(output.result(), FIRST_FREE)
-    return output.result().length
+  const put = (bytes: Uint8Array): number => {
+    kernel.log.bytes().set(bytes, FIRST_FREE)
+    return bytes.length
   }
-  if (hasConfig)
-    kernel.addAcl(
-      CONFIG_ACL,
-      FIRST_FREE,
-      put((output) => writeAcls(output, READABLE)),
-    )
+  if (hasConfig) kernel.addAcl(CONFIG_ACL, FIRST_FREE, put(encodeAcls(READABLE)))
   const paths = ['', '/zookeeper', '/zookeeper/quota', ...(hasConfig ? ['/zookeeper/config'] : [])]
   for (const path of paths) {
     const isConfig = path === '/zookeeper/config'
-    const length = put((output) => {
-      output.buffer(Buffer.from(path))
-      output.buffer(new Uint8Array())
-      output.long(isConfig ? CONFIG_ACL : -1n)
-      const stat = new Uint8Array(60)
-      // Set aversion to -1.
-      if (isConfig) stat.fill(0xff, 40, 44)
-      output.bytes(stat)
-    })
-    kernel.loadNodes(FIRST_FREE, FIRST_FREE + length, tree.limit, 0, 0)
+    const output = juteWriter()
+    output.buffer(Buffer.from(path))
+    output.buffer(new Uint8Array())
+    output.long(isConfig ? CONFIG_ACL : -1n)
+    const stat = new Uint8Array(60)
+    // Set aversion to -1.
+    if (isConfig) stat.fill(0xff, 40, 44)
+    output.bytes(stat)
+    kernel.loadNodes(FIRST_FREE, FIRST_FREE + put(output.result()), tree.limit, 0, 0)
   }
 }
 

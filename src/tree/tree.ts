@@ -40,8 +40,6 @@ export interface Tree {
   /** The serialized `vector<ACL>` by id. A znode's id may be missing (dangling), and -1 is the open ACL. */
   acls(): ReadonlyMap<bigint, Uint8Array>
   lookup(path: string): TreeNode | undefined
-  /** Names, sorted by code unit; undefined when there is no such znode. */
-  children(path: string): readonly string[] | undefined
   /** Yields every znode that is reachable from the root: parents before children, siblings in any order. */
   walk(): Generator<TreeNode>
   /** The rows in the order of `walk`, for writers that avoid an object per znode. */
@@ -92,13 +90,6 @@ export function createTree(options: TreeOptions): Tree {
     lookup(path) {
       const row = rowOf(kernel, path)
       return row === 0 ? undefined : nodeOf(row)
-    },
-    children(path) {
-      const row = rowOf(kernel, path)
-      if (row === 0) return undefined
-      const rows: number[] = []
-      childIndex(kernel).push(row, rows)
-      return rows.map((child) => Buffer.from(kernel.nameOf(child)).toString('utf8')).sort()
     },
     walkRows,
     *walk() {

@@ -13,6 +13,7 @@ import { noProgress } from '../../src/support/progress.ts'
 import { znodeAt } from '../../src/znodes/listing.ts'
 import type { OfflineTree } from '../../src/znodes/offline.ts'
 import { valueAt } from '../../src/znodes/value.ts'
+import { childNames } from '../helpers/assertions/children.ts'
 import { openOfflineTree } from '../helpers/commands/open-input.ts'
 import { build } from '../helpers/commands/snapshot-build.ts'
 import { FULL } from '../helpers/fixtures/fixtures.ts'
@@ -33,7 +34,7 @@ async function linesOf(look: OfflineTree, zxid: bigint): Promise<readonly string
     const { stat, type, dataBytes, children: count, aclRef } = await znodeAt(look, path)
     const { bytes } = await valueAt(look, path, false)
     const acl = look.acls.list(aclRef)!.map(({ perms, scheme, id }) => `${perms}:${text(scheme)}:${text(id)},`)
-    const children = [...look.tree.children(path)!]
+    const children = [...childNames(look.tree, path)!]
     lines.push(
       [
         ...[zxid, path, bytes === null ? 'null' : Buffer.from(bytes).toString('base64'), acl.join('')],

@@ -5,12 +5,13 @@ import { expect, onTestFinished, test } from 'vitest'
 import { openLogs } from '../../src/datadir/read/read-logs.ts'
 import { adler32 } from '../../src/formats/checksum/adler32.ts'
 import { decodeTxn } from '../../src/formats/txnlog/decode.ts'
-import { encodeRecord, encodeTxn } from '../../src/formats/txnlog/encode.ts'
 import { pathsOf, textOf } from '../../src/formats/txnlog/filter.ts'
 import { writeLogHeader } from '../../src/formats/txnlog/header.ts'
 import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { noProgress } from '../../src/support/progress.ts'
 import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
+import { childNames } from '../helpers/assertions/children.ts'
+import { encodeRecord, encodeTxn } from '../helpers/builders/encode.ts'
 import { create } from '../helpers/builders/log.ts'
 import { zkops } from '../helpers/cli/run.ts'
 import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
@@ -146,7 +147,7 @@ test('explains the digests of a server that removed the ephemerals of dead sessi
   })
   expect(proof.firstMismatch).toBeNull()
   expect(proof.explained.map(({ cause }) => cause)).toEqual(['dead-sessions'])
-  expect(tree.children('/app/members')).toEqual([])
+  expect(childNames(tree, '/app/members')).toEqual([])
 })
 
 /** The same snapshot with an empty session table and right seals. */

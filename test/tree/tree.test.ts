@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { FIRST_FREE } from '../../src/formats/kernel/kernel.ts'
-import { encodeTxn } from '../../src/formats/txnlog/encode.ts'
 import { OP } from '../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../src/formats/txnlog/types.ts'
 import { ZkopsError } from '../../src/support/errors.ts'
@@ -10,6 +9,8 @@ import { createPlainTree } from '../../src/tree/kernel/plain-tree.ts'
 import { loadFresh, loadSnapshot } from '../../src/tree/load.ts'
 import { RULE, rulesOf } from '../../src/tree/rules.ts'
 import { createTree, type Tree } from '../../src/tree/tree.ts'
+import { childNames } from '../helpers/assertions/children.ts'
+import { encodeTxn } from '../helpers/builders/encode.ts'
 import { create, OPEN_ACL, text, txn } from '../helpers/builders/log.ts'
 import { BASE, node, snapshot } from '../helpers/builders/snapshot.ts'
 import { FIXTURES, FULL, seeded } from '../helpers/fixtures/fixtures.ts'
@@ -69,9 +70,9 @@ test.each(KERNELS)('lookups, children and walks (%s)', (_, kernel) => {
     create(4n, '/a/x/'),
     create(5n, '/a/x', 'xyz'),
   ])
-  expect(tree.children('/')).toEqual(['a', 'b', 'zookeeper'])
-  expect(tree.children('/a')).toEqual(['x', 'y'])
-  expect(tree.children('/nothing')).toBeUndefined()
+  expect(childNames(tree, '/')).toEqual(['a', 'b', 'zookeeper'])
+  expect(childNames(tree, '/a')).toEqual(['x', 'y'])
+  expect(childNames(tree, '/nothing')).toBeUndefined()
   expect(tree.lookup('/')?.stat.cversion).toBe(1)
   expect(tree.lookup('/a/y')?.value.length).toBe(-1)
   expect(tree.lookup('/a/x')).toMatchObject({
@@ -97,12 +98,12 @@ test.each(KERNELS)('handles the orphaned child of a recreated parent (%s)', (_, 
   ]
   const lost = fresh(kernel, rulesOf('3.9.5'))
   apply(lost, history)
-  expect(lost.children('/p')).toEqual([])
+  expect(childNames(lost, '/p')).toEqual([])
   expect(lost.lookup('/p/c')?.stat.czxid).toBe(2n)
   expect(lost.kernel.state().ignored.nodeExists).toBe(1)
   const kept = fresh(kernel, rulesOf('3.9.5') & ~RULE.existsByPath)
   apply(kept, history)
-  expect(kept.children('/p')).toEqual(['c'])
+  expect(childNames(kept, '/p')).toEqual(['c'])
   expect(kept.lookup('/p/c')?.stat.czxid).toBe(5n)
   // the ghost of the first parent goes with its last child
   const bytes = kept.kernel.memoryBytes()

@@ -1,4 +1,5 @@
 import { textOf } from '../../formats/txnlog/filter.ts'
+import { copyAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../formats/txnlog/types.ts'
 
 /** Interns ACLs, because most znodes share a few of them. */
@@ -6,11 +7,7 @@ export function aclPool(): (acl: AclList) => AclList {
   const pool = new Map<string, AclList>()
   return (acl) => {
     if (acl === null) return null
-    const copy = acl.map(({ perms, scheme, id }) => ({
-      perms,
-      scheme: scheme?.slice() ?? null,
-      id: id?.slice() ?? null,
-    }))
+    const copy = copyAcls(acl)
     const key = JSON.stringify(copy.map(({ perms, scheme, id }) => [perms, scheme && textOf(scheme), id && textOf(id)]))
     const known = pool.get(key)
     if (known === undefined && pool.size < MAX_ACLS) pool.set(key, copy)

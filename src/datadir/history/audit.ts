@@ -53,11 +53,12 @@ export async function readAudit(
       // This line names the server's own user, not the client.
       if (record.operation === EPHEMERAL_END) continue
       const { user, ip, timeMs, znode } = record
-      const known = getOrCreateList(sessions, record.session)
+      const known = getOrInsert(sessions, record.session, () => [])
       if (known.length < MAX_PER_SESSION && known.every((actor) => differs(actor, record)))
         known.push({ user, ip, timeMs })
       if (record.success && znode !== null && watched(znode)) {
-        addToRun(getOrCreateList(operations, keyOf(record.session, record.operation, znode)), { user, ip, timeMs })
+        const lines = getOrInsert(operations, keyOf(record.session, record.operation, znode), () => [])
+        addToRun(lines, { user, ip, timeMs })
       }
     }
     if (found === 0) {
@@ -130,8 +131,4 @@ function keyOf(session: bigint, operation: string, znode: string): string {
 
 function differs(a: Pick<Actor, 'user' | 'ip'>, b: Pick<Actor, 'user' | 'ip'>): boolean {
   return a.user !== b.user || a.ip !== b.ip
-}
-
-function getOrCreateList<Key>(map: Map<Key, Actor[]>, key: Key): Actor[] {
-  return getOrInsert(map, key, () => [])
 }

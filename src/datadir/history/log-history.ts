@@ -80,14 +80,8 @@ export async function* logHistory(
   const sessions = createSessionTracker()
   const history = readLogHistory(options, window)
   let count = 0
-  for (;;) {
-    const next = await history.next()
-    if (next.done) {
-      const omitted = Math.max(0, count - limit)
-      const findings = endFindings(options, next.value, { events: count, unlisted: sessions.unlisted(), znodes })
-      yield { kind: 'done', ...next.value, omitted, findings: [...findings, ...omittedFinding(omitted, 'changes')] }
-      return
-    }
+  let next = await history.next()
+  for (; !next.done; next = await history.next()) {
     if (next.value.kind === 'end') {
       yield next.value
       continue
@@ -110,6 +104,9 @@ export async function* logHistory(
     if (events.length > 0) yield { kind: 'events', events, ...decoder }
     if (gapRows.length > 0) znodes.recordGap()
   }
+  const omitted = Math.max(0, count - limit)
+  const findings = endFindings(options, next.value, { events: count, unlisted: sessions.unlisted(), znodes })
+  yield { kind: 'done', ...next.value, omitted, findings: [...findings, ...omittedFinding(omitted, 'changes')] }
 }
 
 /** Yields, in order, the rows that may contain the path, and closeSession rows for sessions that own watched znodes. */

@@ -23,14 +23,10 @@ export const NUMBER = {
 const NUMBERS = 9
 
 export class SessionTable {
-  private words = new Uint32Array(0)
-  private numbers = new Float64Array(0)
+  private words = new Uint32Array(WORDS << 9)
+  private numbers = new Float64Array(NUMBERS << 9)
   count = 0
   private slots = new Int32Array(1 << 10).fill(-1)
-
-  constructor() {
-    this.grow(1 << 9)
-  }
 
   /** Returns the row of a session, creating it if needed. `high` and `low` are the words of its id as stored. */
   rowOf(high: number, low: number): number {

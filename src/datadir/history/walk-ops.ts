@@ -3,6 +3,7 @@
  * passed here, but not the operations inside a multi.
  */
 import { bodyStopAt } from '../../formats/kernel/body.ts'
+import { afterAcl, afterSized } from '../../formats/txnlog/body-extent.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 
 /** Receives the type of an operation and the offset of its body. */
@@ -29,7 +30,7 @@ function walkOps(view: DataView, type: number, at: number, end: number, visit: V
 export function ephemeralCreates(view: DataView, type: number, at: number, end: number): number | undefined {
   let created = 0
   const applied = walkOps(view, type, at, end, (op, body) => {
-    if ((op === OP.create || op === OP.create2) && createsEphemeral(view, body)) created++
+    if ((op === OP.create || op === OP.create2) && createsEphemeral(view, body, end)) created++
   })
   return applied ? created : undefined
 }
@@ -53,19 +54,7 @@ export function mayDelete(
 }
 
 /** The body begins with: path, data, acl, ephemeral (boolean). */
-function createsEphemeral(view: DataView, body: number): boolean {
-  let at = body
-  const skip = () => {
-    at += 4 + Math.max(0, view.getInt32(at))
-  }
-  skip()
-  skip()
-  let entries = view.getInt32(at)
-  at += 4
-  for (; entries > 0; entries--) {
-    at += 4
-    skip()
-    skip()
-  }
-  return view.getUint8(at) !== 0
+function createsEphemeral(view: DataView, body: number, end: number): boolean {
+  const aclAt = afterSized(view, afterSized(view, body, end), end)
+  return view.getUint8(afterAcl(view, aclAt, end)) !== 0
 }

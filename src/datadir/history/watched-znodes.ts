@@ -16,6 +16,7 @@ import { type AppliedOp, appliedOps } from '../../formats/txnlog/applied.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
 import type { AclList, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { parentPath } from '../../support/znode-path.ts'
 import { aclPool } from './acl-pool.ts'
 import { sessionEnd } from './session-end.ts'
@@ -82,11 +83,7 @@ export function watchZnodes({ watched, recursive, data, keptBytes = KEPT_BYTES }
   const put = (name: string, node: Node) => {
     drop(name)
     nodes.set(name, { ...node, gapCount })
-    if (node.owner !== undefined) {
-      const sessionPaths = owned.get(node.owner)
-      if (sessionPaths === undefined) owned.set(node.owner, new Set([name]))
-      else sessionPaths.add(name)
-    }
+    if (node.owner !== undefined) getOrInsert(owned, node.owner, () => new Set()).add(name)
     if (node.data) {
       const size = node.data.length + OVERHEAD_BYTES
       cachedSizes.set(name, size)

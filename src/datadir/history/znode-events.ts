@@ -1,5 +1,5 @@
 /* Describes a change to a znode, with the state before and after it. */
-import type { AclList } from '../../formats/txnlog/types.ts'
+import type { AclList, TxnHeader } from '../../formats/txnlog/types.ts'
 
 export type ZnodeKind = 'persistent' | 'ephemeral' | 'container' | 'ttl'
 
@@ -26,12 +26,9 @@ export interface ZnodeState {
   readonly aversion?: number
 }
 
-export interface ZnodeEvent {
-  readonly zxid: bigint
-  readonly timeMs: bigint
+export interface ZnodeEvent extends TxnHeader {
   /** The session that made the change; 0 for the servers' own cleanup. */
   readonly session: bigint
-  readonly cxid: number
   readonly file: string
   readonly offset: number
   /** Op code of the record, or of the operation inside a multi. */

@@ -1,5 +1,5 @@
 import type { Decoded } from '../../formats/payload/types.ts'
-import { decodeTxn } from '../../formats/txnlog/decode.ts'
+import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import type { Text, TxnBody } from '../../formats/txnlog/types.ts'
@@ -12,8 +12,7 @@ export type PayloadDecoder = (path: Text, data: Uint8Array | null) => Decoded | 
 
 /** Runs the decoder program on each payload of one record. */
 export async function programDecoder(batch: LogBatch, row: number, program: DecoderProgram): Promise<PayloadDecoder> {
-  const at = batch.table[2 * row]! + 12
-  const { header, body } = decodeTxn(batch.bytes, at, at + batch.table[2 * row + 1]!)
+  const { header, body } = txnAt(batch, row)
   // Results are keyed by byte offset, because the renderer decodes the record again from the same buffer.
   const decodedByOffset = new Map<number, ProgramDecoded>()
   for (const { type, path, data } of payloadsOf(header.type, body)) {

@@ -1,5 +1,6 @@
 import { snapshotEndFindings } from '../../formats/snapshot/end-findings.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { type Finding, hasError } from '../../support/finding.ts'
 import type { SnapshotDone } from './read-snapshot.ts'
 
 /**
@@ -8,11 +9,15 @@ import type { SnapshotDone } from './read-snapshot.ts'
  */
 export function requireIntact({ end, broken }: SnapshotDone, file: string): void {
   const context = { file, nameZxid: null, lastPath: undefined, broken: broken === null ? null : broken.message }
-  const problem = snapshotEndFindings(end, context).find(({ severity }) => severity === 'error')
-  if (problem === undefined) return
-  throw new ZkopsError('input.damaged-snapshot', `${file} is damaged: ${problem.message}`, {
+  const findings = snapshotEndFindings(end, context)
+  if (hasError(findings)) throw damageError(file, findings)
+}
+
+export function damageError(file: string, findings: readonly Finding[]): ZkopsError {
+  const problem = findings.find(({ severity }) => severity === 'error')
+  return new ZkopsError('input.damaged-snapshot', `${file} is damaged: ${problem?.message ?? 'incomplete file'}`, {
     file,
-    offset: problem.offset,
+    offset: problem?.offset,
     hint: `Use another snapshot. For details, run: zkops snapshot verify ${file}`,
   })
 }

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { FIELD } from '../../formats/txnlog/fields.ts'
 import type { TxnFilter } from '../../formats/txnlog/filter.ts'
-import { type RecordBatch, zxidAt } from '../../formats/txnlog/scan.ts'
+import { type RecordBatch, timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { counterOf } from '../../formats/zxid.ts'
 import { maxOf, minOf } from '../../support/bigint.ts'
 import { isCode } from '../../support/errors.ts'
@@ -127,10 +127,6 @@ function gapWatcher(
         .filter(({ zxid }) => relevant.has(zxid))
         .flatMap(gapWarning),
   }
-}
-
-function timeAt({ view, table }: RecordBatch, row: number): number {
-  return Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs))
 }
 
 function extendSpan(span: LogSpan | null, batch: RecordBatch): LogSpan {

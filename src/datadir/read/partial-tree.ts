@@ -5,7 +5,6 @@
  * Only intact snapshots in depth-first order, as servers write them, are handled. Any other is rejected, so that
  * results and error messages come from the complete loader (tree/load.ts) alone.
  */
-import { juteWriter } from '../../formats/jute/writer.ts'
 import { FIRST_FREE } from '../../formats/kernel/kernel.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { NODE_FLAG, ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
@@ -13,7 +12,8 @@ import { AFTER_DATA_BYTES, pathAt } from '../../formats/snapshot/node.ts'
 import type { NodeBatch, SnapshotEnd } from '../../formats/snapshot/scan.ts'
 import { Siblings } from '../../formats/snapshot/siblings.ts'
 import { isValidChecksum } from '../../formats/snapshot/trailer.ts'
-import { writeAcls } from '../../formats/txnlog/txn/acl.ts'
+import { encodeAcls } from '../../formats/txnlog/txn/acl.ts'
+import { maxOf } from '../../support/bigint.ts'
 import { noProgress } from '../../support/progress.ts'
 import type { LoadedSnapshot } from '../../tree/load.ts'
 import type { Tree } from '../../tree/tree.ts'
@@ -50,8 +50,8 @@ export async function loadPartial(
       // The digest is verified, but a replay compares it again, with the znodes that were loaded.
       digest: digest && { ...digest, value: tree.digest() },
       lastZxid,
-      highestZxid: clampToZero(summary.maxZxid),
-      highestTimeMs: clampToZero(summary.maxTimeMs),
+      highestZxid: maxOf(summary.maxZxid ?? 0n, 0n),
+      highestTimeMs: maxOf(summary.maxTimeMs ?? 0n, 0n),
       childCounts: loader.childCounts,
     }
   }
@@ -63,16 +63,10 @@ function isIntact({ problem, trailer, after, nullAcl, longAcl }: SnapshotEnd): b
   return !trailer.cut && trailer.checksums.every(isValidChecksum) && trailer.bytes === after!.bytes.length
 }
 
-function clampToZero(value: bigint | null): bigint {
-  return value !== null && value > 0n ? value : 0n
-}
-
 /** Returns false for an ACL that must be validated by the complete loader. */
 function addAcls({ kernel, limit }: Tree, acls: AclTable): boolean {
   for (const ref of acls.refs()) {
-    const output = juteWriter()
-    writeAcls(output, acls.list(ref)!)
-    const bytes = output.result()
+    const bytes = encodeAcls(acls.list(ref)!)
     if (bytes.length > limit) return false
     kernel.log.bytes().set(bytes, FIRST_FREE)
     kernel.addAcl(ref, FIRST_FREE, bytes.length)

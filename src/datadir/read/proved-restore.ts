@@ -8,7 +8,7 @@
  *
  * Replaying the logs onto an older snapshot must then produce the same tree. Every digest in that replay is compared.
  */
-import { isCode } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
 import { explainMismatch } from '../../tree/digest.ts'
 import type { ReplayProof } from '../../tree/replay.ts'
 import { type Restored, type RestoreOptions, restore } from './restore.ts'
@@ -40,12 +40,8 @@ async function replayFromOlderSnapshot(
   const { zxid, digest } = snapshot!
   if (options.logs.length === 0) return null
   const olderOptions = { ...options, tree: {}, until: { zxid }, below: zxid, trustEmpty: false }
-  const olderRestore = await restore(olderOptions).catch((error) => {
-    if (isCode(error, 'input.no-snapshots')) return null
-    throw error
-  })
-  if (olderRestore === null || olderRestore.proof.firstMismatch !== null || olderRestore.proof.checked === 0)
-    return null
+  const olderRestore = await restore(olderOptions).catch(ignoreCodes('input.no-snapshots'))
+  if (olderRestore?.proof.firstMismatch !== null || olderRestore.proof.checked === 0) return null
   const { kernel } = olderRestore.tree
   if (digest!.zxid === zxid && digest!.value !== kernel.digest()) return null
   const expected = tree.kernel.digestIn(kernel.charset(), false)

@@ -52,19 +52,11 @@ export async function* readSnapshot(
     startReading(progress, file, source)
     const { read, broken } = decompressedBytes(source, progress)
     const options = { limit: payloadLimit(juteMaxbuffer), digest, chunkBytes, readAt: source.readAt }
-    const parts = scanSnapshot(kernel, read, options)
-    for (;;) {
-      const next = await parts.next()
-      if (!next.done) {
-        yield next.value
-        continue
-      }
-      const problem = broken()
-      const inputEnd = problem === null ? 'eof' : INPUT_END[decompressionProblem(problem)]
-      yield { kind: 'end', compression: source.compression, end: next.value, broken: problem, inputEnd }
-      progress.finish()
-      return
-    }
+    const end = yield* scanSnapshot(kernel, read, options)
+    const problem = broken()
+    const inputEnd = problem === null ? 'eof' : INPUT_END[decompressionProblem(problem)]
+    yield { kind: 'end', compression: source.compression, end, broken: problem, inputEnd }
+    progress.finish()
   } finally {
     releaseKernel(kernel)
     await source.close()

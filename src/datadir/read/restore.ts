@@ -15,8 +15,9 @@ import type { Kernel } from '../../formats/kernel/kernel.ts'
 import { payloadLimit, zxidAt } from '../../formats/txnlog/scan.ts'
 import { isInitialZxid } from '../../formats/zxid.ts'
 import { spoolStdin } from '../../io/stdin-copy.ts'
-import { ascending } from '../../support/bigint.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
+import { ascending, maxOf } from '../../support/bigint.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Progress } from '../../support/progress.ts'
@@ -162,11 +163,8 @@ async function candidates(
   const found: DatedSnapshot[] = []
   await spoolStdin(snapshots, signal)
   for (const snapshotPath of snapshots) {
-    const files = await findSnapshots(snapshotPath).catch((error) => {
-      if (isCode(error, 'input.no-snapshots')) return []
-      throw error
-    })
-    for (const file of files) {
+    const files = await findSnapshots(snapshotPath).catch(ignoreCodes('input.no-snapshots'))
+    for (const file of files ?? []) {
       if (file.nameZxid !== null) {
         found.push({ ...file, zxid: file.nameZxid })
         continue
@@ -186,7 +184,7 @@ export function highestReflectedZxid({
   digest,
   highestZxid,
 }: Pick<DatedSnapshot, 'zxid'> & LoadedSnapshot): bigint {
-  return [digest?.zxid ?? 0n, highestZxid].reduce((highest, one) => (one > highest ? one : highest), zxid)
+  return [digest?.zxid ?? 0n, highestZxid].reduce(maxOf, zxid)
 }
 
 interface Replayed extends Pick<Restored, 'logs' | 'used' | 'sources' | 'proof' | 'findings' | 'stopped' | 'nextZxid'> {

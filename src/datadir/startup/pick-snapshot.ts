@@ -9,8 +9,7 @@
  */
 import { basename } from 'node:path'
 import { FormatError } from '../../formats/errors.ts'
-import { juteReader } from '../../formats/jute/reader.ts'
-import { readAcls } from '../../formats/txnlog/txn/acl.ts'
+import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { openSource } from '../../io/byte-source.ts'
 import { isCode } from '../../support/errors.ts'
 import { type LoadedSnapshot, loadSnapshot } from '../../tree/load.ts'
@@ -60,17 +59,11 @@ export async function pickSnapshot(
   for (const snapshot of snapshots) {
     if (candidates === MAX_CANDIDATES) break
     const { file, nameZxid } = snapshot
-    const addUnloaded = (
-      how: UnloadedSnapshot['how'],
-      why: string,
-      message: string | null,
-      nodes = 0,
-      requiredLength?: number,
-    ) => unloaded.push({ file, nameZxid, how, why, nodes, message, requiredLength })
     const skipped = options.denied?.has(file) ? UNREADABLE : snapshotSkipReason(snapshot)
     if (skipped !== undefined) {
       const loggedName = options.settings.longNames ? basename(file) : file
-      addUnloaded(skipped.how, skipped.why, skipped.isLogged ? `Invalid snapshot ${loggedName}` : null)
+      const message = skipped.isLogged ? `Invalid snapshot ${loggedName}` : null
+      unloaded.push({ file, nameZxid, how: skipped.how, why: skipped.why, nodes: 0, message })
       continue
     }
     candidates++
@@ -85,13 +78,8 @@ export async function pickSnapshot(
       if (reloaded !== undefined) return { snapshot: { ...snapshot, ...reloaded }, unloaded, refused: null, leak }
     }
     const { how, why, exception, nodes, requiredLength } = verdict
-    addUnloaded(
-      how ?? 'fails',
-      why ?? 'unreadable',
-      exception ?? `problem reading snap file ${file}`,
-      nodes,
-      requiredLength,
-    )
+    const message = exception ?? `problem reading snap file ${file}`
+    unloaded.push({ file, nameZxid, how: how ?? 'fails', why: why ?? 'unreadable', nodes, message, requiredLength })
     if (how === 'refuses') return { snapshot: null, unloaded, refused: 'snapshot', leak }
     for (const [session, timeoutMs] of verdict.leak.sessions) leak.sessions.set(session, timeoutMs)
     for (const [session, paths] of verdict.leak.paths) {
@@ -148,8 +136,7 @@ function isOrdinary(tree: Tree, { digest, lastZxid }: LoadedSnapshot, settings: 
   }
   if (tree.lookup('/zookeeper/quota/zookeeper_limits') !== undefined) return false
   for (const list of tree.acls().values()) {
-    if ((readAcls(juteReader(list, 0, list.length)) ?? []).some(({ scheme, id }) => scheme === null || id === null))
-      return false
+    if ((decodeAcls(list) ?? []).some(({ scheme, id }) => scheme === null || id === null)) return false
   }
   if (!settings.extendedTypes || tree.counts().ephemerals === 0) return true
   for (const row of tree.kernel.rows()) if (isInvalid(tree.kernel.ownerOf(row), settings)) return false

@@ -56,6 +56,7 @@ export interface Start {
 type Loaded = Omit<Start, 'oversized' | 'risks'>
 
 const NOTHING_DELETED = { ephemerals: 0, leaked: 0, ttls: 0 } as const
+const REFUSED = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
 
 /** `skipped` is a snapshot file to treat as absent. */
 export async function predictStart(serverPaths: ServerPaths, options: JudgeOptions, skipped?: string): Promise<Start> {
@@ -77,9 +78,8 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
   const tree = createTree({ rules: settings.rules, extendedTypes: settings.extendedTypes, limit: settings.limit })
   const listings = { snapshots: listingOf(serverPaths.snapshots, options), logs: listingOf(serverPaths.logs, options) }
   const base = { tree, listings, logs: [], picked: null, replayed: null, epochs: null }
-  const refused = { lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
   const directoryFailure = directoryRefusal(serverPaths, listings, settings)
-  if (directoryFailure !== null) return { ...base, ...refused, refusal: directoryFailure }
+  if (directoryFailure !== null) return { ...base, ...REFUSED, refusal: directoryFailure }
 
   const logs = logsIn(listings.logs, settings.longNames)
   const snapshots = snapshotsIn(listings.snapshots, settings.longNames).filter(({ file }) => file !== skipped)
@@ -87,12 +87,12 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
     const readsSnapshot = snapshots.some((snapshot) => snapshotSkipReason(snapshot) === undefined)
     const cause = readsSnapshot ? `Not able to find valid snapshots in ${serverPaths.snapshots}` : 'Unreasonable length'
     const refusal = { code: 'data.limit-overflow', message: `java.io.IOException: ${cause}` }
-    if (readsSnapshot || (settings.trustEmpty && logs.length > 0)) return { ...base, logs, ...refused, refusal }
+    if (readsSnapshot || (settings.trustEmpty && logs.length > 0)) return { ...base, logs, ...REFUSED, refusal }
   }
   const picked = await pickSnapshot(tree, snapshots, options)
   const found = { ...base, logs, picked }
   const snapshotFailure = snapshotRefusal(picked, serverPaths, settings)
-  if (snapshotFailure !== null) return { ...found, ...refused, refusal: snapshotFailure }
+  if (snapshotFailure !== null) return { ...found, ...REFUSED, refusal: snapshotFailure }
 
   const { snapshot, leak } = picked
   if (snapshot === null) {
@@ -101,7 +101,7 @@ async function load(serverPaths: ServerPaths, options: JudgeOptions, skipped: st
   }
   const from = { zxid: snapshot?.nameZxid ?? 0n, digest: snapshot?.digest ?? null, leak }
   const replayed = await replayLogs(tree, logs, from, options)
-  if (replayed.refusal !== null) return { ...found, replayed, ...refused, refusal: replayed.refusal }
+  if (replayed.refusal !== null) return { ...found, replayed, ...REFUSED, refusal: replayed.refusal }
   return finish({ ...found, replayed }, replayed.lastZxid, serverPaths, settings, leak)
 }
 
@@ -116,10 +116,9 @@ type Found = Omit<Loaded, 'refusal' | 'lastZxid' | 'digest' | 'empty' | 'deleted
 
 /** Handles a start without a snapshot, where the server does not replay onto an empty tree or has no logs. */
 async function withoutSnapshot(serverPaths: ServerPaths, found: Found, settings: LoaderSettings): Promise<Loaded> {
-  const refused = { ...found, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED } as const
   if (needsSnapshot(found.logs, settings)) {
     const message = 'java.io.IOException: No snapshot found, but there are log entries. Something is broken!'
-    return { ...refused, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
+    return { ...found, ...REFUSED, refusal: { code: 'data.no-snapshot', message, file: serverPaths.snapshots } }
   }
   const trusted =
     settings.createsDatabase ||
@@ -170,7 +169,7 @@ async function finish(
       message: 'Severe unrecoverable error, exiting',
       file: snapshotPath,
     }
-    return { ...found, refusal, lastZxid: null, digest: null, empty: false, deleted: NOTHING_DELETED }
+    return { ...found, ...REFUSED, refusal }
   }
   return { ...found, refusal: null, lastZxid, digest: digestOf(found.tree, leak, settings), empty: false, deleted }
 }

@@ -20,6 +20,7 @@ export interface ZxidGap {
 }
 
 const MAX_GAPS = 1000
+const NEW_TYPES: readonly number[] = [OP.create2, OP.reconfig, OP.createContainer, OP.deleteContainer, OP.createTTL]
 
 /** Compares consecutive zxids in replay order. */
 export function zxidCheck(start: bigint, settings: LoaderSettings) {
@@ -98,7 +99,7 @@ export function zxidCheck(start: bigint, settings: LoaderSettings) {
 
 /** Counts the rows before the first transaction type that 3.4 does not support. */
 function knownRows({ view, table, count }: RecordBatch): number {
-  for (let i = 0; i < count; i++) if (isNewType(view.getInt32(table[2 * i]! + FIELD.type))) return i
+  for (let i = 0; i < count; i++) if (NEW_TYPES.includes(view.getInt32(table[2 * i]! + FIELD.type))) return i
   return count
 }
 
@@ -107,14 +108,4 @@ function unknownAt(batch: RecordBatch, row: number, { file }: NamedLog, settings
   const at = table[2 * row]!
   const location = { file, offset: base + at, zxid: zxidAt(batch, row) }
   return unknownType(view.getInt32(at + FIELD.type), location, settings)
-}
-
-function isNewType(type: number): boolean {
-  return (
-    type === OP.create2 ||
-    type === OP.reconfig ||
-    type === OP.createContainer ||
-    type === OP.deleteContainer ||
-    type === OP.createTTL
-  )
 }

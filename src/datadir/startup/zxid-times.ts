@@ -1,8 +1,7 @@
 /* Maps between zxids and times, using the first record of each log and the last record overall. */
 
 import { createKernel } from '../../formats/kernel/create.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
-import { zxidAt } from '../../formats/txnlog/scan.ts'
+import { timeAt, zxidAt } from '../../formats/txnlog/scan.ts'
 import { epochOf } from '../../formats/zxid.ts'
 import { ascending } from '../../support/bigint.ts'
 import { type LogFile, listLogs } from '../log-files.ts'
@@ -39,11 +38,7 @@ export async function zxidTimes(
 }
 
 function zxidTimeOf(batch: LogBatch, row: number): ZxidTime {
-  const { view, table } = batch
-  return {
-    zxid: BigInt.asUintN(64, zxidAt(batch, row)),
-    atMs: Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs)),
-  }
+  return { zxid: BigInt.asUintN(64, zxidAt(batch, row)), atMs: timeAt(batch, row) }
 }
 
 /**

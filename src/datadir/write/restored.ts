@@ -1,6 +1,7 @@
 /* Writes restored data directories atomically, and verifies them before they are renamed into place. */
 import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
+import { SESSION_BYTES } from '../../formats/snapshot/sessions.ts'
 import type { Compression } from '../../io/decompress.ts'
 import { sameBytes } from '../../io/same-bytes.ts'
 import type { Check } from '../../support/change.ts'
@@ -11,7 +12,7 @@ import type { VerifySnapshotResult } from '../read/examine-snapshot.ts'
 import type { ReadSnapshotOptions } from '../read/read-snapshot.ts'
 import { compressPieces } from './compress.ts'
 import type { MemberTextFile } from './member-texts.ts'
-import { hasDigestOfTree, SESSION_BYTES, type SnapshotContent, serializedSize, treeBytes } from './tree-bytes.ts'
+import { hasDigestOfTree, type SnapshotContent, serializedSize, treeBytes } from './tree-bytes.ts'
 import { verifyWritten } from './verify-written.ts'
 
 export interface DataDirectory {

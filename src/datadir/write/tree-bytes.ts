@@ -1,16 +1,12 @@
 /* Serializes a tree as a snapshot. The rows go to formats/snapshot/writer.ts without an object per znode. */
-import { juteReader } from '../../formats/jute/reader.ts'
 import { CLOSED_ACL } from '../../formats/snapshot/acls.ts'
 import { createSnapshotKernel } from '../../formats/snapshot/kernel/create.ts'
 import { AFTER_DATA_BYTES } from '../../formats/snapshot/node.ts'
 import { snapshotWriter } from '../../formats/snapshot/writer.ts'
-import { readAcls } from '../../formats/txnlog/txn/acl.ts'
+import { decodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Tree } from '../../tree/tree.ts'
 import { nodePieces } from './node-pieces.ts'
-
-/** The size of a session's id and timeout in a snapshot. */
-export const SESSION_BYTES = 12
 
 export interface SnapshotContent {
   readonly tree: Tree
@@ -50,14 +46,9 @@ export async function* treeBytes(
   signal: AbortSignal,
   { rows, isChecked = false }: SerializeOptions = { rows: tree.walkRows() },
 ): AsyncGenerator<Uint8Array> {
-  let pieces: Uint8Array[] = []
-  const drainPieces = (): Uint8Array[] => {
-    const drained = pieces
-    pieces = []
-    return drained
-  }
+  const pieces: Uint8Array[] = []
   const acls = [
-    ...[...tree.acls()].map(([ref, list]) => [ref, readAcls(juteReader(list))] as const),
+    ...[...tree.acls()].map(([ref, list]) => [ref, decodeAcls(list)] as const),
     ...[...closedLists].map((ref) => [ref, CLOSED_ACL] as const),
   ]
   const writer = snapshotWriter(createSnapshotKernel(), (piece) => pieces.push(piece), { sumsDigest: !isChecked })
@@ -65,11 +56,10 @@ export async function* treeBytes(
     sessions: [...sessions].map(([id, timeoutMs]) => ({ id, timeoutMs })),
     sessionCount: sessions.size,
     acls,
-    aclCount: acls.length,
   })
   for await (const piece of nodePieces(tree, rows, sources, signal, aclOf)) {
     writer.rawNodes(piece)
-    yield* drainPieces()
+    yield* pieces.splice(0)
   }
   const digest = writer.digest()
   if (!isChecked && hasDigestOfTree(tree, rows) && BigInt.asIntN(64, digest) !== tree.digest()) {
@@ -79,5 +69,5 @@ export async function* treeBytes(
   }
   const value = rows.length === tree.counts().nodes ? tree.digest() : digest
   writer.end({ digest: blocks.digest ? { zxid, version: 2, value } : null, lastZxid: blocks.lastZxid ? zxid : null })
-  yield* drainPieces()
+  yield* pieces.splice(0)
 }

@@ -7,6 +7,8 @@
  */
 import { createHash } from 'node:crypto'
 import { attemptUnless } from '../../support/attempt.ts'
+import { FormatError } from '../errors.ts'
+import { type JuteReader, juteReader } from '../jute/reader.ts'
 
 export interface JksEntry {
   readonly alias: string
@@ -28,16 +30,16 @@ const HASH_BYTES = 20
 const MAX_ENTRIES = 10_000
 
 export function isJks(bytes: Uint8Array): boolean {
-  return bytes.length >= 12 && view(bytes).getUint32(0) === MAGIC
+  return bytes.length >= 12 && uint32(juteReader(bytes)) === MAGIC
 }
 
 /** Returns undefined for a truncated or malformed store. */
 export function readJks(bytes: Uint8Array, password: string): JksStore | undefined {
   if (!isJks(bytes)) return undefined
-  return attemptUnless(RangeError, () => {
-    const reader = new Reader(bytes)
-    const version = reader.u4(4)
-    const entries = Array.from({ length: checkedCount(reader.u4()) }, () => readEntry(reader, version))
+  return attemptUnless(FormatError, () => {
+    const reader = juteReader(bytes, 4)
+    const version = uint32(reader)
+    const entries = Array.from({ length: checkedCount(reader) }, () => readEntry(reader, version))
     if (reader.at !== bytes.length - HASH_BYTES) return undefined
     const hash = createHash('sha1').update(Buffer.from(password, 'utf16le').swap16()).update('Mighty Aphrodite')
     const digest = hash.update(bytes.subarray(0, reader.at)).digest()
@@ -45,54 +47,31 @@ export function readJks(bytes: Uint8Array, password: string): JksStore | undefin
   })
 }
 
-function readEntry(reader: Reader, version: number): JksEntry {
-  const tag = reader.u4()
-  const alias = reader.utf()
-  reader.skip(8)
+function readEntry(reader: JuteReader, version: number): JksEntry {
+  const tag = uint32(reader)
+  const alias = utf(reader)
+  reader.bytes(8)
   if (tag === 2) return { alias, kind: 'trusted', certificates: [readCertificate(reader, version)] }
-  if (tag !== 1) throw new RangeError(`unexpected tag ${tag}`)
-  const key = reader.take(reader.u4())
-  const certificates = Array.from({ length: checkedCount(reader.u4()) }, () => readCertificate(reader, version))
+  if (tag !== 1) throw new FormatError('value', `unexpected tag ${tag}`, reader.at)
+  const key = reader.bytes(uint32(reader))
+  const certificates = Array.from({ length: checkedCount(reader) }, () => readCertificate(reader, version))
   return { alias, kind: 'key', certificates, key }
 }
 
-function readCertificate(reader: Reader, version: number): Uint8Array {
-  if (version === 2) reader.utf()
-  return reader.take(reader.u4())
+function readCertificate(reader: JuteReader, version: number): Uint8Array {
+  if (version === 2) utf(reader)
+  return reader.bytes(uint32(reader))
 }
 
-function checkedCount(count: number): number {
-  if (count > MAX_ENTRIES) throw new RangeError(`too many entries: ${count}`)
+function checkedCount(reader: JuteReader): number {
+  const count = uint32(reader)
+  if (count > MAX_ENTRIES) throw new FormatError('value', `too many entries: ${count}`, reader.at)
   return count
 }
 
-class Reader {
-  private readonly bytes: Uint8Array
-  at = 0
-  constructor(bytes: Uint8Array) {
-    this.bytes = bytes
-  }
-  u4(at = this.at): number {
-    const value = view(this.bytes).getUint32(at)
-    this.at = at + 4
-    return value
-  }
-  utf(): string {
-    const length = view(this.bytes).getUint16(this.at)
-    this.skip(2)
-    return Buffer.from(this.take(length)).toString('utf8')
-  }
-  take(length: number): Uint8Array {
-    const start = this.at
-    this.skip(length)
-    return this.bytes.subarray(start, this.at)
-  }
-  skip(length: number): void {
-    this.at += length
-    if (this.at > this.bytes.length) throw new RangeError('unexpected end of data')
-  }
-}
+const uint32 = (reader: JuteReader): number => reader.int() >>> 0
 
-function view(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+function utf(reader: JuteReader): string {
+  const length = Buffer.from(reader.bytes(2)).readUInt16BE()
+  return Buffer.from(reader.bytes(length)).toString('utf8')
 }

@@ -61,15 +61,11 @@ function* framedBlocks(bytes: Uint8Array): Generator<Uint8Array> {
 }
 
 export function readSnappyBlock(bytes: Uint8Array, inner: ReadInner): CompressedPayload | null {
-  const value = decompressBlock(bytes)
-  if (value === null || value.length < MIN_BLOCK_BYTES) return null
+  const value = attemptUnless(FormatError, () => decodeSnappyBlock(bytes, 0, MAX_DECOMPRESSED_BYTES + 1))
+  if (value === undefined || value.length < MIN_BLOCK_BYTES) return null
   const payload: CompressedPayload =
     value.length > MAX_DECOMPRESSED_BYTES
       ? decodeTruncated('snappy', value.subarray(0, MAX_DECOMPRESSED_BYTES), inner)
       : { kind: 'snappy', bytes: value.length, value: inner(value) }
   return 'value' in payload && ['binary', 'int32', 'int64'].includes(payload.value.kind) ? null : payload
-}
-
-function decompressBlock(bytes: Uint8Array): Uint8Array | null {
-  return attemptUnless(FormatError, () => decodeSnappyBlock(bytes, 0, MAX_DECOMPRESSED_BYTES + 1)) ?? null
 }

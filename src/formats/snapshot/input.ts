@@ -1,7 +1,7 @@
 import { FormatError } from '../errors.ts'
 import { juteReader } from '../jute/reader.ts'
 import { type ReadBytes, Window } from '../kernel/window.ts'
-import { readAcls } from '../txnlog/txn/acl.ts'
+import { copyAcls, readAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
 import type { AclTable } from './acls.ts'
 import { FIRST_FREE, NODE_STOP, ROW, ROW_WORDS, type SnapshotKernel } from './kernel/kernel.ts'
@@ -138,10 +138,7 @@ export class SnapshotInput {
           (maxLength, { scheme, id }) => Math.max(maxLength, scheme?.length ?? 0, id?.length ?? 0),
           0,
         )
-        // The buffer is reused, so the strings are copied.
-        const copied =
-          list === null ? null : list.map((acl) => ({ ...acl, scheme: copy(acl.scheme), id: copy(acl.id) }))
-        this.acl = { ref, list: copied, longest }
+        this.acl = { ref, list: list && copyAcls(list), longest }
         this.at = reader.at
         return undefined
       } catch (error) {
@@ -214,10 +211,6 @@ export class SnapshotInput {
     this.adler = this.window.kernel.adler32(this.summed, this.at - this.summed, this.adler)
     this.summed = this.at
   }
-}
-
-function copy(text: Uint8Array | null): Uint8Array | null {
-  return text === null ? null : text.slice()
 }
 
 function viewOf(bytes: Uint8Array): DataView {

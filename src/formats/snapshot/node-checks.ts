@@ -47,7 +47,7 @@ export class NodeChecks {
   private readonly duplicates = emptyOccurrences()
   private readonly noSlash = emptyOccurrences()
   private readonly tooLong = emptyOccurrences()
-  private readonly strayNodes: MisplacedNode[] = []
+  readonly strays: MisplacedNode[] = []
   private quotaOfRoot: NodeLocation | undefined
   private quotaHasChildren = false
   lastPath: string | undefined
@@ -81,9 +81,9 @@ export class NodeChecks {
     if (flags & NODE_FLAG.system) this.checkQuota(batch, row)
     if (flags & NODE_FLAG.noSlash) recordOccurrence(this.noSlash, batch, row)
     if (flags & NODE_FLAG.overLimit) recordOccurrence(this.tooLong, batch, row)
-    if (flags & NODE_FLAG.parentNotOpen && this.strayNodes.length < MAX_STRAYS) {
+    if (flags & NODE_FLAG.parentNotOpen && this.strays.length < MAX_STRAYS) {
       const path = textOf(pathAt(batch, row))
-      this.strayNodes.push({ ...locationOf(batch, row), parent: path.slice(0, path.lastIndexOf('/')) })
+      this.strays.push({ ...locationOf(batch, row), parent: path.slice(0, path.lastIndexOf('/')) })
     }
   }
 
@@ -102,10 +102,6 @@ export class NodeChecks {
       this.quotaOfRoot = locationOf(batch, row)
       this.quotaHasChildren = false
     }
-  }
-
-  get strays(): readonly MisplacedNode[] {
-    return this.strayNodes
   }
 
   get overLimit(): number {

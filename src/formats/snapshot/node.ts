@@ -5,7 +5,6 @@
  *
  * The root's path is empty. cversion counts only child creations; clients see twice that, minus the child count.
  */
-import type { JuteWriter } from '../jute/writer.ts'
 import { ROW, ROW_WORDS } from './kernel/kernel.ts'
 
 /** The offsets of the stat fields, relative to the ACL reference. */
@@ -93,19 +92,4 @@ export function nodeIn(bytes: Uint8Array): SnapshotNode | undefined {
   const aclAt = dataAt + 4 + Math.max(0, view.getInt32(dataAt))
   if (aclAt + AFTER_DATA_BYTES > bytes.length) return undefined
   return nodeAt({ bytes, view, table: Uint32Array.of(0, dataAt, aclAt) }, 0)
-}
-
-export function writeNode(output: JuteWriter, { path, data, aclRef, stat }: SnapshotNode): void {
-  output.buffer(path)
-  output.buffer(data)
-  output.long(aclRef)
-  output.long(stat.czxid)
-  output.long(stat.mzxid)
-  output.long(stat.ctimeMs)
-  output.long(stat.mtimeMs)
-  output.int(stat.version)
-  output.int(stat.cversion)
-  output.int(stat.aversion)
-  output.long(stat.ephemeralOwner)
-  output.long(stat.pzxid)
 }

@@ -144,11 +144,11 @@ export async function* scanSnapshot(
   if (!(await input.need(4))) return end(truncated('sessions'))
   const count = input.int()
   if (count > MAX_ENTRIES) return end({ kind: 'length', section: 'sessions', offset: input.offset - 4, value: count })
-  const sessionBytes = await input.readBytes(count * SESSION_BYTES)
-  const table = sessionTable(sessionBytes.bytes.subarray(0, floorTo(sessionBytes.bytes.length, SESSION_BYTES)))
+  const { bytes: stored, short } = await input.readBytes(count * SESSION_BYTES)
+  const table = sessionTable(stored.subarray(0, stored.length - (stored.length % SESSION_BYTES)))
   sessions = table.count
   yield { kind: 'sessions', sessions: table }
-  if (sessionBytes.short) return end(truncated('sessions'))
+  if (short) return end(truncated('sessions'))
 
   if (!(await input.need(4))) return end(truncated('acls'))
   const entries: (readonly [bigint, AclList])[] = []
@@ -199,8 +199,4 @@ export async function* scanSnapshot(
     if (stop === NODE_STOP.nullPath) return end(await input.nullPath(options.limit))
     return end({ kind: 'length', section: 'nodes', offset: input.offset, value: input.badLength(stop) })
   }
-}
-
-function floorTo(value: number, step: number): number {
-  return value - (value % step)
 }

@@ -67,3 +67,7 @@ export interface Session {
   readonly id: bigint
   readonly timeoutMs: number
 }
+
+export function* iterateSessions(sessions: SessionTable): Generator<Session> {
+  for (let i = 0; i < sessions.count; i++) yield { id: sessions.id(i), timeoutMs: sessions.timeoutMs(i) }
+}

@@ -9,12 +9,11 @@
  *
  * The caller compresses the stream, with gzip or in the format of SnappyOutputStream (../compression/snappy.ts).
  */
-import { type JuteWriter, juteWriter } from '../jute/writer.ts'
+import { juteWriter } from '../jute/writer.ts'
 import { writeAcls } from '../txnlog/txn/acl.ts'
 import type { AclList } from '../txnlog/types.ts'
 import { type SnapshotHeader, writeSnapshotHeader } from './header.ts'
 import { FIRST_FREE, type SnapshotKernel } from './kernel/kernel.ts'
-import { type SnapshotNode, writeNode } from './node.ts'
 import type { Session } from './sessions.ts'
 import type { DigestBlock } from './trailer.ts'
 
@@ -23,8 +22,7 @@ export interface SnapshotStart {
   readonly header?: Pick<SnapshotHeader, 'version' | 'dbId'>
   readonly sessions: Iterable<Session>
   readonly sessionCount: number
-  readonly acls: Iterable<readonly [ref: bigint, list: AclList]>
-  readonly aclCount: number
+  readonly acls: readonly (readonly [ref: bigint, list: AclList])[]
 }
 
 /** A null block is omitted. */
@@ -36,7 +34,6 @@ export interface SnapshotBlocks {
 export interface SnapshotWriter {
   /** Must be called before the first node. */
   begin(start: SnapshotStart): void
-  node(node: SnapshotNode): void
   /** Writes one or more serialized znodes. */
   rawNodes(bytes: Uint8Array): void
   /** The digest of all nodes so far, version 2. */
@@ -86,14 +83,14 @@ export function snapshotWriter(
     flush()
   }
   return {
-    begin({ header = { version: 2, dbId: -1n }, sessions, sessionCount, acls, aclCount }) {
+    begin({ header = { version: 2, dbId: -1n }, sessions, sessionCount, acls }) {
       output.bytes(writeSnapshotHeader(header))
       output.int(sessionCount)
       for (const { id, timeoutMs } of sessions) {
         output.long(id)
         output.int(timeoutMs)
       }
-      output.int(aclCount)
+      output.int(acls.length)
       for (const [ref, list] of acls) {
         output.long(ref)
         writeAcls(output, list)
@@ -101,17 +98,13 @@ export function snapshotWriter(
       flush()
       isWritingNodes = true
     },
-    node(node) {
-      writeNode(output, node)
-      if (isFull(output)) flush()
-    },
     rawNodes(bytes) {
       if (bytes.length < UNBUFFERED_BYTES) output.bytes(bytes)
       else {
         flush()
         put(bytes)
       }
-      if (isFull(output)) flush()
+      if (output.result().length >= CHUNK_BYTES) flush()
     },
     digest() {
       flush()
@@ -134,10 +127,6 @@ export function snapshotWriter(
       }
     },
   }
-}
-
-function isFull(output: JuteWriter): boolean {
-  return output.result().length >= CHUNK_BYTES
 }
 
 /** Adds the nodes at the front of the kernel's memory to its digest. */

@@ -56,13 +56,13 @@ function afterFixed(at: number, end: number, bytes: number): number {
   return at === UNUSUAL || end - at < bytes ? UNUSUAL : at + bytes
 }
 
-function afterSized(view: DataView, at: number, end: number): number {
+export function afterSized(view: DataView, at: number, end: number): number {
   if (at === UNUSUAL || end - at < 4) return UNUSUAL
   const length = view.getInt32(at)
   return length < -1 ? UNUSUAL : afterFixed(at + 4, end, Math.max(0, length))
 }
 
-function afterAcl(view: DataView, start: number, end: number): number {
+export function afterAcl(view: DataView, start: number, end: number): number {
   if (start === UNUSUAL || end - start < 4) return UNUSUAL
   let at = start + 4
   for (let left = view.getInt32(start); left > 0 && at !== UNUSUAL; left--) {

@@ -2,15 +2,22 @@
  * payload => TxnHeader body [TxnDigest] [anything]                  SerializeUtils.deserializeTxn; 3.4 to 3.9
  *   TxnHeader => clientId:long cxid:int zxid:long time:long type:int
  *   TxnDigest => version:int treeDigest:long                        3.6+, not marked by any flag
+ *
+ * delete, deleteContainer => path:ustring                           DeleteTxn; deleteContainer 3.5.1+, TTL nodes too
+ * setData, reconfig       => path:ustring data:buffer version:int   SetDataTxn; reconfig 3.5+ writes version -1
+ * setACL                  => path:ustring acls version:int          SetACLTxn
+ * check                   => path:ustring version:int               CheckVersionTxn, only inside multi
+ *
+ * txn/ has the other bodies.
  */
 import { FormatError } from '../errors.ts'
 import { type JuteReader, juteReader } from '../jute/reader.ts'
 import { FIELD } from './fields.ts'
 import { OP } from './ops.ts'
 import type { RecordBatch } from './scan.ts'
+import { readAcls } from './txn/acl.ts'
 import { readCreate, readCreateContainer, readCreateTtl } from './txn/create.ts'
 import { readMulti } from './txn/multi.ts'
-import { readCheck, readSetAcl, readSetData } from './txn/node.ts'
 import { BARE_CLOSE_SESSION, readCloseSession } from './txn/session.ts'
 import type { CloseSessionTxn, Txn, TxnBody, TxnHeader } from './types.ts'
 
@@ -54,11 +61,11 @@ function readBody(type: number, input: JuteReader): TxnBody {
       return { kind: 'delete', path: input.buffer() }
     case OP.setData:
     case OP.reconfig:
-      return readSetData(input)
+      return { kind: 'setData', path: input.buffer(), data: input.buffer(), version: input.int() }
     case OP.setACL:
-      return readSetAcl(input)
+      return { kind: 'setACL', path: input.buffer(), acl: readAcls(input), version: input.int() }
     case OP.check:
-      return readCheck(input)
+      return { kind: 'check', path: input.buffer(), version: input.int() }
     case OP.multi:
       return readMulti(input, readBody)
     case OP.createSession:

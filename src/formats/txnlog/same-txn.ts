@@ -11,7 +11,7 @@
  */
 import { attemptUnless } from '../../support/attempt.ts'
 import { FormatError } from '../errors.ts'
-import { decodeTxn } from './decode.ts'
+import { DIGEST_BYTES, decodeTxn } from './decode.ts'
 import { textOf } from './filter.ts'
 import { isRecordType, OP } from './ops.ts'
 import type { MultiTxn, Txn } from './types.ts'
@@ -29,7 +29,6 @@ export type TxnComparison =
       readonly how: string
     }
 
-const DIGEST_BYTES = 12
 /** The offset of the type in the header. */
 const TYPE_AT = 28
 

@@ -214,3 +214,7 @@ function viewOf(kernel: Kernel): DataView {
 export function zxidAt({ view, table }: RecordBatch, i: number): bigint {
   return view.getBigInt64(table[2 * i]! + FIELD.zxid)
 }
+
+export function timeAt({ view, table }: RecordBatch, row: number): number {
+  return Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs))
+}

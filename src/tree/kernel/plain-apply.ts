@@ -1,6 +1,6 @@
 /* The JavaScript equivalent of assembly/apply.ts, for decoded transactions: DataTree.processTxn and its callees. */
-import { encodeBody } from '../../formats/txnlog/encode.ts'
 import { OP } from '../../formats/txnlog/ops.ts'
+import { encodeAcls } from '../../formats/txnlog/txn/acl.ts'
 import type { AclList, MultiTxn, Text, Txn, TxnBody, TxnHeader } from '../../formats/txnlog/types.ts'
 import { RULE } from '../rules.ts'
 import type { PlainAcls } from './plain-acls.ts'
@@ -202,9 +202,6 @@ function pathOf(path: Text): string {
   return text === '/' ? '' : text
 }
 
-/** Serializes an ACL by encoding a setACL with an empty path and keeping only the ACL's bytes. */
 function serializeAcl(acl: AclList): string | null {
-  if (acl === null) return null
-  const body = encodeBody({ kind: 'setACL', path: new Uint8Array(), acl, version: 0 })
-  return Buffer.from(body.subarray(4, body.length - 4)).toString('latin1')
+  return acl && Buffer.from(encodeAcls(acl)).toString('latin1')
 }

@@ -4,8 +4,8 @@ import { createKernel, createWasmKernel } from '../../../src/formats/kernel/crea
 import { FIRST_FREE, type Kernel, TABLE_ROWS } from '../../../src/formats/kernel/kernel.ts'
 import { plainKernel } from '../../../src/formats/kernel/plain.ts'
 import { STOP } from '../../../src/formats/kernel/stop.ts'
-import { encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
+import { encodeRecord, encodeTxn } from '../../helpers/builders/encode.ts'
 import { create, creates, OPEN_ACL, record, text, txn } from '../../helpers/builders/log.ts'
 import { slowAdler32 } from '../../helpers/oracles/adler32.ts'
 

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest'
 import { juteWriter } from '../../../src/formats/jute/writer.ts'
-import { AFTER_DATA_BYTES, writeNode } from '../../../src/formats/snapshot/node.ts'
+import { AFTER_DATA_BYTES } from '../../../src/formats/snapshot/node.ts'
 import { hasControls, nodeEnd, plausiblePath, plausibleStat } from '../../../src/formats/snapshot/plausible.ts'
+import { writeNode } from '../../helpers/builders/encode.ts'
 import { type NodeOptions, node } from '../../helpers/builders/snapshot.ts'
 
 /** Between bytes that would change the answer if they counted. */

@@ -12,6 +12,7 @@ import { nodeAt } from '../../../src/formats/snapshot/node.ts'
 import { type SnapshotEnd, scanSnapshot } from '../../../src/formats/snapshot/scan.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../src/formats/snapshot/writer.ts'
 import { isAtLeast } from '../../../src/sandbox/releases.ts'
+import { encodeNode } from '../../helpers/builders/encode.ts'
 import { BASE, COMPRESSIONS, node, snappy, snapshot } from '../../helpers/builders/snapshot.ts'
 import { verifyOne } from '../../helpers/commands/snapshot-verify.ts'
 import { fixtureSnapshots } from '../../helpers/fixtures/fixtures.ts'
@@ -66,8 +67,8 @@ async function rewritten(bytes: Buffer, kernel = KERNELS[0][1]): Promise<Buffer>
       }))
     } else if (part.kind === 'acls') {
       const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
-      writer.begin({ header: header!, sessions, sessionCount: sessions.length, acls, aclCount: acls.length })
-    } else for (let row = 0; row < part.count; row++) writer.node(nodeAt(part, row))
+      writer.begin({ header: header!, sessions, sessionCount: sessions.length, acls })
+    } else for (let row = 0; row < part.count; row++) writer.rawNodes(encodeNode(nodeAt(part, row)))
   }
 }
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeTxn } from '../../../src/formats/txnlog/decode.ts'
-import { encodeBody, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
+import { encodeBody, encodeTxn } from '../../helpers/builders/encode.ts'
 import { text, txn } from '../../helpers/builders/log.ts'
 
 const bytes = fc.uint8Array({ maxLength: 40 })

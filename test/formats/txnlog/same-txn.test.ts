@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import { compareTxns } from '../../../src/formats/txnlog/same-txn.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
+import { encodeTxn } from '../../helpers/builders/encode.ts'
 import { closeSession, create, deletions, type TxnOptions, text, txn } from '../../helpers/builders/log.ts'
 
 const one = (options: TxnOptions = {}) => create(1n, '/a', 'x', options)

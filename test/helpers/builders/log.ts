@@ -1,9 +1,9 @@
 import { utimesSync, writeFileSync } from 'node:fs'
 import type { ReadBytes } from '../../../src/formats/kernel/window.ts'
-import { encodeBody, encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { writeLogHeader } from '../../../src/formats/txnlog/header.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { AclList, Txn, TxnBody, TxnDigest } from '../../../src/formats/txnlog/types.ts'
+import { encodeBody, encodeRecord, encodeTxn } from './encode.ts'
 
 export const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value))
 export const OPEN_ACL: AclList = [{ perms: 31, scheme: text('world'), id: text('anyone') }]

@@ -7,6 +7,7 @@ import type { NodeStat, SnapshotNode } from '../../../src/formats/snapshot/node.
 import type { Session } from '../../../src/formats/snapshot/sessions.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../src/formats/snapshot/writer.ts'
 import type { AclList } from '../../../src/formats/txnlog/types.ts'
+import { encodeNode } from './encode.ts'
 import { text } from './log.ts'
 
 const STAT: NodeStat = {
@@ -56,8 +57,8 @@ export function snapshot(nodes: readonly SnapshotNode[], options: SnapshotOption
   const { sessions = [], acls = [[1n, OPEN_ACL]], blocks = {}, kernel = createSnapshotKernel() } = options
   const chunks: Uint8Array[] = []
   const writer = snapshotWriter(kernel, (chunk) => chunks.push(chunk.slice()))
-  writer.begin({ sessions, sessionCount: sessions.length, acls, aclCount: acls.length })
-  for (const one of nodes) writer.node(one)
+  writer.begin({ sessions, sessionCount: sessions.length, acls })
+  for (const one of nodes) writer.rawNodes(encodeNode(one))
   const digest = { zxid: 1n, version: 2, value: writer.digest() }
   writer.end({ digest, lastZxid: 1n, ...blocks })
   return Buffer.concat(chunks)

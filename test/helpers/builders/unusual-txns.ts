@@ -1,8 +1,9 @@
 /* Transactions of every type that a server can read, with the values that servers rarely write. */
-import { encodeBody } from '../../../src/formats/txnlog/encode.ts'
+
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { AclList, SubTxn, Txn, TxnBody } from '../../../src/formats/txnlog/types.ts'
 import { seeded } from '../fixtures/fixtures.ts'
+import { encodeBody } from './encode.ts'
 import { OPEN_ACL, text, txn } from './log.ts'
 
 export function unusualTxns(seed: number, count: number): Txn[] {

@@ -8,6 +8,7 @@ import { expect, onTestFinished } from 'vitest'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { Txn } from '../../../src/formats/txnlog/types.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { childNames } from '../assertions/children.ts'
 import { log, OPEN_ACL, text, txn } from '../builders/log.ts'
 import { BASE, node, snapshot } from '../builders/snapshot.ts'
 import { zkopsInProcess } from '../cli/in-process.ts'
@@ -106,7 +107,7 @@ export async function restored(
   const { code } = await backup('restore', repo, '--at', point, '--output', output, '--execute', ...confirm, ...args)
   if (code !== undefined) return code
   const { tree } = await openTree({ ...READ_OPTIONS, location: output })
-  return tree.children('/')!.filter((name) => name !== 'zookeeper')
+  return childNames(tree, '/')!.filter((name) => name !== 'zookeeper')
 }
 
 /** The paths of the files in a repository whose keys match. */

@@ -1,9 +1,9 @@
 /* Transactions that are intact but invalid, appended to the newest log. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { encodeBody, encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
 import { OP } from '../../../src/formats/txnlog/ops.ts'
 import type { TxnBody } from '../../../src/formats/txnlog/types.ts'
+import { encodeBody, encodeRecord, encodeTxn } from '../builders/encode.ts'
 import { OPEN_ACL, text, txn } from '../builders/log.ts'
 import { FIXTURES } from '../fixtures/fixtures.ts'
 import { type CatalogueEntry, entry } from './catalogue-entry.ts'

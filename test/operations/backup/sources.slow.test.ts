@@ -9,6 +9,7 @@ import { createBackup } from '../../../src/operations/backup/create.ts'
 import { identify } from '../../../src/operations/backup/ship/identify.ts'
 import { localSource } from '../../../src/operations/backup/source/local.ts'
 import { noProgress } from '../../../src/support/progress.ts'
+import { childNames } from '../../helpers/assertions/children.ts'
 import { text } from '../../helpers/builders/log.ts'
 import { zkopsInProcess } from '../../helpers/cli/in-process.ts'
 import {
@@ -74,7 +75,7 @@ test.each([true, false])('an offline edit is backed up (marker: %s)', async (has
   if (!hasMarker) rmSync(join(member, 'zkops-restore.json'))
   expect((await create(repo, member)).json.timeline).toBe(hasMarker ? 2 : 1)
   await backup('restore', repo, '--output', join(root, 'out'), '--execute')
-  expect((await openTree({ ...READ_OPTIONS, location: join(root, 'out') })).tree.children('/0x1')).toEqual([])
+  expect(childNames((await openTree({ ...READ_OPTIONS, location: join(root, 'out') })).tree, '/0x1')).toEqual([])
 })
 
 test('a clock that was ahead makes a time ambiguous, and does not stop the expiry', async () => {

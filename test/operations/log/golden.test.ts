@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { decodeTxn } from '../../../src/formats/txnlog/decode.ts'
-import { encodeBody, encodeRecord, encodeTxn } from '../../../src/formats/txnlog/encode.ts'
+import { encodeBody, encodeRecord, encodeTxn } from '../../helpers/builders/encode.ts'
 import { dump, verify } from '../../helpers/commands/log-dump.ts'
 import { FIXTURE_RELEASES, fixtureLogs, golden } from '../../helpers/fixtures/fixtures.ts'
 

@@ -198,7 +198,7 @@ describe('quotas', () => {
     for (const { path, data } of counted) {
       const { usage } = readQuota(path, Buffer.from(data.value)) as { usage: Record<string, number> }
       const of = path.slice('/zookeeper/quota'.length, -'/zookeeper_stats'.length)
-      expect([of, quotas.usage(of)]).toEqual([of, { count: usage.count, bytes: usage.bytes }])
+      expect([of, quotas.byPath.get(of)]).toMatchObject([of, { count: usage.count, bytes: usage.bytes }])
     }
   })
 })

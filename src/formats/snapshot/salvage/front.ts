@@ -8,7 +8,7 @@
  */
 import { FormatError } from '../../errors.ts'
 import { juteReader } from '../../jute/reader.ts'
-import { readAcls } from '../../txnlog/txn/acl.ts'
+import { copyAcls, readAcls } from '../../txnlog/txn/acl.ts'
 import type { AclList } from '../../txnlog/types.ts'
 import { readSnapshotHeader, SNAPSHOT_HEADER_BYTES, SNAPSHOT_MAGIC } from '../header.ts'
 import type { PeekedBytes, SnapshotInput } from '../input.ts'
@@ -257,8 +257,7 @@ class FrontReader {
         if (ref < 1n || ref > 1n << 40n) return undefined
         const list = readAcls(reader)
         if (list === null || list.length > MAX_ENTRIES_PER_ACL || !list.every(isPlausible)) return undefined
-        const copied = list.map((acl) => ({ ...acl, scheme: acl.scheme!.slice(), id: acl.id!.slice() }))
-        return { ref, list: copied, end: offset + reader.at - at }
+        return { ref, list: copyAcls(list), end: offset + reader.at - at }
       } catch (error) {
         if (!(error instanceof FormatError)) throw error
         // Retry with more bytes only if the input has more and the size is still plausible.

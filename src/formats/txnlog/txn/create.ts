@@ -5,9 +5,8 @@
  * createTTL       => path data acls parentCVersion:int ttl:long     CreateTTLTxn, 3.5.3+
  */
 import type { JuteReader } from '../../jute/reader.ts'
-import type { JuteWriter } from '../../jute/writer.ts'
 import type { CreateContainerTxn, CreateTtlTxn, CreateTxn } from '../types.ts'
-import { readAcls, writeAcls } from './acl.ts'
+import { readAcls } from './acl.ts'
 
 /** `mayBeV0`: a body that ends before parentCVersion is the old form (SerializeUtils tries it for type create only). */
 export function readCreate(input: JuteReader, mayBeV0: boolean): CreateTxn {
@@ -17,15 +16,6 @@ export function readCreate(input: JuteReader, mayBeV0: boolean): CreateTxn {
   const ephemeral = input.boolean()
   const parentCversion = mayBeV0 && input.remaining < 4 ? null : input.int()
   return { kind: 'create', path, data, acl, ephemeral, parentCversion }
-}
-
-export function writeCreate(output: JuteWriter, txn: CreateTxn | CreateContainerTxn | CreateTtlTxn): void {
-  output.buffer(txn.path)
-  output.buffer(txn.data)
-  writeAcls(output, txn.acl)
-  if (txn.kind === 'create') output.boolean(txn.ephemeral)
-  if (txn.parentCversion !== null) output.int(txn.parentCversion)
-  if (txn.kind === 'createTTL') output.long(txn.ttlMs)
 }
 
 export function readCreateContainer(input: JuteReader): CreateContainerTxn {

@@ -5,9 +5,10 @@
  * In a failed multi, the failing operation has type -1 and its error code, and later ones have type -1 and code -2. A
  * member with a slower disk may store type -1 with the original body, which exceeds 4 bytes, for all operations.
  */
+
+import { attemptUnless } from '../../../support/attempt.ts'
 import { FormatError } from '../../errors.ts'
 import { type JuteReader, juteReader } from '../../jute/reader.ts'
-import type { JuteWriter } from '../../jute/writer.ts'
 import { OP } from '../ops.ts'
 import type { MultiTxn, TxnBody } from '../types.ts'
 
@@ -29,18 +30,5 @@ function subBody(type: number, data: Uint8Array | null, readBody: ReadBody): Txn
   const raw = { kind: 'unknown', bytes } as const
   // A failed operation with its original body cannot be decoded, and multis cannot be nested.
   if ((type === OP.error && bytes.length !== 4) || type === OP.multi) return raw
-  try {
-    return readBody(type, juteReader(bytes))
-  } catch (error) {
-    if (error instanceof FormatError) return raw
-    throw error
-  }
-}
-
-export function writeMulti(output: JuteWriter, { ops }: MultiTxn): void {
-  output.count(ops === null ? null : ops.length)
-  for (const { type, data } of ops ?? []) {
-    output.int(type)
-    output.buffer(data)
-  }
+  return attemptUnless(FormatError, () => readBody(type, juteReader(bytes))) ?? raw
 }

@@ -9,7 +9,6 @@
  * or a list followed by an optional digest.
  */
 import type { JuteReader } from '../../jute/reader.ts'
-import type { JuteWriter } from '../../jute/writer.ts'
 import type { CloseSessionTxn } from '../types.ts'
 
 export function readCloseSession(input: JuteReader): CloseSessionTxn {
@@ -19,9 +18,3 @@ export function readCloseSession(input: JuteReader): CloseSessionTxn {
 }
 
 export const BARE_CLOSE_SESSION: CloseSessionTxn = { kind: 'closeSession', paths: null, hasBody: false }
-
-export function writeCloseSession(output: JuteWriter, { paths, hasBody }: CloseSessionTxn): void {
-  if (!hasBody) return
-  output.count(paths === null ? null : paths.length)
-  for (const path of paths ?? []) output.buffer(path)
-}

@@ -1,4 +1,5 @@
 /* snapshot shell: evaluates one command per line. Paths are relative to the current znode; spaces need quoting. */
+import { posix } from 'node:path'
 import { textOf } from '../../../formats/txnlog/filter.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { shellWords } from '../../../support/shell-words.ts'
@@ -87,7 +88,7 @@ export function shellIn(source: OfflineTree): Shell {
       if (handler === undefined)
         throw new ZkopsError('usage', `unknown command "${command}"`, { hint: 'Type "help" to list the commands.' })
       const first = rest.find((word) => !word.startsWith('-'))
-      return handler({ first, path: resolved(cwd, first ?? '.'), has: (option) => rest.includes(option) })
+      return handler({ first, path: posix.resolve(cwd, first ?? '.'), has: (option) => rest.includes(option) })
     },
     complete(line) {
       const { words, open } = shellWords(line)
@@ -104,7 +105,7 @@ export function shellIn(source: OfflineTree): Shell {
 function candidates(source: OfflineTree, cwd: string, word: string): string[] {
   const cut = word.lastIndexOf('/') + 1
   const [above, begin] = [word.slice(0, cut), word.slice(cut)]
-  const sizes = source.sizes(resolved(cwd, above || '.'))
+  const sizes = source.sizes(posix.resolve(cwd, above || '.'))
   if (sizes === 'missing') return []
   return (
     childrenOf(sizes, sizes.root)
@@ -118,14 +119,4 @@ function candidates(source: OfflineTree, cwd: string, word: string): string[] {
 
 function quoted(text: string): string {
   return text.replace(/[\s\\'"]/g, (char) => `\\${char}`)
-}
-
-/** `.` and `..` are not valid znode names, so they are unambiguous. */
-function resolved(cwd: string, path: string): string {
-  const parts: string[] = []
-  for (const part of (path.startsWith('/') ? path : childPath(cwd, path)).split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(part)
-  }
-  return `/${parts.join('/')}`
 }

@@ -96,7 +96,8 @@ export async function draftTree(options: DraftOptions): Promise<TreeDraft> {
   const risks = [...restoreRisks(restored, { until, zxid }), ...aclRisks(lostAcls), ...after.risks]
   // A gap after the last transaction is already part of the omitted range.
   const missing = missingTxns(risks.filter((risk) => risk.missing !== null && risk.missing.before <= zxid))
-  const refused = await refusalOf(options, risks, releaseRefusal(zookeeper, tree.counts()))
+  const unsupported = releaseRefusal(zookeeper, tree.counts())
+  const refused = (await targetRefusal(options.output)) ?? unsupported ?? riskRefusal(options, risks)
   const dropped = sessions === 'drop' && refused === null ? dropSessions(tree, zxid) : undefined
   const content = {
     tree,
@@ -151,14 +152,7 @@ function lastTxnText(restored: Restored, zxid: bigint): string {
   return `${hex64(zxid)} ${restored.proof.lastTimeMs === null ? 'at or after' : 'at'} ${isoTime(timeMs)}`
 }
 
-async function refusalOf(
-  options: DraftOptions,
-  risks: readonly RestoreRisk[],
-  line: Refusal | null,
-): Promise<Refusal | null> {
-  const blocked = await targetRefusal(options.output)
-  if (blocked !== undefined) return blocked
-  if (line !== null) return line
+function riskRefusal(options: DraftOptions, risks: readonly RestoreRisk[]): Refusal | null {
   const risk = options.acceptLoss ? undefined : risks[0]
   if (risk === undefined) return null
   const more = risks.length > 1 ? ` (and ${risks.length - 1} more)` : ''

@@ -11,7 +11,7 @@ import { LOSES_NOTHING } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { MismatchCause } from '../../../tree/digest.ts'
-import type { ExplainedMismatch } from '../../../tree/replay.ts'
+import type { ExplainedMismatch, Mismatch } from '../../../tree/replay.ts'
 
 export interface BuildProof {
   /**
@@ -25,14 +25,7 @@ export interface BuildProof {
   readonly txns: number
   /** The number of digests that were compared. */
   readonly checked: number
-  readonly firstMismatch: {
-    readonly zxid: bigint
-    readonly path: string | null
-    readonly file: string
-    readonly offset: number
-    readonly expected: bigint
-    readonly actual: bigint
-  } | null
+  readonly firstMismatch: (Pick<Mismatch, 'zxid' | 'path' | 'offset' | 'expected' | 'actual'> & { file: string }) | null
   /** Digests that differ for a known harmless cause. */
   readonly explained: readonly ExplainedMismatch[]
   readonly text: string
@@ -43,28 +36,18 @@ export function proofOf({ tree, snapshot, proof, olderReplay, sources }: Verifie
   const { undigested } = tree.kernel.state()
   const mismatch = proof.firstMismatch
   const ownDigest = snapshot?.digest?.zxid === zxid && snapshot.digest.value === tree.digest()
-  const verdict =
-    mismatch !== null || proof.snapshotDigest === 'wrong'
-      ? 'differs'
-      : checked > 0
-        ? undigested > 0
-          ? 'partly'
-          : 'proved'
-        : ownDigest
-          ? 'proved'
-          : 'unproved'
+  const differs = mismatch !== null || proof.snapshotDigest === 'wrong'
+  const byLogs = undigested > 0 ? 'partly' : 'proved'
+  const verdict = differs ? 'differs' : checked > 0 ? byLogs : ownDigest ? 'proved' : 'unproved'
   const parts = { verdict, fromZxid, toZxid: zxid, txns, checked, explained } as const
-  const firstMismatch =
-    mismatch === null
-      ? null
-      : {
-          zxid: mismatch.zxid,
-          path: mismatch.path,
-          file: sources[mismatch.source]!,
-          offset: mismatch.offset,
-          expected: BigInt.asUintN(64, mismatch.expected),
-          actual: BigInt.asUintN(64, mismatch.actual),
-        }
+  const firstMismatch = mismatch && {
+    zxid: mismatch.zxid,
+    path: mismatch.path,
+    file: sources[mismatch.source]!,
+    offset: mismatch.offset,
+    expected: BigInt.asUintN(64, mismatch.expected),
+    actual: BigInt.asUintN(64, mismatch.actual),
+  }
   return { ...parts, firstMismatch, text: textOf({ ...parts, firstMismatch }, undigested) }
 }
 

@@ -28,18 +28,14 @@ export interface BlockPlan {
   readonly lastZxid: bigint | null
 }
 
-export function blockPlan({ original, block, minor = 9, omitsZnodes }: KnownBlocks, keepsFormat: boolean): BlockPlan {
+export function blockPlan({ original, block, minor, omitsZnodes }: KnownBlocks): BlockPlan {
   const { digest, nameZxid, fuzzy } = original
   const exact =
-    digest !== null &&
-    digest.match === true &&
-    digest.computed === digest.stored &&
-    fuzzy === null &&
-    digest.zxid === nameZxid
-  const kind = minor < 6 || block === null ? 'none' : !omitsZnodes ? 'given' : exact ? 'computed' : 'none'
+    digest?.match === true && digest.computed === digest.stored && fuzzy === null && digest.zxid === nameZxid
+  const kind = (minor ?? 9) < 6 || block === null ? 'none' : !omitsZnodes ? 'given' : exact ? 'computed' : 'none'
   // A last zxid without a digest loads only if digests are disabled. A snapshot with neither always loads.
-  if (kind === 'none' || (minor < 9 && !keepsFormat)) return { digest: kind, lastZxid: null }
-  if (keepsFormat) return { digest: kind, lastZxid: original.lastZxid }
+  if (kind === 'none' || (minor ?? 9) < 9) return { digest: kind, lastZxid: null }
+  if (minor === undefined) return { digest: kind, lastZxid: original.lastZxid }
   return { digest: kind, lastZxid: original.lastZxid ?? (exact ? nameZxid : null) }
 }
 

@@ -14,6 +14,7 @@ import { directoryChange, removalOf } from '../../../datadir/directory-change.ts
 import { makeSnapshotName } from '../../../datadir/names.ts'
 import { accessOf, fillDirectory } from '../../../datadir/new-directory.ts'
 import { examineSnapshot, type VerifySnapshotResult } from '../../../datadir/read/examine-snapshot.ts'
+import { damageError } from '../../../datadir/read/intact-snapshot.ts'
 import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts'
 import { snapshotZxid } from '../../../datadir/read/snapshot-zxid.ts'
 import { usableSnapshot } from '../../../datadir/read/usable-snapshot.ts'
@@ -21,8 +22,8 @@ import { snapshotFile } from '../../../datadir/snapshot-files.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
 import { compressPieces, SUFFIX } from '../../../datadir/write/compress.ts'
 import { minorOf, releaseRefusal } from '../../../datadir/write/target.ts'
-import { SESSION_BYTES } from '../../../datadir/write/tree-bytes.ts'
 import { verifyWritten } from '../../../datadir/write/verify-written.ts'
+import { SESSION_BYTES } from '../../../formats/snapshot/sessions.ts'
 import { openInput, type TreeLocation } from '../../../input/open.ts'
 import type { Compression } from '../../../io/decompress.ts'
 import { spoolStdin } from '../../../io/stdin-copy.ts'
@@ -68,7 +69,8 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
     await openInput({ ...options, mayLackLogs: true }, 'tree'),
   )
   const { result: original, isIntact } = await examineSnapshot(snapshot, { ...options, digest: true })
-  if (!isIntact || original.verdict === 'damaged') throw damaged(original)
+  // A digest mismatch also counts as damage, although servers load such a snapshot.
+  if (!isIntact || original.verdict === 'damaged') throw damageError(original.file, original.findings)
   // A replayed tree inherits the compression of its base snapshot.
   const form = snapshot.open === undefined ? original.compression : (snapshotFile(snapshot.file).namedForm ?? 'none')
   const compression = options.compression ?? form
@@ -79,16 +81,13 @@ export async function planConvert(options: ConvertOptions): Promise<Change> {
   }
   const zxid = snapshotZxid(original)
   const census = await countSelection(snapshot, selection, options)
-  const blocks = blockPlan(
-    { original, block: census.block, minor, omitsZnodes: census.removed > 0 },
-    zookeeper === undefined,
-  )
+  const blocks = blockPlan({ original, block: census.block, minor, omitsZnodes: census.removed > 0 })
   const name = makeSnapshotName(zxid, SUFFIX[compression])
   const kept = sessions === 'drop' ? 0 : original.sessions
   const plan = makePlan({
     kind: 'snapshot convert',
     base: { snapshot: snapshot.file, logs, zxid, nodes: original.nodes, fuzzy: original.fuzzy },
-    steps: [reversibleStep('write', join(output, name), detailOf(census, blocks, { given: original, kept, minor }))],
+    steps: [reversibleStep('write', join(output, name), detailOf(census, blocks, original, kept, minor))],
     loses: { ...LOSES_NOTHING, ...reach.loses, znodes: census.removedZnodes, bytes: census.removedBytes },
     undo: `The input snapshot is not changed; ${removalOf(output)}.`,
   })
@@ -139,16 +138,12 @@ const DIGESTS = {
   none: 'without a digest',
 } as const
 
-interface DetailContext {
-  readonly given: VerifySnapshotResult
-  readonly kept: number
-  readonly minor: number | undefined
-}
-
 function detailOf(
   { nodes, removed, keptByKind }: SelectionCounts,
   blocks: BlockPlan,
-  { given: original, kept, minor }: DetailContext,
+  original: VerifySnapshotResult,
+  kept: number,
+  minor: number | undefined,
 ): string {
   const parts = [
     `${nodes} znodes, ${plural(kept, 'session')}, ${DIGESTS[blocks.digest]}`,
@@ -162,14 +157,4 @@ function detailOf(
       : '',
   ]
   return parts.filter((part) => part !== '').join('; ')
-}
-
-/** A digest mismatch also counts as damage, although servers load such a snapshot. */
-function damaged({ file, findings }: VerifySnapshotResult): ZkopsError {
-  const problem = findings.find(({ severity }) => severity === 'error')
-  return new ZkopsError('input.damaged-snapshot', `${file} is damaged: ${problem?.message ?? 'incomplete file'}`, {
-    file,
-    offset: problem?.offset,
-    hint: `Use another snapshot. For details, run: zkops snapshot verify ${file}`,
-  })
 }

@@ -7,7 +7,7 @@ import { createSnapshotKernel } from '../../../formats/snapshot/kernel/create.ts
 import { ROW, ROW_WORDS } from '../../../formats/snapshot/kernel/kernel.ts'
 import { AFTER_DATA_BYTES, nodeIndex } from '../../../formats/snapshot/node.ts'
 import type { NodeBatch } from '../../../formats/snapshot/scan.ts'
-import { type Session, type SessionTable, sessionTable } from '../../../formats/snapshot/sessions.ts'
+import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'
 import { type SnapshotBlocks, snapshotWriter } from '../../../formats/snapshot/writer.ts'
 import type { Selector } from './selection.ts'
 
@@ -34,7 +34,7 @@ export async function* convertedBytes(
     else if (part.kind === 'sessions') sessions = dropSessions ? sessions : part.sessions
     else if (part.kind === 'acls') {
       const acls = [...part.acls.refs()].map((ref) => [ref, part.acls.list(ref)!] as const)
-      const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls, aclCount: acls.length }
+      const start = { sessions: iterateSessions(sessions), sessionCount: sessions.count, acls }
       writer.begin({ ...start, ...(header === undefined ? {} : { header }) })
     } else if (part.kind === 'nodes') {
       const kept = gather(part)
@@ -45,10 +45,6 @@ export async function* convertedBytes(
     }
     yield* pieces.splice(0)
   }
-}
-
-function* iterateSessions(sessions: SessionTable): Generator<Session> {
-  for (let i = 0; i < sessions.count; i++) yield { id: sessions.id(i), timeoutMs: sessions.timeoutMs(i) }
 }
 
 /** Returns a function that concatenates the kept znodes of a batch. Its result is valid until the next call. */

@@ -61,9 +61,7 @@ export class NodeComparison {
   private readonly wanted: number
   private readonly fast: FastComparison | undefined
   private same: ((b1: number, b2: number, a1: number, a2: number) => boolean) | undefined
-  private added = 0
-  private removed = 0
-  private changes = 0
+  private readonly counts = { added: 0, removed: 0, changed: 0 }
   private readonly byField = [0, 0, 0, 0, 0]
   /** The location of the current right znode, and the bytes of the last left candidate. */
   private right: Buffer = Buffer.alloc(0)
@@ -95,7 +93,7 @@ export class NodeComparison {
       const isFast = differs !== DECLINED
       if (!isFast) differs = this.compare(batch, row)
       const entry = isFast ? fast!.entry : this.entry
-      if (differs === ADDED) this.added++
+      if (differs === ADDED) this.counts.added++
       else {
         if (!left.index.markSeen(entry)) {
           throw duplicateNodeError(this.options.rightFile, pathAt(batch, row), nodeIndex(batch, row) + batch.base)
@@ -137,18 +135,13 @@ export class NodeComparison {
       if (left.index.hasDuplicate(entry, (other) => this.hasSamePath(offset, other))) {
         throw duplicateNodeError(leftFile, left.node(offset).path, offset)
       }
-      this.removed++
+      this.counts.removed++
       if (onChange === undefined || this.fast?.reportRemoved(offset)) continue
       const before = { node: left.node(offset), acls: left.acls }
       onChange({ change: 'removed', path: before.node.path, fields: [], before, after: null })
     }
     const [data, acl, owner, version, stat] = this.byField as [number, number, number, number, number]
-    return {
-      added: this.added,
-      removed: this.removed,
-      changed: this.changes,
-      fields: { data, acl, owner, version, stat },
-    }
+    return { ...this.counts, fields: { data, acl, owner, version, stat } }
   }
 
   /** Whether the left znode at `offset` has the path of the current right znode. */
@@ -210,7 +203,7 @@ export class NodeComparison {
   }
 
   private note(differs: number): void {
-    this.changes++
+    this.counts.changed++
     for (let i = 0; i < CHANGE_FIELDS.length; i++) if (differs & (1 << i)) this.byField[i]!++
   }
 }

@@ -74,7 +74,7 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
   lint.finish()
   for (const session of sessions.large())
     found.add('tree.session-near-limit', () => ({ ...sessionFinding(session, limit), file }))
-  if (quotas.count > 0) {
+  if (quotas.byPath.size > 0) {
     for await (const part of readSnapshot(snapshot, { ...options, progress: noProgress })) {
       if (part.kind === 'nodes') quotas.use(part)
     }
@@ -92,7 +92,7 @@ export async function lintSnapshot(request: LintSnapshotOptions): Promise<LintSn
     logs,
     zxid: nameZxid,
     nodes,
-    quotas: quotas.count,
+    quotas: quotas.byPath.size,
     findings: findings.sort(bySeverity),
     omitted: found.omitted(),
   }

@@ -31,13 +31,9 @@ const LIMITS = [
 ] as const
 
 export class Quotas {
-  private readonly quotas = new Map<string, Quota>()
+  readonly byPath = new Map<string, Quota>()
   private readonly lengths = new Set<number>()
   private open: { readonly depth: number; readonly quota: Quota }[] = []
-
-  get count(): number {
-    return this.quotas.size
-  }
 
   /** First pass: finds the quotas. */
   find(batch: NodeBatch): void {
@@ -46,11 +42,11 @@ export class Quotas {
       const at = table[row * ROW_WORDS + ROW.at]!
       if (view.getInt32(at) <= PREFIX.length + LIMITS_SUFFIX.length || bytes[at + 5] !== 0x7a) continue
       const path = textOf(pathAt(batch, row))
-      if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.quotas.size === MAX_QUOTAS) continue
+      if (!path.startsWith(`${PREFIX}/`) || !path.endsWith(LIMITS_SUFFIX) || this.byPath.size === MAX_QUOTAS) continue
       const quota = readQuota(path, nodeAt(batch, row).data ?? new Uint8Array())
       const quotaPath = path.slice(PREFIX.length, -LIMITS_SUFFIX.length)
       if (quota === null || !('limits' in quota)) continue
-      this.quotas.set(quotaPath, { path: quotaPath, limits: quota.limits, count: 0, bytes: 0 })
+      this.byPath.set(quotaPath, { path: quotaPath, limits: quota.limits, count: 0, bytes: 0 })
       this.lengths.add(Buffer.byteLength(quotaPath))
     }
   }
@@ -63,7 +59,7 @@ export class Quotas {
       const depth = table[word + ROW.flags]! >>> 8
       while (this.open.length > 0 && this.open.at(-1)!.depth >= depth) this.open.pop()
       if (this.lengths.has(view.getInt32(table[word + ROW.at]!))) {
-        const quota = this.quotas.get(textOf(pathAt(batch, row)))
+        const quota = this.byPath.get(textOf(pathAt(batch, row)))
         if (quota !== undefined) this.open.push({ depth, quota })
       }
       const dataBytes = table[word + ROW.aclAt]! - table[word + ROW.dataAt]! - 4
@@ -74,14 +70,8 @@ export class Quotas {
     }
   }
 
-  /** The counted usage for the quota of a path. */
-  usage(path: string): Pick<Quota, 'count' | 'bytes'> | undefined {
-    const quota = this.quotas.get(path)
-    return quota && { count: quota.count, bytes: quota.bytes }
-  }
-
   report(found: FindingCollector, file: string): void {
-    for (const { path, limits, count, bytes } of this.quotas.values()) {
+    for (const { path, limits, count, bytes } of this.byPath.values()) {
       if (count === 0) {
         found.add('tree.quota-without-node', () => ({
           severity: 'info',

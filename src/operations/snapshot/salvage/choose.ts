@@ -11,7 +11,7 @@
  */
 import { CLOSED_ACL } from '../../../formats/snapshot/acls.ts'
 import type { LostRange } from '../../../formats/snapshot/salvage/node-survey.ts'
-import { type Session, sessionTable } from '../../../formats/snapshot/sessions.ts'
+import { iterateSessions, sessionTable } from '../../../formats/snapshot/sessions.ts'
 import type { SnapshotBlocks } from '../../../formats/snapshot/writer.ts'
 import { hex64 } from '../../../support/hex.ts'
 import type { SalvagedContent } from './content.ts'
@@ -70,7 +70,7 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
   const { front } = survey
   const intactOnly: SalvagedContent = {
     snapshot,
-    sessions: sessionsOf(front.sessionBytes),
+    sessions: [...iterateSessions(sessionTable(front.sessionBytes))],
     lists: front.lists,
     parts: [
       ...(survey.hasRoot ? [] : [{ kind: 'bytes', bytes: FRESH_ROOT } as const]),
@@ -87,24 +87,18 @@ export async function choose(intact: Intact, zxid: bigint, options: OlderOptions
     return { ...unfilled, content: withBlocks(intactOnly, intact, preview, proof, zxid) }
   }
   const older = await olderTree(zxid, options)
-  const filled =
-    typeof older === 'string' ? older : await fill(intactOnly, intact, older, { zxid, ofLog: loggedDigest, options })
+  const filled = typeof older === 'string' ? older : await fill(intactOnly, intact, older, zxid, loggedDigest, options)
   return typeof filled === 'string' ? { ...unfilled, notFilled: filled } : filled
-}
-
-interface FillContext {
-  readonly zxid: bigint
-  readonly ofLog: LogDigest | null
-  readonly options: OlderOptions
 }
 
 async function fill(
   intactOnly: SalvagedContent,
   intact: Intact,
   older: OlderReplay,
-  context: FillContext,
+  zxid: bigint,
+  loggedDigest: LogDigest | null,
+  options: OlderOptions,
 ): Promise<Choice | string> {
-  const { zxid, ofLog: loggedDigest, options } = context
   const comparison = await compareWith(older, intact, zxid, options.signal)
   const { restored, risk } = older
   if (risk === null) {
@@ -239,9 +233,4 @@ function withBlocks(
 /** Replaces the lost ACLs with CLOSED_ACL. */
 export function restrictLostAcls(content: SalvagedContent, refs: Iterable<bigint>): SalvagedContent {
   return { ...content, lists: [...content.lists, ...[...refs].map((ref) => [ref, CLOSED_ACL] as const)] }
-}
-
-function sessionsOf(bytes: Uint8Array): Session[] {
-  const table = sessionTable(bytes)
-  return Array.from({ length: table.count }, (_, i) => ({ id: table.id(i), timeoutMs: table.timeoutMs(i) }))
 }

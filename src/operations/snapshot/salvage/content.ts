@@ -49,7 +49,7 @@ export async function* contentBytes(content: SalvagedContent, signal: AbortSigna
   const kernel = acquireKernel()
   try {
     const writer = snapshotWriter(kernel, (piece) => pieces.push(piece))
-    writer.begin({ sessions, sessionCount: sessions.length, acls: lists, aclCount: lists.length })
+    writer.begin({ sessions, sessionCount: sessions.length, acls: lists })
     for await (const nodes of partNodes(content, signal)) {
       writer.rawNodes(nodes)
       yield* pieces.splice(0)

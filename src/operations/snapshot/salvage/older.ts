@@ -11,11 +11,9 @@ import type { ReadSnapshotOptions } from '../../../datadir/read/read-snapshot.ts
 import type { Restored } from '../../../datadir/read/restore.ts'
 import { findSnapshots } from '../../../datadir/snapshot-files.ts'
 import { crc32 } from '../../../formats/checksum/crc32.ts'
-import { juteReader } from '../../../formats/jute/reader.ts'
-import { juteWriter } from '../../../formats/jute/writer.ts'
 import { AFTER_DATA_BYTES, STAT } from '../../../formats/snapshot/node.ts'
 import { textOf } from '../../../formats/txnlog/filter.ts'
-import { readAcls, writeAcls } from '../../../formats/txnlog/txn/acl.ts'
+import { decodeAcls, encodeAcls } from '../../../formats/txnlog/txn/acl.ts'
 import type { AclList } from '../../../formats/txnlog/types.ts'
 import { isCode } from '../../../support/errors.ts'
 import { getOrInsert } from '../../../support/group.ts'
@@ -116,7 +114,7 @@ export async function compareWith(
     }
     const ref = view.getBigInt64(aclAt)
     const list = sameValue && ref !== -1n && !defined.has(ref) ? lists.get(kernel.aclId(row)) : undefined
-    if (list !== undefined && !found.has(ref)) found.set(ref, readAcls(juteReader(list)))
+    if (list !== undefined && !found.has(ref)) found.set(ref, decodeAcls(list))
   }
   const reader = await openRuns(snapshot, signal)
   try {
@@ -190,7 +188,7 @@ export function aclMatcher(
   for (const [ref] of all) if (ref > last) last = ref
   const known = new Map<bigint, bigint>()
   for (const [id, bytes] of older) {
-    const list = readAcls(juteReader(bytes))
+    const list = decodeAcls(bytes)
     let ref = byText.get(keyOf(list))
     if (ref === undefined) {
       all.push([(ref = ++last), list])
@@ -202,7 +200,5 @@ export function aclMatcher(
 }
 
 function keyOf(list: AclList): string {
-  const output = juteWriter()
-  writeAcls(output, list)
-  return Buffer.from(output.result()).toString('latin1')
+  return Buffer.from(encodeAcls(list)).toString('latin1')
 }
