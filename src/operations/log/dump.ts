@@ -102,19 +102,17 @@ export function recordSelector(filter: TxnFilter): (batch: LogBatch, maxRows: nu
   if (Object.values(filter).every((condition) => condition === undefined))
     return ({ count }, maxRows) => Math.min(count, maxRows)
   const passes = recordFilter(filter)
-  return (batch, maxRows) => keep(batch, passes, maxRows)
-}
-
-function keep(batch: LogBatch, passes: (batch: LogBatch, i: number) => boolean, maxRows: number): number {
-  const { table } = batch
-  let kept = 0
-  for (let i = 0; i < batch.count && kept < maxRows; i++) {
-    if (!passes(batch, i)) continue
-    table[2 * kept] = table[2 * i]!
-    table[2 * kept + 1] = table[2 * i + 1]!
-    kept++
+  return (batch, maxRows) => {
+    const { table } = batch
+    let kept = 0
+    for (let i = 0; i < batch.count && kept < maxRows; i++) {
+      if (!passes(batch, i)) continue
+      table[2 * kept] = table[2 * i]!
+      table[2 * kept + 1] = table[2 * i + 1]!
+      kept++
+    }
+    return kept
   }
-  return kept
 }
 
 /** Attaches the requested decoder. For a decoder program, splits the batch into single records. */

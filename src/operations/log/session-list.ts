@@ -56,20 +56,18 @@ export async function listSessions(
   const findings: Finding[] = []
   let readable = true
   const history = readLogHistory(options, window)
-  for (;;) {
-    const next = await history.next()
-    if (next.done) {
-      if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
-      const shown = Math.min(table.count, maxSessions)
-      const omitted = table.count - shown
-      findings.push(...omittedFinding(omitted, 'sessions'))
-      return { sessions: rows(table, shown), omitted, ...next.value, findings, readable }
-    }
+  let next = await history.next()
+  for (; !next.done; next = await history.next()) {
     if (next.value.kind === 'end') {
       findings.push(...next.value.findings)
       readable &&= next.value.readable
     } else count(table, next.value, isInWindow)
   }
+  if (table.count === 0) findings.push(emptyResultFinding('no sessions', next.value))
+  const shown = Math.min(table.count, maxSessions)
+  const omitted = table.count - shown
+  findings.push(...omittedFinding(omitted, 'sessions'))
+  return { sessions: rows(table, shown), omitted, ...next.value, findings, readable }
 }
 
 function count(

@@ -77,12 +77,8 @@ export async function* logSession(
   const tracker = trackSession(id)
   // The window is not passed, because records after it also count.
   const history = readLogHistory(options)
-  for (;;) {
-    const next = await history.next()
-    if (next.done) {
-      yield tracker.result(next.value, Math.max(0, records - limit))
-      return
-    }
+  let next = await history.next()
+  for (; !next.done; next = await history.next()) {
     if (next.value.kind === 'end') {
       yield next.value
       continue
@@ -93,6 +89,7 @@ export async function* logSession(
     records += own
     if (count > 0) yield { ...batch, count }
   }
+  yield tracker.result(next.value, Math.max(0, records - limit))
 }
 
 type SessionTracker = ReturnType<typeof trackSession>

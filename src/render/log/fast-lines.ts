@@ -1,5 +1,5 @@
 import { type LINE_FORMAT, LINE_STOP } from '../../formats/kernel/lines.ts'
-import { FIELD } from '../../formats/txnlog/fields.ts'
+import { timeAt } from '../../formats/txnlog/scan.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import { nextSecretRecord } from '../common/redaction.ts'
 
@@ -56,7 +56,7 @@ export function lineWriter(form: LineForm, write: WriteBytes, redacts = false): 
           write(lines.take())
           write(head)
         }
-        const seconds = secondOf(batch, row)
+        const seconds = Math.floor(timeAt(batch, row) / 1000)
         lines.setSecond(seconds, form.second(seconds))
         continue
       }
@@ -73,7 +73,3 @@ export function lineWriter(form: LineForm, write: WriteBytes, redacts = false): 
 
 /** A sentinel that never matches, because the kernel does not format records with such a time. */
 const NO_SECOND = -1
-
-function secondOf({ view, table }: DumpBatch, row: number): number {
-  return Math.floor(Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs)) / 1000)
-}

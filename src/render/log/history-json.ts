@@ -6,20 +6,14 @@
 import type { HistoryDone, HistoryEvent, HistoryEvents } from '../../datadir/history/log-history.ts'
 import type { HistoryLogEnd } from '../../datadir/history/read-history.ts'
 import type { ZnodeState } from '../../datadir/history/znode-events.ts'
-import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import { opName } from '../../formats/txnlog/ops.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type CsvOptions, csvLine } from '../common/csv.ts'
-import type { Redaction } from '../common/redaction.ts'
 import type { AuditJson, EventJson, HistoryJson, StateJson } from './json-types.ts'
-import { aclJson, dataJson, timeText } from './txn-json.ts'
+import { aclJson, type BodyOptions, dataJson, timeText } from './txn-json.ts'
 
-export interface HistoryJsonOptions extends Redaction, CsvOptions {
-  /** If false, `dataBytes` replaces `data`. */
-  readonly data: boolean
-  readonly decode?: PayloadDecoder | undefined
-}
+export type HistoryJsonOptions = BodyOptions & CsvOptions
 
 type Json = Record<string, unknown>
 

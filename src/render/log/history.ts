@@ -19,18 +19,14 @@ import { type DiffLine, lineDiff } from '../../support/line-diff.ts'
 import type { CsvOptions } from '../common/csv.ts'
 import { decodedLines } from '../common/decoded-text.ts'
 import { jsonLine } from '../common/json.ts'
-import { isRedacted, type Redaction } from '../common/redaction.ts'
-import { printable, type Style } from '../common/style.ts'
+import { isRedacted } from '../common/redaction.ts'
+import { printable } from '../common/style.ts'
 import { dataDiff, dataSide, decodedDiff } from '../data/diff.ts'
 import { eventCsv, eventJson, HISTORY_CSV_HEADER, type HistoryJsonOptions } from './history-json.ts'
-import { aclEntries, dayAndClock } from './txn-text.ts'
+import { aclEntries, dayAndClock, type TxnTextOptions } from './txn-text.ts'
 
-export interface HistoryRenderOptions extends Redaction, CsvOptions {
-  readonly data: boolean
+export interface HistoryRenderOptions extends TxnTextOptions, CsvOptions {
   readonly format: 'text' | 'jsonl' | 'csv'
-  readonly style: Style
-  /** The maximum number of characters per line of data. */
-  readonly dataWidth: number
 }
 
 /** Includes the decoder that was delivered with the events. */

@@ -118,17 +118,14 @@ const CSV_HEADER = csvLine([
 ])
 
 /** Formats the list lazily, in chunks. */
-export function sessionLines(
+export function* sessionLines(
   sessions: Iterable<ListedSession>,
   format: 'text' | 'jsonl' | 'csv',
   style: Style,
 ): Iterable<string> {
-  if (format === 'csv') return sessionsCsv(sessions)
-  return format === 'jsonl' ? sessionsJsonl(sessions) : sessionsText(sessions, style)
-}
-
-function* sessionsJsonl(sessions: Iterable<ListedSession>): Generator<string> {
-  for (const session of sessions) yield jsonLine(listedJson(session))
+  if (format === 'csv') yield* sessionsCsv(sessions)
+  else if (format === 'text') yield* sessionsText(sessions, style)
+  else for (const session of sessions) yield jsonLine(listedJson(session))
 }
 
 function* sessionsCsv(sessions: Iterable<ListedSession>): Generator<string> {
@@ -142,26 +139,20 @@ function* sessionsCsv(sessions: Iterable<ListedSession>): Generator<string> {
 
 /** Prints one line of 80 columns per session. */
 function* sessionsText(sessions: Iterable<ListedSession>, { color }: Style): Generator<string> {
-  yield `${color.bold(row('session', 'created (UTC)', 'timeout', 'txns', 'failed', 'eph.', 'end'))}\n`
+  yield `${color.bold(row('session', 'created (UTC)', 'timeout', ['txns', 'failed', 'eph.'], 'end'))}\n`
   for (const { session, created, ended, txns, errors, ephemerals } of sessions) {
     const startText = created === null ? '-' : (timeText(created.timeMs)?.slice(0, 19).replace('T', ' ') ?? '-')
     const timeout = created === null ? '-' : `${created.timeoutMs} ms`
     const end = ended === null ? '' : endReasonText(ended.how)
-    yield `${row(hex64(session), startText, timeout, txns, errors, ephemerals, end)}\n`
+    yield `${row(hex64(session), startText, timeout, [txns, errors, ephemerals], end)}\n`
   }
 }
 
-function row(
-  session: string,
-  created: string,
-  timeout: string,
-  txns: number | string,
-  failed: number | string,
-  ephemerals: number | string,
-  end: string,
-): string {
-  const number = (value: number | string, width: number) => String(value).padStart(width)
-  return `${session.padEnd(18)} ${created.padEnd(19)} ${timeout.padStart(9)} ${number(txns, 8)} ${number(failed, 6)} ${number(ephemerals, 5)}  ${end}`.trimEnd()
+const COUNT_WIDTHS = [8, 6, 5]
+
+function row(session: string, created: string, timeout: string, counts: (number | string)[], end: string): string {
+  const numbers = counts.map((count, i) => String(count).padStart(COUNT_WIDTHS[i]!)).join(' ')
+  return `${session.padEnd(18)} ${created.padEnd(19)} ${timeout.padStart(9)} ${numbers}  ${end}`.trimEnd()
 }
 
 /** Formats the summary that follows the session's records. */

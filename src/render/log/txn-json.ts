@@ -8,20 +8,12 @@ import { txnAt } from '../../formats/txnlog/decode.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { errorName, OP, opName } from '../../formats/txnlog/ops.ts'
 import { permsText } from '../../formats/txnlog/perms.ts'
-import type { AclList, SubTxn, Text, Txn, TxnBody } from '../../formats/txnlog/types.ts'
+import type { AclList, SubTxn, Text, TxnBody } from '../../formats/txnlog/types.ts'
 import type { DumpBatch } from '../../operations/log/dump.ts'
 import { dataValue } from '../../support/data-value.ts'
 import { hex64 } from '../../support/hex.ts'
 import { isRedacted, isRedactedBody, type Redaction, redactedJson } from '../common/redaction.ts'
-import type {
-  AclJson,
-  DataJson,
-  OmittedDataJson,
-  TxnBodyJson,
-  TxnDigestJson,
-  TxnHeaderJson,
-  TxnJson,
-} from './json-types.ts'
+import type { AclJson, DataJson, OmittedDataJson, TxnBodyJson, TxnJson } from './json-types.ts'
 
 export interface TxnJsonOptions extends Redaction {
   /** If false, `dataBytes` replaces `data`. */
@@ -29,28 +21,22 @@ export interface TxnJsonOptions extends Redaction {
 }
 
 /** Adds the payload decoder of the current batch. */
-interface BodyOptions extends TxnJsonOptions {
+export interface BodyOptions extends TxnJsonOptions {
   readonly decode?: PayloadDecoder | undefined
 }
 
 export function txnJson(batch: DumpBatch, row: number, options: TxnJsonOptions): TxnJson {
-  const txn = txnAt(batch, row)
+  const { header, body, digest } = txnAt(batch, row)
   return {
     file: batch.log.file,
     offset: batch.table[2 * row]! + batch.base,
     bytes: batch.table[2 * row + 1]! + 13,
-    ...headerJson(txn),
-    ...bodyJson(txn.header.type, txn.body, { ...options, decode: batch.decode }),
-    ...digestJson(txn),
-  }
-}
-
-function headerJson({ header }: Txn): TxnHeaderJson {
-  return {
     zxid: hex64(header.zxid),
     time: timeText(header.timeMs),
     session: hex64(header.session),
     cxid: header.cxid,
+    ...bodyJson(header.type, body, { ...options, decode: batch.decode }),
+    ...(digest === null ? {} : { digest: { version: digest.version, value: hex64(digest.value) } }),
   }
 }
 
@@ -133,10 +119,6 @@ export function aclJson(acls: AclList): AclJson {
     scheme: pathText(scheme),
     id: pathText(id),
   }))
-}
-
-function digestJson({ digest }: Txn): TxnDigestJson {
-  return digest === null ? {} : { digest: { version: digest.version, value: hex64(digest.value) } }
 }
 
 function pathText(path: Text): string | null {

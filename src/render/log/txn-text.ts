@@ -40,7 +40,7 @@ interface LineOptions extends TxnTextOptions {
 }
 
 /** The largest width that the kernel accepts. It exceeds the size of any data. */
-const MAX_WIDTH = 2 ** 31 - 1
+export const MAX_WIDTH = 2 ** 31 - 1
 
 /** The length of the longest type names, createContainer and deleteContainer. */
 const TYPE_WIDTH = 15

@@ -8,13 +8,13 @@ import { publicFields } from '../../formats/payload/secrets.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { nodeAt } from '../../formats/snapshot/node.ts'
 import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
-import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { hex64 } from '../../support/hex.ts'
 import { type CsvOptions, csvField } from '../common/csv.ts'
-import { isRedacted, type Redaction } from '../common/redaction.ts'
-import { dataValue, timeText } from '../log/txn-json.ts'
-import { nodeAclJson } from './json.ts'
+import { isRedacted } from '../common/redaction.ts'
+import { dataValue, type TxnJsonOptions, timeText } from '../log/txn-json.ts'
+import { nodeAclJson, pathText } from './json.ts'
 
 const COLUMNS = [
   ...['kind', 'path', 'type', 'ttlMs', 'data', 'decoded', 'dataBytes', 'acl', 'aclRef', 'czxid', 'mzxid', 'pzxid'],
@@ -35,9 +35,7 @@ const COLUMNS = [
 /** The trailing columns, which are empty for znodes. */
 const EMPTY_TRAILING_COLUMNS = ',,,,,'
 
-export interface SnapshotCsvOptions extends Redaction, CsvOptions {
-  /** If false, `dataBytes` replaces `data`. */
-  readonly data: boolean
+export interface SnapshotCsvOptions extends TxnJsonOptions, CsvOptions {
   readonly decoded: boolean
 }
 
@@ -54,15 +52,11 @@ export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
   const { decoded } = options
   const columns = COLUMNS.filter((column) => column !== 'decoded' || decoded)
   const lists = new Map<bigint, string>()
-  const listOf = (acls: AclTable, ref: bigint): string => {
-    let text = lists.get(ref)
-    if (text === undefined) {
+  const listOf = (acls: AclTable, ref: bigint): string =>
+    getOrInsert(lists, ref, () => {
       const { acl, aclRef } = nodeAclJson(acls, ref)
-      text = `${csvField(acl)},${csvField(aclRef, options)}`
-      lists.set(ref, text)
-    }
-    return text
-  }
+      return `${csvField(acl)},${csvField(aclRef, options)}`
+    })
   return {
     header: `${columns.join(',')}\r\n`,
     acl: listOf,
@@ -74,7 +68,7 @@ export function snapshotCsv(options: SnapshotCsvOptions): SnapshotCsv {
       const fields = decoded && options.data ? (shown ? batch.decode?.(path, data) : publicFields(data)) : null
       const decode = decoded ? `${csvField(fields ?? null, options)},` : ''
       const bytes = shown || data === null ? '' : data.length
-      const leadingFields = `${csvField(path.length === 0 ? '/' : textOf(path), options)},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
+      const leadingFields = `${csvField(pathText(path), options)},${kind},${kind === 'ttl' ? ttlMs(stat.ephemeralOwner) : ''}`
       const zxids = `${hex64(stat.czxid)},${hex64(stat.mzxid)},${hex64(stat.pzxid)}`
       const times = `${timeText(stat.ctimeMs) ?? ''},${timeText(stat.mtimeMs) ?? ''}`
       const versions = `${stat.version},${stat.cversion},${stat.aversion},${hex64(stat.ephemeralOwner)}`

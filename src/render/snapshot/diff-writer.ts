@@ -6,7 +6,7 @@ import { DIFFERS, type NodePair } from '../../formats/snapshot/kernel/node-pair.
 import type { NodeChange } from '../../operations/snapshot/diff/compare.ts'
 import type { OnPair } from '../../operations/snapshot/diff/fast-compare.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
-import { minShownBytes } from '../log/txn-text.ts'
+import { MAX_WIDTH, minShownBytes } from '../log/txn-text.ts'
 import { changedAclText, changeLine, type SnapshotDiffOptions } from './diff.ts'
 import { nodeAclFields } from './json.ts'
 import { nodeAclText } from './text.ts'
@@ -17,8 +17,6 @@ export interface ChangeWriter {
   /** Writes the lines that are still buffered. */
   readonly flush: () => void
 }
-
-const MAX_WIDTH = 2 ** 31 - 1
 
 export function changeWriter(options: SnapshotDiffOptions, write: WriteBytes): ChangeWriter {
   const { format, data, dataWidth, showSecrets } = options

@@ -3,16 +3,17 @@ import type { AclTable } from '../../formats/snapshot/acls.ts'
 import { ROW, ROW_WORDS } from '../../formats/snapshot/kernel/kernel.ts'
 import { type NODE_LINE_FORMAT, NODE_LINE_STOP } from '../../formats/snapshot/kernel/lines.ts'
 import { nodeAt } from '../../formats/snapshot/node.ts'
+import { iterateSessions } from '../../formats/snapshot/sessions.ts'
 import type { NodeDumpBatch, SnapshotDumpPart } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { CsvOptions } from '../common/csv.ts'
 import { jsonLine } from '../common/json.ts'
-import type { Redaction } from '../common/redaction.ts'
 import { printable } from '../common/style.ts'
 import type { WriteBytes } from '../log/fast-lines.ts'
 import type { TxnTextOptions } from '../log/txn-text.ts'
 import { snapshotCsv } from './csv.ts'
-import { digestJson, headerJson, nodeAclFields, nodeJson, sessionJson } from './json.ts'
+import { nodeAclFields, nodeJson } from './json.ts'
+import type { SnapshotLine } from './json-types.ts'
 import { nodeAclText, nodeText } from './text.ts'
 
 export type SnapshotDumpFormat = 'text' | 'jsonl' | 'csv'
@@ -26,15 +27,10 @@ export interface SnapshotRenderOptions extends TxnTextOptions, CsvOptions {
 /** Writes parts of a dump; those that are not lines (file, end) are left to the caller. */
 export type SnapshotRenderer = (part: SnapshotDumpPart) => void
 
+const RENDERERS = { text: textRenderer, jsonl: jsonRenderer, csv: csvRenderer }
+
 export function snapshotRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
-  switch (options.format) {
-    case 'text':
-      return textRenderer(options, write)
-    case 'jsonl':
-      return jsonRenderer(options, write)
-    case 'csv':
-      return csvRenderer(options, write)
-  }
+  return RENDERERS[options.format](options, write)
 }
 
 function textRenderer(options: SnapshotRenderOptions, write: WriteBytes): SnapshotRenderer {
@@ -81,20 +77,20 @@ function csvRenderer(options: SnapshotRenderOptions, write: WriteBytes): Snapsho
 }
 
 /** Emits every entry except znodes. */
-function eachJson(part: SnapshotDumpPart, emit: (json: Record<string, unknown>) => void): void {
-  if (part.kind === 'header') emit(headerJson(part.header))
-  else if (part.kind === 'digest') emit(digestJson(part.digest))
-  else if (part.kind === 'lastZxid') emit({ kind: 'lastZxid', zxid: hex64(part.lastZxid) })
+function eachJson(part: SnapshotDumpPart, emit: (json: SnapshotLine) => void): void {
+  if (part.kind === 'header') emit({ kind: 'header', version: part.header.version, dbId: hex64(part.header.dbId) })
+  else if (part.kind === 'digest') {
+    const { zxid, version, value } = part.digest
+    emit({ kind: 'digest', zxid: hex64(zxid), version, value: hex64(value) })
+  } else if (part.kind === 'lastZxid') emit({ kind: 'lastZxid', zxid: hex64(part.lastZxid) })
   else if (part.kind === 'sessions') {
-    for (let i = 0; i < part.sessions.count; i++) emit(sessionJson(part.sessions, i))
+    for (const { id, timeoutMs } of iterateSessions(part.sessions)) emit({ kind: 'session', id: hex64(id), timeoutMs })
   }
 }
 
-interface NodeForm extends Redaction {
+interface NodeForm extends TxnTextOptions {
   /** If undefined, the kernel is bypassed and `line` formats every line. */
   readonly format: keyof typeof NODE_LINE_FORMAT | undefined
-  readonly data: boolean
-  readonly dataWidth: number
   /** Formats the ACL part of a line. */
   acl(acls: AclTable, ref: bigint): string
   /** Formats any znode. This is the general form of the kernel's fast path. */

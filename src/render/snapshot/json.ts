@@ -5,37 +5,16 @@
 
 import type { PayloadDecoder } from '../../datadir/read/decode-payloads.ts'
 import type { AclTable } from '../../formats/snapshot/acls.ts'
-import type { SnapshotHeader } from '../../formats/snapshot/header.ts'
 import { type NodeStat, nodeAt, type SnapshotNode } from '../../formats/snapshot/node.ts'
 import { nodeKind, ttlMs } from '../../formats/snapshot/owner.ts'
-import type { SessionTable } from '../../formats/snapshot/sessions.ts'
-import type { DigestBlock } from '../../formats/snapshot/trailer.ts'
 import { textOf } from '../../formats/txnlog/filter.ts'
 import type { NodeDumpBatch } from '../../operations/snapshot/dump.ts'
 import { hex64 } from '../../support/hex.ts'
 import { jsonLine } from '../common/json.ts'
-import type { Redaction } from '../common/redaction.ts'
-import { aclJson, dataJson, timeText } from '../log/txn-json.ts'
+import { aclJson, dataJson, type TxnJsonOptions, timeText } from '../log/txn-json.ts'
 import type { NodeAclJson, NodeFieldsJson, SnapshotLine, StatJson } from './json-types.ts'
 
-export interface NodeJsonOptions extends Redaction {
-  /** If false, `dataBytes` replaces `data`. */
-  readonly data: boolean
-}
-
-export function headerJson({ version, dbId }: SnapshotHeader): SnapshotLine {
-  return { kind: 'header', version, dbId: hex64(dbId) }
-}
-
-export function sessionJson(sessions: SessionTable, i: number): SnapshotLine {
-  return { kind: 'session', id: hex64(sessions.id(i)), timeoutMs: sessions.timeoutMs(i) }
-}
-
-export function digestJson({ zxid, version, value }: DigestBlock): SnapshotLine {
-  return { kind: 'digest', zxid: hex64(zxid), version, value: hex64(value) }
-}
-
-export function nodeJson(batch: NodeDumpBatch, row: number, options: NodeJsonOptions): SnapshotLine {
+export function nodeJson(batch: NodeDumpBatch, row: number, options: TxnJsonOptions): SnapshotLine {
   const node = nodeAt(batch, row)
   return { kind: 'node', path: pathText(node.path), ...nodeFields(node, batch.acls, options, batch.decode) }
 }
@@ -48,7 +27,7 @@ export function pathText(path: Uint8Array): string {
 export function nodeFields(
   { path, data, aclRef, stat }: SnapshotNode,
   acls: AclTable,
-  options: NodeJsonOptions,
+  options: TxnJsonOptions,
   decode?: PayloadDecoder,
 ): NodeFieldsJson {
   const kind = nodeKind(stat.ephemeralOwner)

@@ -23,7 +23,7 @@ import type { Finding } from '../../../support/finding.ts'
 import type { Count } from '../../../support/json-types.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { diffFindings } from './diff-findings.ts'
-import { type DifferentTxn, type DiffSummary, diffAccumulator, type OneSidedRun } from './ledger.ts'
+import { type DiffSummary, diffAccumulator, type OneSidedRun } from './ledger.ts'
 import { pairLogs } from './pair.ts'
 import { type ComparedInput, type RecordAt, Side } from './side.ts'
 
@@ -142,21 +142,19 @@ function verdictOf({ different, kinds }: DiffSummary, isDamaged: boolean): Compa
 function firstDifference(a: Side, b: Side, { firstDifferent, only }: DiffSummary): FirstDifference | null {
   const missing = only.find(({ kind }) => kind === 'branch' || kind === 'hole')
   if (firstDifferent !== null && (missing === undefined || firstDifferent.zxid < missing.fromZxid)) {
-    return txnDifference(a, b, firstDifferent)
+    const { a: inA, b: inB, ...difference } = firstDifferent
+    return {
+      ...difference,
+      sides: [
+        { where: a.where, ...inA },
+        { where: b.where, ...inB },
+      ],
+    }
   }
   if (missing === undefined) return null
   const { fromZxid, path, at, where } = missing
   const lacking = where === a.where ? b.where : a.where
   return { zxid: fromZxid, path, field: 'missing', how: `missing from ${lacking}`, sides: [{ where, ...at }] }
-}
-
-function txnDifference(a: Side, b: Side, one: DifferentTxn): FirstDifference {
-  const { zxid, path, field, how } = one
-  const sides = [
-    { where: a.where, ...one.a },
-    { where: b.where, ...one.b },
-  ]
-  return { zxid, path, field, how, sides }
 }
 
 /** Based on the logs alone. A real election compares the epoch files first. */

@@ -120,21 +120,13 @@ export function diffAccumulator(a: Side, b: Side): PairSink & { end(): DiffSumma
       side.repeated += repeatedRows
       if (repeatedRows === rows) return
       if (open?.side !== side) close()
-      const from = zxidAt(side.batch!, side.row + repeatedRows)
-      const to = zxidAt(side.batch!, side.row + rows - 1)
+      const records = rows - repeatedRows
+      const fromZxid = zxidAt(side.batch!, side.row + repeatedRows)
+      const toZxid = zxidAt(side.batch!, side.row + rows - 1)
       if (open === undefined) {
         const [path, at] = [firstPath(side.payload(repeatedRows)), side.at(repeatedRows)]
-        open = {
-          side,
-          other,
-          fromZxid: from,
-          toZxid: to,
-          records: rows - repeatedRows,
-          after: other.lastZxid,
-          path,
-          at,
-        }
-      } else open = { ...open, toZxid: to, records: open.records + rows - repeatedRows }
+        open = { side, other, fromZxid, toZxid, records, after: other.lastZxid, path, at }
+      } else open = { ...open, toZxid, records: open.records + records }
     },
     end() {
       close()
@@ -163,9 +155,7 @@ function kindOf({ side, other, after, toZxid }: OpenRun): readonly [OneSidedKind
 }
 
 function extendRange(range: Range | null, fromZxid: bigint, toZxid: bigint, records: number): Range {
-  return range === null
-    ? { fromZxid, toZxid, records }
-    : { fromZxid: range.fromZxid, toZxid, records: range.records + records }
+  return { fromZxid: range?.fromZxid ?? fromZxid, toZxid, records: (range?.records ?? 0) + records }
 }
 
 function differentTxn(a: Side, b: Side, { field, how }: TxnComparison & { same: false }): DifferentTxn {

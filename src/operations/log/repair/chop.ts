@@ -93,7 +93,8 @@ export async function planChop(options: ChopOptions): Promise<Change> {
         { kind: 'range', file: part.log.file, from: LOG_HEADER_BYTES, to: kept.bytes },
       ] as const
       const { records, firstZxid, lastZxid } = kept
-      if (drafts.some((one) => one.name === name)) refused ??= duplicateNameRefusal(name)
+      if (drafts.some((one) => one.name === name))
+        refused ??= refusal('same-name', `two logs would be named ${name}: they start with the same zxid`, { name })
       drafts.push({ name, pieces, records, firstZxid, lastZxid })
     }
     kept = undefined
@@ -182,10 +183,6 @@ function missingZxidRefusal(zxid: bigint, { below, above }: { below: bigint | nu
 function outOfOrder(batch: LogBatch, i: number): Refusal {
   const why = `${batch.log.file} contains ${hex64(zxidAt(batch, i))} after records that would be dropped: the logs are out of order`
   return refusal('out-of-order', why, { zxid: zxidAt(batch, i), file: batch.log.file })
-}
-
-function duplicateNameRefusal(name: string): Refusal {
-  return refusal('same-name', `two logs would be named ${name}: they start with the same zxid`, { name })
 }
 
 function mixedHistoryRefusal({ log: { file } }: LogDone, { code, message }: Finding): Refusal {

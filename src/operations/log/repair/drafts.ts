@@ -21,9 +21,7 @@ export type Piece =
   | { readonly kind: 'range'; readonly file: string; readonly from: number; readonly to: number }
 
 /** A log to be written. */
-export interface LogDraft {
-  readonly name: string
-  readonly pieces: readonly Piece[]
+export interface LogDraft extends FileDraft {
   readonly records: number
   readonly firstZxid: bigint
   readonly lastZxid: bigint
@@ -42,6 +40,10 @@ export interface WriteOptions extends Omit<ReadLogsOptions, 'logPaths'> {
 /** Findings that are allowed in a written log because the plan reported them. */
 const EXPECTED_CODES = new Set([...GAP_CODES, 'log.duplicate', 'log.foreign-dbid'])
 
+export function draftBytes({ pieces }: FileDraft): number {
+  return pieces.reduce((sum, piece) => sum + (piece.kind === 'bytes' ? piece.bytes.length : piece.to - piece.from), 0)
+}
+
 /** The change that calls `writeDrafts`. */
 export function draftsChange(
   { plan, findings }: { readonly plan: Plan; readonly findings: readonly Finding[] },
@@ -49,9 +51,7 @@ export function draftsChange(
   others: readonly FileDraft[],
   options: WriteOptions,
 ): Promise<Change> {
-  const sizes = [...logs, ...others].map(({ pieces }) =>
-    pieces.reduce((sum, piece) => sum + (piece.kind === 'bytes' ? piece.bytes.length : piece.to - piece.from), 0),
-  )
+  const sizes = [...logs, ...others].map(draftBytes)
   return directoryChange(plan, findings, { output: options.output, sizes }, () => writeDrafts(logs, others, options))
 }
 

@@ -1,12 +1,12 @@
 /* Examines invalid data after the last valid record. The log alone cannot show what was stored there. */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
+import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'
 import { payloadLimit } from '../../../formats/txnlog/scan.ts'
-import { openRanges } from '../../../io/range-reader.ts'
 import type { Loss } from '../../../support/change.ts'
 import type { Finding } from '../../../support/finding.ts'
 import { hex64 } from '../../../support/hex.ts'
-import { bytesAt } from './peer-records.ts'
+import { readRange } from './peer-records.ts'
 import type { RecordLocation } from './runs.ts'
 import type { RejectedRange, SalvagedLog } from './salvaged.ts'
 
@@ -88,20 +88,11 @@ export async function isTornRecord(
   limit: number,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const reader = await openRanges(file, signal)
-  try {
-    const head = Buffer.alloc(HEAD_BYTES)
-    ;(await bytesAt(reader, from, Math.min(HEAD_BYTES, to - from))).copy(head)
-    const length = head.readUInt32BE(8)
-    // The upper half of a checksum is always zero.
-    if (head.readUInt32BE(0) !== 0) return false
-    return (
-      to - from < HEAD_BYTES || (length >= MIN_PAYLOAD_BYTES && length <= limit && to <= from + HEAD_BYTES + length)
-    )
-  } finally {
-    await reader.close()
-  }
+  const head = Buffer.concat([await readRange(file, from, Math.min(HEAD_BYTES, to - from), signal)], HEAD_BYTES)
+  const length = head.readUInt32BE(8)
+  // The upper half of a checksum is always zero.
+  if (head.readUInt32BE(0) !== 0) return false
+  return to - from < HEAD_BYTES || (length >= TXN_HEADER_BYTES && length <= limit && to <= from + HEAD_BYTES + length)
 }
 
 const HEAD_BYTES = 12
-const MIN_PAYLOAD_BYTES = 32

@@ -12,6 +12,7 @@ import { removalOf } from '../../../datadir/directory-change.ts'
 import { findLogs } from '../../../datadir/log-files.ts'
 import { type LogBatch, openLogs, type ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
 import { targetRefusal } from '../../../datadir/target-checks.ts'
+import { TXN_HEADER_BYTES } from '../../../formats/txnlog/decode.ts'
 import { OP } from '../../../formats/txnlog/ops.ts'
 import { zxidAt } from '../../../formats/txnlog/scan.ts'
 import { openInput } from '../../../input/open.ts'
@@ -37,9 +38,8 @@ export interface PatchOptions extends ReadLogsOptions {
 }
 
 /** A peer's records for a gap, or the reason why it cannot fill it. */
-type PeerMatch =
-  | (Fill & { readonly kind: 'fill'; readonly peer: string })
-  | { readonly kind: 'none' | 'diverged'; readonly peer: string; readonly why: string }
+type PeerMatch = (Fill & { readonly kind: 'fill'; readonly peer: string }) | NoMatch
+type NoMatch = { readonly kind: 'none' | 'diverged'; readonly peer: string; readonly why: string }
 
 /** Throws `input.*` if a file cannot be opened or decompressed. */
 export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
@@ -52,7 +52,7 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   const start = ordered.refused === undefined ? lostStart(salvaged) : undefined
   const fills = new Map<LocatedGap, PeerMatch & { kind: 'fill' }>()
   const findings: Finding[] = [...oversized, ...ordered.findings, ...salvaged.flatMap(salvageFindings)]
-  const refusals: PeerMatch[] = []
+  const refusals: NoMatch[] = []
   for (const peer of options.peers) {
     const open = gaps.filter((gap) => !fills.has(gap))
     if (open.length === 0) break
@@ -68,7 +68,8 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
   findings.push(...missing.map(lostGapFinding))
   if (startFill !== undefined) findings.push(damagedFinding(start!.damaged.file, start!.damaged.from, startFill))
   findings.push(...[...fills].map(([gap, fill]) => filledFinding(gap, fill)))
-  findings.push(...(end === undefined ? [] : endFindings(end)))
+  if (end?.fill !== undefined) findings.push(damagedFinding(end.damaged.file, end.damaged.from, end.fill))
+  if (end?.open !== undefined) findings.push(lostEndFinding(end.open))
   const drafts = draftsOf(salvaged, fills, { start: startFill, end: end?.fill })
   const filled = fills.size + [startFill, end?.fill].filter((fill) => fill !== undefined).length
   const others = filled === 0 ? [] : quarantineDrafts(salvaged)
@@ -80,7 +81,9 @@ export async function planPatch(baseOptions: PatchOptions): Promise<Change> {
     undo: `The input logs are not changed; ${removalOf(options.output)}.`,
   })
   const firstMissing = missing[0] ?? (end?.open === undefined ? undefined : { after: end.open.after, before: null })
-  const refused = ordered.refused ?? (await refusalOf(firstMissing, filled, refusals, options.output))
+  const refused =
+    ordered.refused ??
+    (filled > 0 ? await targetRefusal(options.output) : firstMissing && noFill(firstMissing, refusals))
   if (refused !== undefined) return refusedChange(plan, refused, findings)
   return draftsChange({ plan, findings }, drafts, others, options)
 }
@@ -113,13 +116,6 @@ async function findStartFill(start: LostStart, options: PatchOptions): Promise<P
   return undefined
 }
 
-function endFindings({ damaged, open, fill }: TailRepair): Finding[] {
-  return [
-    ...(fill === undefined ? [] : [damagedFinding(damaged.file, damaged.from, fill)]),
-    ...(open === undefined ? [] : [lostEndFinding(open)]),
-  ]
-}
-
 function damagedFinding(file: string, offset: number, { peer, records, firstZxid, lastZxid }: PeerFill): Finding {
   return {
     code: 'log.patched',
@@ -132,28 +128,13 @@ function damagedFinding(file: string, offset: number, { peer, records, firstZxid
   }
 }
 
-/** `firstMissing` is the first range that no peer could fill. */
-async function refusalOf(
-  firstMissing: { readonly after: bigint; readonly before: bigint | null } | undefined,
-  filled: number,
-  refusals: readonly PeerMatch[],
-  output: string,
-): Promise<Refusal | undefined> {
-  if (filled === 0) {
-    if (firstMissing === undefined) return undefined
-    const diverged = refusals.find(({ kind }) => kind === 'diverged')
-    const first = diverged ?? refusals[0]
-    const why =
-      first !== undefined && first.kind !== 'fill'
-        ? `${first.peer}: ${first.why}`
-        : 'no peer has matching records around the missing range'
-    return {
-      code: diverged === undefined ? 'refused.no-match' : 'refused.diverged',
-      why: `cannot fill any of the missing transactions; ${why}`,
-      counterexample: { after: firstMissing.after, before: firstMissing.before },
-    }
-  }
-  return targetRefusal(output)
+/** The refusal for the first range that no peer could fill. */
+function noFill({ after, before }: { after: bigint; before: bigint | null }, refusals: readonly NoMatch[]): Refusal {
+  const diverged = refusals.find(({ kind }) => kind === 'diverged')
+  const first = diverged ?? refusals[0]
+  const why = first ? `${first.peer}: ${first.why}` : 'no peer has matching records around the missing range'
+  const code = diverged === undefined ? 'refused.no-match' : 'refused.diverged'
+  return { code, why: `cannot fill any of the missing transactions; ${why}`, counterexample: { after, before } }
 }
 
 /** Searches a peer's logs for each of `gaps`, which must be in zxid order. */
@@ -178,9 +159,6 @@ async function findPeerMatches(
   return new Map(gaps.map((gap, i) => [gap, matchers[i]!.offer()]))
 }
 
-/** TxnHeader; its last field is the type. */
-const HEADER_BYTES = 32
-
 /** Follows a peer's records through one gap. */
 function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) {
   const pieces: RangePiece[] = []
@@ -193,9 +171,10 @@ function gapMatcher(peer: string, gap: LocatedGap, left: Buffer, right: Buffer) 
   }
   const differs = (batch: LogBatch, i: number, payload: Buffer, zxid: bigint) => {
     const at = batch.table[2 * i]! + 12
-    const sameHeader = payload.subarray(0, HEADER_BYTES).equals(batch.bytes.subarray(at, at + HEADER_BYTES))
-    // Members may encode a failed multi differently, because its operations can lose their types.
-    if (sameHeader && payload.readInt32BE(HEADER_BYTES - 4) === OP.multi) {
+    const sameHeader = payload.subarray(0, TXN_HEADER_BYTES).equals(batch.bytes.subarray(at, at + TXN_HEADER_BYTES))
+    // The type ends the header. Members may encode a failed multi differently, because its operations can lose
+    // their types.
+    if (sameHeader && payload.readInt32BE(TXN_HEADER_BYTES - 4) === OP.multi) {
       stop(
         'none',
         `multi ${hex64(zxid)} is the same request encoded differently, as can happen when a multi fails, so the match cannot be verified`,

@@ -34,12 +34,12 @@ export async function payloadAt(
   { file, record }: { readonly file: string; readonly record: RecordLocation },
   signal: AbortSignal,
 ): Promise<Buffer> {
+  return readRange(file, record.offset + 12, record.payloadBytes, signal)
+}
+
+export async function readRange(file: string, from: number, count: number, signal: AbortSignal): Promise<Buffer> {
   const reader = await openRanges(file, signal)
-  try {
-    return await bytesAt(reader, record.offset + 12, record.payloadBytes)
-  } finally {
-    await reader.close()
-  }
+  return bytesAt(reader, from, count).finally(() => reader.close())
 }
 
 export async function bytesAt(reader: RangeReader, from: number, count: number): Promise<Buffer> {

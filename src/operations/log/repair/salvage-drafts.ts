@@ -4,10 +4,10 @@ import { makeLogName } from '../../../datadir/names.ts'
 import { writeLogHeader } from '../../../formats/txnlog/header.ts'
 import { type PlanStep, reversibleStep } from '../../../support/change.ts'
 import { hex64 } from '../../../support/hex.ts'
-import type { FileDraft, LogDraft, Piece } from './drafts.ts'
+import { draftBytes, type FileDraft, type LogDraft, type Piece } from './drafts.ts'
 import type { LocatedGap } from './gaps.ts'
 import type { Fill } from './peer-records.ts'
-import { piecesOf, type Run } from './runs.ts'
+import { piecesOf } from './runs.ts'
 import type { SalvagedLog } from './salvaged.ts'
 
 /** The standard header that every server writes. */
@@ -23,47 +23,27 @@ export function draftsOf(
   { start, end }: { readonly start?: Fill | undefined; readonly end?: Fill | undefined } = {},
 ): LogDraft[] {
   const byRight = new Map([...fills].map(([{ right }, fill]) => [`${right.file}:${right.record.offset}`, fill]))
-  const drafts: LogDraft[] = []
+  const logs: Fill[][] = []
   for (const { survey, chain } of salvaged) {
-    if (chain.length === 0) continue
     const { file } = survey.log
-    const pieces: Piece[] = [HEADER]
-    let records = 0
-    const fillBefore = (run: Run) => byRight.get(`${file}:${run.from}`)
-    for (const [i, run] of chain.entries()) {
-      const found = fillBefore(run)
-      if (found !== undefined && i > 0) {
-        pieces.push(...found.pieces)
-        records += found.records
-      } else if (found !== undefined) drafts.push(betweenLogs(found))
-      pieces.push(...piecesOf(file, run))
-      records += run.records
+    const parts: Fill[] = []
+    for (const run of chain) {
+      const fill = byRight.get(`${file}:${run.from}`)
+      if (fill !== undefined && parts.length === 0) logs.push([fill])
+      else if (fill !== undefined) parts.push(fill)
+      parts.push({ ...run, pieces: piecesOf(file, run) })
     }
-    const firstZxid = chain[0]!.firstZxid
-    drafts.push({ name: makeLogName(firstZxid), pieces, records, firstZxid, lastZxid: chain.at(-1)!.lastZxid })
+    if (parts.length > 0) logs.push(parts)
   }
-  const [first] = drafts
-  if (first !== undefined && start !== undefined) {
-    const { pieces, records, firstZxid } = start
-    drafts[0] = {
-      name: makeLogName(firstZxid),
-      firstZxid,
-      lastZxid: first.lastZxid,
-      records: first.records + records,
-      pieces: [HEADER, ...pieces, ...first.pieces.slice(1)],
-    }
-  }
-  const last = drafts.at(-1)
-  if (last !== undefined && end !== undefined) {
-    const { pieces, records, lastZxid } = end
-    const all = [...last.pieces, ...pieces]
-    drafts[drafts.length - 1] = { ...last, pieces: all, records: last.records + records, lastZxid }
-  }
-  return drafts
-}
-
-function betweenLogs({ pieces, records, firstZxid, lastZxid }: Fill): LogDraft {
-  return { name: makeLogName(firstZxid), pieces: [HEADER, ...pieces], records, firstZxid, lastZxid }
+  if (start !== undefined) logs[0]?.unshift(start)
+  if (end !== undefined) logs.at(-1)?.push(end)
+  return logs.map((parts) => ({
+    name: makeLogName(parts[0]!.firstZxid),
+    pieces: [HEADER, ...parts.flatMap(({ pieces }) => pieces)],
+    records: parts.reduce((sum, { records }) => sum + records, 0),
+    firstZxid: parts[0]!.firstZxid,
+    lastZxid: parts.at(-1)!.lastZxid,
+  }))
 }
 
 export function quarantineDrafts(salvaged: readonly SalvagedLog[]): FileDraft[] {
@@ -93,12 +73,8 @@ export function stepsOf(
     ...logs.map(({ name, records, firstZxid, lastZxid }) =>
       reversibleStep('write', join(output, name), `${records} records, ${hex64(firstZxid)} to ${hex64(lastZxid)}`),
     ),
-    ...others.map(({ name, pieces }) =>
-      reversibleStep(
-        'quarantine',
-        join(output, name),
-        `${pieces.reduce((sum, piece) => sum + (piece.kind === 'range' ? piece.to - piece.from : 0), 0)} B of invalid or misplaced records`,
-      ),
+    ...others.map((one) =>
+      reversibleStep('quarantine', join(output, one.name), `${draftBytes(one)} B of invalid or misplaced records`),
     ),
   ]
 }

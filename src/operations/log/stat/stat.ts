@@ -8,9 +8,8 @@
  */
 
 import type { ReadLogsOptions } from '../../../datadir/read/read-logs.ts'
-import { FIELD } from '../../../formats/txnlog/fields.ts'
 import type { TxnFilter } from '../../../formats/txnlog/filter.ts'
-import { payloadLimit, zxidAt } from '../../../formats/txnlog/scan.ts'
+import { payloadLimit, timeAt, zxidAt } from '../../../formats/txnlog/scan.ts'
 import { createTally } from '../../../formats/txnlog/tally/create.ts'
 import { BOUNDS, type Tally } from '../../../formats/txnlog/tally/tally.ts'
 import { diskSize } from '../../../io/disk-size.ts'
@@ -88,13 +87,9 @@ function extendRange({ fromZxid, firstTime }: Range, batch: DumpBatch): Range {
   return {
     fromZxid: isFirst ? zxidAt(batch, 0) : fromZxid,
     toZxid: zxidAt(batch, last),
-    firstTime: isFirst ? timeAt(batch, 0) : firstTime,
-    lastTime: timeAt(batch, last),
+    firstTime: isFirst ? isoTime(timeAt(batch, 0)) : firstTime,
+    lastTime: isoTime(timeAt(batch, last)),
   }
-}
-
-function timeAt({ view, table }: DumpBatch, row: number): string | null {
-  return isoTime(Number(view.getBigInt64(table[2 * row]! + FIELD.timeMs)))
 }
 
 async function statFile({ log: { file }, end }: DumpEnd, txns: number): Promise<StatFile> {

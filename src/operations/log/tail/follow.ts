@@ -190,7 +190,7 @@ function openLive(log: LogFile, options: LiveLogOptions): LiveLog | undefined {
   try {
     return new LiveLog(log, options)
   } catch (error) {
-    if (isMissing(error)) return undefined
+    if (isCode(error, 'input.missing')) return undefined
     throw error
   }
 }
@@ -206,13 +206,9 @@ async function readLastRecords(
     return (await lastRecords(open, maxRecords, options)).records
   } catch (error) {
     // A log was purged after the listing.
-    if (isMissing(error)) return []
+    if (isCode(error, 'input.missing')) return []
     throw error
   }
-}
-
-function isMissing(error: unknown): boolean {
-  return isCode(error, 'input.missing')
 }
 
 async function* endNotes(log: LiveLog, isLast: boolean): AsyncGenerator<TailNote> {

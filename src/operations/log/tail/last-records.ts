@@ -6,12 +6,7 @@ import type { Finding } from '../../../support/finding.ts'
 import { type DumpEnd, type DumpLogOptions, selectRecords } from '../dump.ts'
 
 /** Keeps copies of the most recently added records, each as a single-record batch. */
-export interface RecordBuffer {
-  add(batch: LogBatch): void
-  readonly records: readonly LogBatch[]
-}
-
-export function createRecordBuffer(maxRecords: number): RecordBuffer {
+export function createRecordBuffer(maxRecords: number): { add(batch: LogBatch): void; records: readonly LogBatch[] } {
   const records: LogBatch[] = []
   return {
     records,

@@ -1,7 +1,6 @@
 import { openLogs } from '../../../datadir/read/read-logs.ts'
 import type { Finding } from '../../../support/finding.ts'
-import type { DumpBatch, DumpLogOptions } from '../dump.ts'
-import { withDecoder } from '../dump.ts'
+import { type DumpBatch, type DumpLogOptions, withDecoder } from '../dump.ts'
 import { followLogs } from './follow.ts'
 import { lastRecords } from './last-records.ts'
 
