@@ -7,6 +7,7 @@ import { connect } from 'node:net'
 import { systemErrorCode } from '../support/errors.ts'
 import { unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
+import { withTimeout } from '../support/with-timeout.ts'
 import { addressesOf } from './lookup.ts'
 import { RelayError, type Routes, type Transport, tryTransport } from './transport.ts'
 
@@ -79,15 +80,9 @@ const OUTCOMES: Readonly<Record<string, ReachOutcome>> = {
 
 /** Returns all addresses with IPv4 first, which is Java's order. The list is empty for an unknown name. */
 export async function resolveName(host: string, timeoutMs: number): Promise<readonly string[] | 'timeout'> {
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<'timeout'>((resolve) => {
-    timer = setTimeout(() => resolve('timeout'), timeoutMs)
-  })
   const found = addressesOf(unbracketed(host)).then(
     (all) => all.toSorted((a, b) => a.family - b.family).map(({ address }) => address),
     () => [],
   )
-  const addresses = await Promise.race([found, timeout])
-  clearTimeout(timer)
-  return addresses
+  return (await withTimeout(found, timeoutMs)) ?? 'timeout'
 }

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type Session, withSession } from '../../src/net/client/session.ts'
-import { entriesOf } from '../../src/operations/reconfig/current-state.ts'
-import { type Present, planReconfig, type Wanted } from '../../src/operations/reconfig/plan.ts'
+import { type CurrentState, entriesOf } from '../../src/operations/reconfig/current-state.ts'
+import { planReconfig } from '../../src/operations/reconfig/plan.ts'
+import type { DesiredChange } from '../../src/operations/reconfig/wanted.ts'
 import { checkPlan } from '../../src/quorum/check-plan.ts'
 import { counterexampleText } from '../../src/quorum/counterexample.ts'
 import { type ParsedMembership, parseMembership } from '../../src/quorum/membership.ts'
@@ -32,7 +33,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
     const seenAs = (state: SandboxStatus['servers'][number]['state']) =>
       state === 'leading' ? 'leader' : state === 'following' ? 'follower' : state === 'observing' ? 'observer' : null
 
-    async function present(): Promise<Present> {
+    async function present(): Promise<CurrentState> {
       const { text, version } = await open((session) => session.config())
       const { servers } = await ensemble.observe()
       const seen = servers.map(({ id, state }) => {
@@ -51,7 +52,7 @@ describe.each(scenarioReleases(['3.5.10', '3.6.4', '3.7.2', '3.8.6', '3.9.7', '3
     }
 
     /** Sends each request when what it needs is there; the configuration behind the last. */
-    async function carryOut(wanted: Wanted, ready: (step: number) => Promise<void> = async () => {}) {
+    async function carryOut(wanted: DesiredChange, ready: (step: number) => Promise<void> = async () => {}) {
       const { requests, refused } = planReconfig(wanted, await present())
       expect(refused).toBe(null)
       let last: ParsedMembership | undefined

@@ -10,6 +10,7 @@
 import { parseJson } from '../../formats/payload/json.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
+import { isRecord } from '../../support/is-record.ts'
 import type { Endpoint, ExchangeOptions } from '../exchange.ts'
 import { httpGet } from './http.ts'
 
@@ -52,7 +53,8 @@ export async function adminCommand(endpoint: Endpoint, command: string, options:
   if (response === null) throw notAdminServerError(endpoint, 'the response is not HTTP')
   const { status } = response
   const clock = clockOf(response.date, sentAt, Date.now())
-  const body = jsonObject(response.body)
+  const json = parseJson(response.body)?.value
+  const body = isRecord(json) ? json : undefined
   const { onChallenge } = options
   // The port may be a guess, so the password is sent only to an AdminServer or a proxy that requests its scheme.
   const challenged = status === 401 && (typeof body?.command === 'string' || isBasic(onChallenge ?? options.auth))
@@ -103,9 +105,4 @@ const SECOND_MS = 1000
 
 function notAdminServerError(endpoint: Endpoint, why: string): ZkopsError {
   return new ZkopsError('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
-}
-
-function jsonObject(text: string): Record<string, unknown> | undefined {
-  const value = parseJson(text)?.value
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
 }

@@ -2,6 +2,8 @@
  * Polls members with a short wait. If a member has not responded by then, its previous response is reused, and the
  * query stays open until its own timeout.
  */
+
+import { withTimeout } from '../../support/with-timeout.ts'
 import { observeMember, routeTo } from './member.ts'
 import {
   addressKey,
@@ -48,12 +50,7 @@ export function createCachingPoller(maxWaitMs: number, firstMaxWaitMs: number): 
       const waitMs = isFirst ? firstMaxWaitMs : maxWaitMs
       const pending = pendingQueries.get(key) ?? begin(key, address, options)
       if (isFirst && options.routes != null && (await routeTo(address, options)) !== null) return pending
-      let timer: NodeJS.Timeout | undefined
-      const timeout = new Promise<undefined>((resolve) => {
-        timer = setTimeout(() => resolve(undefined), waitMs)
-      })
-      const answered = await Promise.race([pending, timeout])
-      clearTimeout(timer)
+      const answered = await withTimeout(pending, waitMs)
       if (answered !== undefined) return answered
       const earlier = last.get(key) ?? NO_RESPONSE_YET
       if (earlier.answer !== null) reused.add(earlier.answer)

@@ -82,30 +82,15 @@ export function* parseText({ text, secure, localPort }: PortResponse): Generator
     }
     const remote = parseSocketAddress(match[1])
     const fields = new Map(match[2]!.split(',').map((pair) => pair.split('=', 2) as [string, string | undefined]))
-    const number = (name: string) => numberFrom(fields.get(name))
     const session = id64From(fields.get('sid'))
     // The query's own connection is left out. Through a relay its port is unknown, but it has sent nothing yet.
-    const isOwn = localPort === null ? number('sent') === 0 && !hasSkippedOwn : remote.port === localPort
+    const isOwn =
+      localPort === null ? numberFrom(fields.get('sent')) === 0 && !hasSkippedOwn : remote.port === localPort
     if (session === null && isOwn) {
       hasSkippedOwn = true
       continue
     }
-    yield {
-      ...remote,
-      secure,
-      session,
-      ...detailsOf(session, {
-        timeoutMs: number('to'),
-        lastOperation: fields.get('lop'),
-        lastZxid: fields.get('lzxid'),
-        established: number('est'),
-        avgLatencyMs: number('avglat'),
-        maxLatencyMs: number('maxlat'),
-      }),
-      queued: number('queued') ?? 0,
-      received: number('recved') ?? 0,
-      sent: number('sent') ?? 0,
-    }
+    yield connectionOf(remote, secure, session, (name) => fields.get(name))
   }
 }
 
@@ -124,57 +109,33 @@ function* parseList(list: unknown, secure: boolean): Generator<Connection | null
 }
 
 function parseFields(fields: Readonly<Record<string, unknown>>, secure: boolean): Connection {
-  const number = (name: string) => numberFrom(fields[name])
-  const id = id64From(fields.session_id)
-  const session = id === 0n ? null : id
+  const session = id64From(fields.session_id) || null
+  return connectionOf(parseSocketAddress(fields.remote_socket_address), secure, session, (_, name) => fields[name])
+}
+
+/** `field` returns a value by its name in `cons` or in the AdminServer's response. */
+function connectionOf(
+  remote: Pick<Connection, 'address' | 'port'>,
+  secure: boolean,
+  session: bigint | null,
+  field: (consName: string, adminName: string) => unknown,
+): Connection {
+  const sessionField: typeof field = session === null ? () => undefined : field
+  const lastOperation = sessionField('lop', 'last_operation')
+  const establishedAt = new Date(numberFrom(sessionField('est', 'established')) ?? Number.NaN)
   return {
-    ...parseSocketAddress(fields.remote_socket_address),
+    ...remote,
     secure,
     session,
-    ...detailsOf(session, {
-      timeoutMs: number('session_timeout'),
-      lastOperation: fields.last_operation,
-      lastZxid: fields.last_zxid,
-      established: number('established'),
-      avgLatencyMs: number('avg_latency'),
-      maxLatencyMs: number('max_latency'),
-    }),
-    queued: number('outstanding_requests') ?? 0,
-    received: number('packets_received') ?? 0,
-    sent: number('packets_sent') ?? 0,
-  }
-}
-
-interface Details {
-  readonly timeoutMs: number | null
-  readonly lastOperation: unknown
-  readonly lastZxid: unknown
-  readonly established: number | null
-  readonly avgLatencyMs: number | null
-  readonly maxLatencyMs: number | null
-}
-
-const NO_DETAILS = {
-  timeoutMs: null,
-  lastOperation: null,
-  lastZxid: null,
-  establishedAt: null,
-  avgLatencyMs: null,
-  maxLatencyMs: null,
-} as const
-
-/** The fields that only a connection with a session has. */
-function detailsOf(session: bigint | null, details: Details) {
-  if (session === null) return NO_DETAILS
-  const { timeoutMs, lastOperation, lastZxid, established, avgLatencyMs, maxLatencyMs } = details
-  const at = established === null ? null : new Date(established)
-  return {
-    timeoutMs,
-    avgLatencyMs,
-    maxLatencyMs,
-    lastZxid: id64From(lastZxid),
+    timeoutMs: numberFrom(sessionField('to', 'session_timeout')),
+    avgLatencyMs: numberFrom(sessionField('avglat', 'avg_latency')),
+    maxLatencyMs: numberFrom(sessionField('maxlat', 'max_latency')),
+    lastZxid: id64From(sessionField('lzxid', 'last_zxid')),
     lastOperation: typeof lastOperation === 'string' && /^[\w-]{1,20}$/.test(lastOperation) ? lastOperation : null,
-    establishedAt: at === null || Number.isNaN(at.getTime()) ? null : at,
+    establishedAt: Number.isNaN(establishedAt.getTime()) ? null : establishedAt,
+    queued: numberFrom(field('queued', 'outstanding_requests')) ?? 0,
+    received: numberFrom(field('recved', 'packets_received')) ?? 0,
+    sent: numberFrom(field('sent', 'packets_sent')) ?? 0,
   }
 }
 

@@ -7,6 +7,7 @@
  */
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
+import { withTimeout } from '../../support/with-timeout.ts'
 import { overHttpOrHttps } from '../admin/admin-access.ts'
 import { type AdminReply, adminCommand } from '../admin/admin-server.ts'
 import { fourLetterCommand, isNotAllowed, NOT_SERVING } from '../admin/four-letter.ts'
@@ -37,8 +38,8 @@ export async function fromAdmin(context: SourceContext): Promise<MemberResponse>
   const state = adminState(counters, inner, bean.read_only) ?? (configuration.error === null ? 'serving' : 'looking')
   // Sending the four-letter commands last keeps them out of the connection count.
   const [conf, srvr] = await Promise.all([
-    withShortWait(queryFourLetter('conf', context), answerMs),
-    state === 'leading' ? withShortWait(queryFourLetter('srvr', context), answerMs) : undefined,
+    queryFourLetter('conf', context, answerMs),
+    state === 'leading' ? queryFourLetter('srvr', context, answerMs) : undefined,
   ])
   return {
     via: 'admin',
@@ -179,23 +180,10 @@ function configurationSettings(configuration: Fields): readonly (readonly [strin
   )
 }
 
-function queryFourLetter(fourLetterWord: string, context: SourceContext): Promise<string | undefined> {
+/** The wait is short because a firewall may drop connections to the client port. */
+function queryFourLetter(command: string, context: SourceContext, tookMs: number): Promise<string | undefined> {
   const at = clientEndpoint(context)
   if (at === null) return Promise.resolve(undefined)
-  return orUndefined(
-    fourLetterCommand(context.address.host, at.port, fourLetterWord, { ...exchangeOptions(context), tls: at.tls }),
-  )
-}
-
-/** The wait is short because a firewall may drop connections to the client port. */
-async function withShortWait(reply: Promise<string | undefined>, tookMs: number): Promise<string | undefined> {
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), Math.max(250, 2 * tookMs))
-  })
-  try {
-    return await Promise.race([reply, timeout])
-  } finally {
-    clearTimeout(timer)
-  }
+  const reply = fourLetterCommand(context.address.host, at.port, command, { ...exchangeOptions(context), tls: at.tls })
+  return withTimeout(orUndefined(reply), Math.max(250, 2 * tookMs))
 }

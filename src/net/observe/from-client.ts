@@ -1,8 +1,4 @@
-/*
- * Queries a member through a client session, which shows that it serves and gives /zookeeper/config. Opening a session
- * is a transaction, so this is the last resort if neither four-letter commands nor the AdminServer are available.
- */
-import { isCode } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Session, SessionOptions } from '../client/session.ts'
 import { probeSession } from '../client/session-probe.ts'
@@ -77,15 +73,11 @@ export async function configZnode(
     async (session) => {
       const { answer = null } = context
       const id = isKeeper({ answer }) ? answer!.id : serverOf(session)
-      try {
-        if (isKeeper({ answer }))
-          return { id, membership: keeperMembership(String(await session.get(`${KEEPER_ROOT}/config`))) }
-        const data = await session.get('/zookeeper/config')
-        return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
-      } catch (error) {
-        if (isCode(error, 'server.no-node')) return { id, membership: null }
-        throw error
-      }
+      const path = isKeeper({ answer }) ? `${KEEPER_ROOT}/config` : '/zookeeper/config'
+      const data = await session.get(path).catch(ignoreCodes('server.no-node'))
+      if (data === undefined) return { id, membership: null }
+      if (isKeeper({ answer })) return { id, membership: keeperMembership(String(data)) }
+      return { id, membership: data === null ? null : membershipOf(data.toString().split('\n'), 'config-znode') }
     },
   )
 }

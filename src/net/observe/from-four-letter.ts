@@ -28,7 +28,8 @@ export async function fromFourLetter(context: SourceContext): Promise<MemberResp
   }
   const fields = srvrFields(srvr)
   const entries = mntr === undefined ? new Map<string, string>() : mntrEntries(mntr)
-  const reportedState = stateOfResponses(srvr, fields?.get('Mode'), entries.get('server_state'))
+  const fallbackState = srvr.startsWith(NOT_SERVING) ? 'looking' : stateFrom(entries.get('server_state'))
+  const reportedState = stateFrom(fields?.get('Mode')) ?? fallbackState
   if (reportedState === undefined) throw noAnswer(hostPort({ host, port: at.port }), srvr)
   const settings = settingsOfConf(conf ?? '')
   return {
@@ -81,15 +82,6 @@ function mergeMetrics(srvr: Metrics, mntr: Metrics): Metrics {
   const connections = srvr.get('num_alive_connections')
   if (connections !== undefined) metrics.set('num_alive_connections', Math.max(0, connections - 1))
   return metrics
-}
-
-/** The state from srvr, or else from mntr. Undefined if neither response has the expected format. */
-function stateOfResponses(
-  srvr: string,
-  mode: string | undefined,
-  mntr: string | undefined,
-): MemberResponse['state'] | undefined {
-  return stateFrom(mode) ?? (srvr.startsWith(NOT_SERVING) ? 'looking' : stateFrom(mntr))
 }
 
 /** The server has too many connections, or is a ClickHouse Keeper that does not allow the commands. */

@@ -38,39 +38,28 @@ export async function measurePipeline(
   await sleep(options.intervalMs, undefined, { signal })
   const second = (await observeFound(found, { signal })).overview
   const earlier = new Map(first.members.map((member) => [memberKey(member), member]))
-  const measured = second.members.map((member) => measureMember(member, earlier.get(memberKey(member))))
-  const worst = measured
-    .flatMap(({ key, longest }) => (longest === null ? [] : [{ key, longest }]))
-    .sort((a, b) => totalMs(b.longest) - totalMs(a.longest))[0]
+  const measured = second.members.map((member) => {
+    const before = earlier.get(memberKey(member))
+    const stages = stagesBetween(before?.answer?.metrics ?? new Map(), member.answer?.metrics ?? new Map())
+    return { member, stages, longest: bottleneckOf(stages) }
+  })
+  const [worst] = measured
+    .flatMap(({ member, longest }) =>
+      longest === null ? [] : [{ member: memberKey(member), stage: longest.stage, meanMs: totalMs(longest) }],
+    )
+    .sort((a, b) => b.meanMs - a.meanMs)
   return {
     ensemble: targetName(found.target),
     at: second.at.toISOString(),
     intervalMs: second.at.getTime() - first.at.getTime(),
-    members: measured.map(({ member }) => member),
-    bottleneck:
-      worst === undefined ? null : { member: worst.key, stage: worst.longest.stage, meanMs: totalMs(worst.longest) },
-    findings: measured.flatMap(({ findings }) => findings),
-  }
-}
-
-interface MeasuredMember {
-  readonly key: string
-  readonly member: PipelineMember
-  readonly longest: Stage | null
-  readonly findings: readonly Finding[]
-}
-
-function measureMember(member: ObservedMember, before: ObservedMember | undefined): MeasuredMember {
-  const now = member.answer?.metrics ?? new Map()
-  const previous = before?.answer?.metrics ?? new Map()
-  const stages = stagesBetween(previous, now)
-  const longest = bottleneckOf(stages)
-  const reportsTimings = now.has('cnt_updatelatency')
-  return {
-    key: memberKey(member),
-    member: { ...placeOf(member), ...reportedState(member), stages, bottleneck: longest?.stage ?? null },
-    longest,
-    findings: reportsTimings ? [] : [notReported(member)],
+    members: measured.map(({ member, stages, longest }) => ({
+      ...placeOf(member),
+      ...reportedState(member),
+      stages,
+      bottleneck: longest?.stage ?? null,
+    })),
+    bottleneck: worst ?? null,
+    findings: second.members.filter(({ answer }) => !answer?.metrics.has('cnt_updatelatency')).map(notReported),
   }
 }
 

@@ -50,6 +50,7 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
     return count === 0 ? null : { count, ms: means.reduce((sum, one) => sum + one.count * one.ms, 0) / count }
   }
   const sync = mean('sync_processor_queue_and_flush_time_ms')
+  const syncWait = mean('sync_processor_queue_time_ms')
   const acknowledged = mean('quorum_ack_latency')
   const stage = (name: StageName, wait: Mean | null, work: Mean | null, queue?: string): readonly Stage[] => {
     const requests = Math.max(wait?.count ?? 0, work?.count ?? 0)
@@ -60,12 +61,7 @@ export function stagesBetween(before: Metrics, after: Metrics): readonly Stage[]
   return [
     ...stage('throttle', mean('request_throttle_queue_time_ms'), null),
     ...stage('prep', mean('prep_processor_queue_time_ms'), mean('prep_process_time'), 'prep_processor_queue_size'),
-    ...stage(
-      'sync',
-      mean('sync_processor_queue_time_ms'),
-      subtract(sync, mean('sync_processor_queue_time_ms')),
-      'sync_processor_queue_size',
-    ),
+    ...stage('sync', syncWait, subtract(sync, syncWait), 'sync_processor_queue_size'),
     ...stage('quorum', subtract(acknowledged, sync), null),
     ...stage('commit', combinedMean('local_write_committed_time_ms', 'server_write_committed_time_ms'), null),
     ...stage('final', null, combinedMean('write_final_proc_time_ms', 'read_final_proc_time_ms')),

@@ -41,9 +41,9 @@ const all =
 
 /** A standalone server cannot have the faults of an ensemble. */
 const inEnsemble =
-  (need: Need): Need =>
+  (...needs: readonly Need[]): Need =>
   (view, limits) =>
-    view.isEnsemble ? need(view, limits) : undefined
+    view.isEnsemble ? all(...needs)(view, limits) : undefined
 
 const reports = (...names: readonly string[]): Need =>
   memberNeed(whyUnreported, (member) => names.every((name) => metric(member, name) !== null))
@@ -60,6 +60,7 @@ const leaderNeed = (has: (leader: ObservedMember) => boolean): Need =>
     leader === null ? { reason: 'silent' } : has(leader) ? undefined : { reason: whyUnreported(leader) },
   )
 
+const hasLeader = leaderNeed(() => true)
 const stateful = ensembleNeed('stateless', ({ expected, before }) => !expected.stateless || before !== null)
 const earlier = all(
   stateful,
@@ -110,7 +111,7 @@ const started = onHost(({ config, startedAtMs }) => config !== null && startedAt
 const NEEDS: Readonly<Record<string, Need>> = {
   'no-answer': noNeed,
   'no-quorum': ensembleNeed('membership', ({ hasQuorum, isEnsemble }) => hasQuorum || !isEnsemble),
-  'no-leader': leaderNeed(() => true),
+  'no-leader': hasLeader,
   'two-leaders': all(voters, roles),
   'no-spare': ensembleNeed(
     'membership',
@@ -142,25 +143,19 @@ const NEEDS: Readonly<Record<string, Need>> = {
   'wrong-id': ids,
   'same-id': ids,
   'role-differs': inEnsemble(
-    all(
-      roles,
-      memberNeed(whyUnreported, ({ address }) => address.role !== null),
-    ),
+    roles,
+    memberNeed(whyUnreported, ({ address }) => address.role !== null),
   ),
   'config-differs': inEnsemble(memberNeed(whyUnreported, ({ answer }) => answer?.membership != null)),
   'members-differ': inEnsemble(
-    all(
-      ensembleNeed('unused', ({ expected }) => expected.servers !== null),
-      reportedByAny(({ membership }) => membership !== null),
-    ),
+    ensembleNeed('unused', ({ expected }) => expected.servers !== null),
+    reportedByAny(({ membership }) => membership !== null),
   ),
   'members-unknown': noNeed,
   'even-voters': voters,
   'domain-majority': inEnsemble(
-    all(
-      ensembleNeed('unused', ({ expected }) => expected.zones.size > 0),
-      roles,
-    ),
+    ensembleNeed('unused', ({ expected }) => expected.zones.size > 0),
+    roles,
   ),
   'epoch-differs': inEnsemble(zxids),
   'zxid-back': all(zxids, earlier),
@@ -171,34 +166,24 @@ const NEEDS: Readonly<Record<string, Need>> = {
       Object.values(before?.members ?? {}).some(({ metrics }) => 'znode_count' in metrics),
     ),
   ),
-  'zxid-lag': inEnsemble(
-    all(
-      zxids,
-      leaderNeed(() => true),
-      earlier,
-    ),
-  ),
+  'zxid-lag': inEnsemble(zxids, hasLeader, earlier),
   'zxid-rollover': inEnsemble(
-    all(
-      leaderNeed(({ answer }) => answer!.zxid !== null),
-      stateful,
-      ensembleNeed('history', ({ leader, lastSample }) => leader === null || lastSample(leader) !== null),
-    ),
+    leaderNeed(({ answer }) => answer!.zxid !== null),
+    stateful,
+    ensembleNeed('history', ({ leader, lastSample }) => leader === null || lastSample(leader) !== null),
   ),
-  'znodes-differ': inEnsemble(all(voters, reports('znode_count'))),
-  'ephemerals-differ': inEnsemble(all(voters, reports('ephemerals_count'))),
+  'znodes-differ': inEnsemble(voters, reports('znode_count')),
+  'ephemerals-differ': inEnsemble(voters, reports('ephemerals_count')),
   'learners-stuck': leaderNeed(
     (leader) => metric(leader, 'learners') !== null && metric(leader, 'synced_followers') !== null,
   ),
   'leader-changed': inEnsemble(
-    all(
-      leaderNeed(() => true),
-      stateful,
-      ensembleNeed('history', ({ before }) => before?.leader != null),
-    ),
+    hasLeader,
+    stateful,
+    ensembleNeed('history', ({ before }) => before?.leader != null),
   ),
   'leader-young': leaderNeed((leader) => metric(leader, 'leader_uptime') !== null),
-  elections: inEnsemble(all(zxids, counter('looking_count'))),
+  elections: inEnsemble(zxids, counter('looking_count')),
   restarted: all(reports('packets_received'), earlier),
   'sessions-collapse': all(
     reportedByAny(({ leader }) => leader !== null && metric(leader, 'global_sessions') !== null),

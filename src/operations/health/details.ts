@@ -71,32 +71,35 @@ export async function collectDetails(
 ): Promise<CollectedDetails> {
   const isSelected = (code: Rule['code']) => options.rules.some((rule) => rule.code === code)
   const skipsHosts = options.local === false || !HOST_RULES.some(isSelected)
-  const hostDetails = skipsHosts ? null : await collectHostDetails(initialOverview, target, options)
+  const { local, signal } = options
+  const surveysHosts = !skipsHosts && (local === true || target.servers.some(({ exec }) => exec !== null))
+  const surveyOptions = { includeLocal: local === true, signal }
+  const hostDetails = surveysHosts
+    ? await (await import('./local.ts')).surveyHosts(initialOverview.members, target, surveyOptions)
+    : null
   const overview =
     hostDetails === null
       ? initialOverview
       : { ...initialOverview, members: initialOverview.members.map((one) => withHostMetrics(one, hostDetails)) }
   const probing = isSelected('health.client-port')
-    ? clientPortsOf(overview, target, hostDetails, options.signal)
+    ? clientPortsOf(overview, target, hostDetails, signal)
     : Promise.resolve(undefined)
   const [clientPorts, nextStarts, certificates, clients, data, recounted, backup] = await Promise.all([
     probing,
     hostDetails !== null && isSelected('health.next-start')
-      ? nextStartsOf(overview, target, hostDetails, options.signal)
+      ? nextStartsOf(overview, target, hostDetails, signal)
       : undefined,
     isSelected('health.certificate-expiry')
       ? probing.then((ports) => certificatesOf(target, overview, hostDetails?.configs ?? [], ports, options))
       : [],
-    isSelected('health.client-connections') ? clientsOf(overview, target, options.signal) : NO_DETAILS.clients,
+    isSelected('health.client-connections') ? clientsOf(overview, target, signal) : NO_DETAILS.clients,
     isSelected('health.digest-mismatches') || isSelected('health.znodes-differ')
-      ? dataFacts(overview.members, target, options.signal)
+      ? dataFacts(overview.members, target, signal)
       : null,
     isSelected('health.znodes-differ') || isSelected('health.ephemerals-differ')
-      ? recount(overview.members, target, options.signal)
+      ? recount(overview.members, target, signal)
       : undefined,
-    isSelected('health.backup-age') && options.backup
-      ? backupFacts(options.backup, target.timeoutMs, options.signal)
-      : null,
+    isSelected('health.backup-age') && options.backup ? backupFacts(options.backup, target.timeoutMs, signal) : null,
   ])
   const hosts = { local: hostDetails?.facts ?? NO_DETAILS.local, hostFailures: hostDetails?.unseen, skipsHosts }
   return { overview, details: { ...hosts, nextStarts, clientPorts, certificates, clients, data, recounted, backup } }
@@ -112,17 +115,6 @@ const HOST_RULES: readonly Rule['code'][] = [
   'health.client-port',
   'health.exec-failed',
 ]
-
-async function collectHostDetails(
-  { members }: Overview,
-  target: Target,
-  options: DetailOptions,
-): Promise<HostDetails | null> {
-  const { local, signal } = options
-  if (local === undefined && target.servers.every(({ exec }) => exec === null)) return null
-  const { surveyHosts } = await import('./local.ts')
-  return surveyHosts(members, target, { includeLocal: local === true, signal })
-}
 
 function withHostMetrics(member: ObservedMember, { metrics }: HostDetails): ObservedMember {
   const { answer } = member

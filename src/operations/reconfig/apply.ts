@@ -121,7 +121,15 @@ async function runSteps(work: ReconfigWork, run: Run): Promise<Applied> {
     const error = cutOff ? cutOffError('refused.unreachable') : halt.error
     throw stoppedError({ ...halt, error }, before + halt.index, flags)
   }
-  const postChecks = await verifyAfter(work, committed, joined)
+  const postChecks = await verifyReconfig(committed, {
+    target: seen.target,
+    sessions: seen.sessions,
+    addresses: addressesAfter(committed, seen, joined),
+    signal,
+    removed: work.leaving,
+    stopping: work.stops.length > 0,
+    down: new Set(seen.overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
+  })
   const done = resumed === null ? new Set<number>() : progressOf(resumed.journal).done
   const context = { seen, run, before: before + requests.length, done, signal }
   const { open, verified, ...halted } = await stopRemoved(work.stops, postChecks, context)
@@ -204,14 +212,12 @@ async function requirePreflight(
   }
 }
 
-type Joiners = readonly { readonly id: number; readonly member: ObservedMember }[]
-
 /** Returns the joiners that do not have the lock znode yet. A joiner that accepts no session counts as having it. */
 async function joinersWithoutLock(
-  joiners: Joiners,
+  joiners: readonly JoinerObservation[],
   { sessions }: EnsembleObservation,
   lock: Session | null,
-): Promise<Joiners> {
+): Promise<readonly JoinerObservation[]> {
   if (lock === null) return []
   const seen = await Promise.all(
     joiners.map(({ member }) =>
@@ -228,22 +234,4 @@ async function joinersWithoutLock(
     ),
   )
   return joiners.filter((_, i) => !seen[i])
-}
-
-function verifyAfter(
-  work: ReconfigWork,
-  committed: CommittedConfig,
-  joined: readonly JoinerObservation[],
-): Promise<readonly Check[]> {
-  const { seen, signal } = work
-  const { sessions, target, overview } = seen
-  return verifyReconfig(committed, {
-    target,
-    sessions,
-    addresses: addressesAfter(committed, seen, joined),
-    signal,
-    removed: work.leaving,
-    stopping: work.stops.length > 0,
-    down: new Set(overview.members.filter(({ answer }) => answer === null).map((member) => idOf(member)!)),
-  })
 }

@@ -20,7 +20,7 @@ import type { Finding } from '../../support/finding.ts'
 import { applyReconfig, type ReconfigWork } from './apply.ts'
 import { checkAuthorization } from './authorised.ts'
 import { type PreCheck, warningOf } from './check-result.ts'
-import { prechecks } from './ensemble-checks.ts'
+import { applyStrict, prechecks } from './ensemble-checks.ts'
 import { preflightChecks } from './host-checks.ts'
 import { joinerChecks, movedChecks } from './joiner-checks.ts'
 import { observeJoiners } from './locate.ts'
@@ -169,10 +169,6 @@ const PERMANENT_REFUSALS = [
   'refused.joiner-differs',
 ]
 
-function applyStrict(check: PreCheck, strict: boolean): PreCheck {
-  return strict && check.result === 'warned' ? { ...check, result: 'refused', code: 'refused.strict' } : check
-}
-
 function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]): Refusal | null {
   const found = checks.find(({ result, code }) => result === 'refused' && (codes?.includes(code!) ?? true))
   return found === undefined
@@ -180,13 +176,8 @@ function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]):
     : { code: found.code!, why: `${found.check}: ${found.detail}`, counterexample: null }
 }
 
-interface NamedEnsemble {
-  readonly target: EnsembleObservation['target']
-  readonly sessions: Pick<EnsembleObservation['sessions'], 'addresses'>
-}
-
 /** Refuses a new change while an earlier one is unfinished. */
-export async function refuseIfUnfinished({ target, sessions }: NamedEnsemble): Promise<Refusal | null> {
+export async function refuseIfUnfinished({ target, sessions }: EnsembleObservation): Promise<Refusal | null> {
   const open = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
   return open === undefined ? null : unfinishedRefusal(open, target.flags)
 }

@@ -44,15 +44,13 @@ export interface PlannedChange {
 export function prechecks(seen: EnsembleObservation, change: PlannedChange, options: PreOptions): PreCheck[] {
   const downgrade = (check: PreCheck): PreCheck =>
     check.result === 'refused' && options.degraded ? { ...check, result: 'warned', code: 'reconfig.degraded' } : check
-  const strict = (check: PreCheck): PreCheck =>
-    check.result === 'warned' && options.strict ? { ...check, result: 'refused', code: 'refused.strict' } : check
   return [
     pre1(seen, change, options),
     pre2(seen),
     downgrade(pre3(seen, change)),
     pre4(seen, change.committed),
     checkAuthorization(seen),
-    strict(pre6(seen)),
+    applyStrict(pre6(seen), options.strict),
     change.disk ?? notChecked('PRE7', QUESTIONS.disk, SETUP_GAPS.noPlan),
     notChecked(
       'PRE8',
@@ -62,6 +60,10 @@ export function prechecks(seen: EnsembleObservation, change: PlannedChange, opti
     pre9(seen),
     pre10(seen, change),
   ]
+}
+
+export function applyStrict(check: PreCheck, strict: boolean): PreCheck {
+  return strict && check.result === 'warned' ? { ...check, result: 'refused', code: 'refused.strict' } : check
 }
 
 const nameOf = (member: ObservedMember): string => `server ${idOf(member) ?? member.address.host}`

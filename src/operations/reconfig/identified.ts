@@ -6,7 +6,8 @@ import type { Session } from '../../net/client/session.ts'
 import { serverOf } from '../../net/observe/from-client.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import type { ObservedMember } from '../../net/observe/model.ts'
-import { isCode, isKind } from '../../support/errors.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
+import { inconclusive } from './access-probes.ts'
 import type { Sessions } from './sessions.ts'
 
 const SERVING_STATES: readonly string[] = ['leading', 'following', 'observing', 'serving']
@@ -18,26 +19,14 @@ export async function identifyMember(member: ObservedMember, sessions: Pick<Sess
   // The voting view omits observers, groups and weights, so it cannot be compared with the configuration.
   const complete = answer.membership?.from === 'voting-view' ? null : answer.membership
   if (answer.id !== null && complete !== null) return member
-  try {
-    const own = await sessions.at(member, readIdentity)
-    return {
-      ...member,
-      answer: { ...answer, id: answer.id ?? own.id, membership: complete ?? own.membership ?? answer.membership },
-    }
-  } catch (error) {
-    if (isKind(error, 'server')) return member
-    throw error
-  }
+  const own = await sessions.at(member, readIdentity).catch(inconclusive)
+  if (own === null) return member
+  const membership = complete ?? own.membership ?? answer.membership
+  return { ...member, answer: { ...answer, id: answer.id ?? own.id, membership } }
 }
 
 async function readIdentity(session: Session) {
   const id = serverOf(session)
-  const text = await session.config().then(
-    (config) => config.text,
-    (error) => {
-      if (isCode(error, 'server.no-node', 'server.no-auth', 'server.answer')) return ''
-      throw error
-    },
-  )
-  return { id, membership: membershipOf(text.split('\n'), 'config-znode') }
+  const config = await session.config().catch(ignoreCodes('server.no-node', 'server.no-auth', 'server.answer'))
+  return { id, membership: membershipOf(config?.text.split('\n') ?? [], 'config-znode') }
 }

@@ -22,6 +22,7 @@ import { observeMember } from '../../net/observe/member.ts'
 import { membershipOf } from '../../net/observe/membership.ts'
 import { idOf, type ObservedMember, type ObserveOptions, stateOf } from '../../net/observe/model.ts'
 import { type ParsedMembership, parseMembership } from '../../quorum/membership.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
 import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { inconclusive, probeReconfigEnabled, probeWriteAccess } from './access-probes.ts'
@@ -152,17 +153,8 @@ async function membersOf(
 
 async function readAccess(session: Session): Promise<Access> {
   const committed = await readCommittedConfig(session)
-  const acl =
-    committed === null
-      ? null
-      : await session.acl(CONFIG).then(
-          (read) => read.acl,
-          (error) => {
-            if (isCode(error, 'server.no-auth', 'server.no-node')) return null
-            throw error
-          },
-        )
-  return { committed, acl, identities: null, lock: await lockHolder(session) }
+  const read = committed && (await session.acl(CONFIG).catch(ignoreCodes('server.no-auth', 'server.no-node')))
+  return { committed, acl: read?.acl ?? null, identities: null, lock: await lockHolder(session) }
 }
 
 const CONFIG = '/zookeeper/config'
@@ -170,15 +162,10 @@ const CONFIG = '/zookeeper/config'
 /** Syncs first, to see all earlier commits. Null if none is stored: 3.4, standalone, or reconfigEnabled=false. */
 export async function readCommittedConfig(session: Session): Promise<CommittedConfig | null> {
   await session.sync('/')
-  try {
-    const { text, version } = await session.config()
-    const membership = membershipOf(text.split('\n'), 'config-znode')
-    if (membership === null) return null
-    return { version, membership: parseMembership(membership.text.split('\n')), text: membership.text }
-  } catch (error) {
-    if (isCode(error, 'server.no-node', 'server.answer')) return null
-    throw error
-  }
+  const config = await session.config().catch(ignoreCodes('server.no-node', 'server.answer'))
+  const text = config && membershipOf(config.text.split('\n'), 'config-znode')?.text
+  if (config === undefined || text === undefined) return null
+  return { version: config.version, membership: parseMembership(text.split('\n')), text }
 }
 
 /** Each member has its own superuser, so prefer a member on which the login is the superuser. Null before 3.7. */

@@ -19,7 +19,7 @@ import type { Executor } from '../../net/remote/command.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import { plural } from '../../support/plural.ts'
-import { notChecked, type PreCheck, passed, refused, warned } from './check-result.ts'
+import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
 import type { PlannedChange } from './ensemble-checks.ts'
 import { electionPorts, JOINER_PORTS, joinerPortsFromHere } from './joiner-ports.ts'
 import type { EnsembleObservation, JoinerObservation } from './observe.ts'
@@ -60,12 +60,7 @@ export async function pathChecks(
       if (check.result !== 'refused') return check
       const risk = check.code === 'refused.membership' ? 'membership' : BLOCKED_PATH
       return accept.includes(risk)
-        ? warned(
-            check.check,
-            check.about,
-            check.detail,
-            risk === BLOCKED_PATH ? 'reconfig.blocked-path' : 'reconfig.accepted',
-          )
+        ? { ...check, result: 'warned', code: risk === BLOCKED_PATH ? 'reconfig.blocked-path' : 'reconfig.accepted' }
         : { ...check, detail: `${check.detail} (to proceed anyway, pass --accept ${risk})` }
     },
   )

@@ -21,9 +21,7 @@ import { type Acceptable, refusedPath, refusedRequest } from './refusals.ts'
 import { commandOf, type UndoRequest, undoRequestOf } from './undo.ts'
 import { type DesiredChange, type Path, pathsOf } from './wanted.ts'
 
-export type { CurrentState as Present, MemberObservation as SeenMember } from './current-state.ts'
 export type { Acceptable } from './refusals.ts'
-export type { DesiredChange as Wanted } from './wanted.ts'
 
 /** The arguments of one reconfig request. */
 export interface ReconfigStep {

@@ -10,6 +10,7 @@
 
 import { CUT_OFF, CUT_OFF_HINT, isCutOff, noQuorumHint } from '../../ensemble/outage.ts'
 import type { ObservedEnsemble } from '../../net/observe/ensemble.ts'
+import { ignoreCodes } from '../../support/attempt.ts'
 import { clock } from '../../support/clock.ts'
 import { type CodeName, isCode, ZkopsError } from '../../support/errors.ts'
 import { hex64 } from '../../support/hex.ts'
@@ -78,12 +79,8 @@ export async function request(step: ReconfigStep, version: bigint, context: Requ
 async function readBack(sessions: Sessions, signal: AbortSignal, until: number): Promise<CommittedConfig | null> {
   for (;;) {
     signal.throwIfAborted()
-    try {
-      const committed = await sessions.with(readCommittedConfig)
-      if (committed !== null) return committed
-    } catch (error) {
-      if (!isCode(error, ...UNCERTAIN)) throw error
-    }
+    const committed = await sessions.with(readCommittedConfig).catch(ignoreCodes(...UNCERTAIN))
+    if (committed != null) return committed
     if (clock.now() > until) return null
     await clock.sleep(RETRY_MS, signal)
   }

@@ -34,10 +34,9 @@ export interface Sessions {
 export async function sessionsFor(target: Target, prompt: SecretPrompt, signal: AbortSignal): Promise<Sessions> {
   const { auth } = target
   const access = await accessOf(target)
-  const credentials = auth === null ? null : await passwordOf(auth, prompt)
-  const fullCredentials = auth === null ? null : `${auth.user}:${credentials}`
+  const credentials = auth === null ? null : `${auth.user}:${await passwordOf(auth, prompt)}`
   const addresses = target.connect.map(hostPort)
-  return sessionsAt({ target, credentials: fullCredentials, access, addresses, signal }, addresses)
+  return sessionsAt({ target, credentials, access, addresses, signal }, addresses)
 }
 
 interface SessionParts {

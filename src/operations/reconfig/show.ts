@@ -8,15 +8,16 @@
  *    read if the zoo.cfg is on this machine (--config, or `config` in the inventory).
  */
 
-import { peerAddress, type ServerLine } from '../../config/ensemble.ts'
+import { peerAddress } from '../../config/ensemble.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { type LiveOptions, observeFound } from '../../ensemble/observe-target.ts'
 import { CUT_OFF, isCutOff, isUnreached, noQuorumHint } from '../../ensemble/outage.ts'
 import { isFormerMember, memberKey, memberName, type Overview } from '../../ensemble/overview.ts'
-import { entryClientAddress, type Membership } from '../../net/observe/membership.ts'
+import type { Membership } from '../../net/observe/membership.ts'
 import { idOf, type MemberState, type ObservedMember, platformOf, stateOf } from '../../net/observe/model.ts'
 import { listGroups } from '../../net/observe/server-lists.ts'
+import { maxOf } from '../../support/bigint.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
@@ -99,10 +100,7 @@ export async function showReconfig(options: LiveOptions, signal: AbortSignal): P
     quorumSystem: newest !== null && newest.groups.size > 0 ? 'hierarchical' : 'majority',
     servers: newest === null ? [] : serversOf(newest, overview.members),
     byMember,
-    pending: proposals.reduce<bigint | null>(
-      (max, one) => (max === null || one.version > max ? one.version : max),
-      null,
-    ),
+    pending: proposals.length === 0 ? null : proposals.map((one) => one.version).reduce(maxOf),
     findings: [
       ...(version === null
         ? [noDynamicConfigFinding(overview)]
@@ -134,13 +132,16 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
     .map((server): ServerRow => {
       const id = Number(server.id)
       const member = members.find((one) => idOf(one) === id)
-      const client = entryClientAddress(server)
+      const { host = '', quorumPort = 0, electionPort = null } = server.addresses[0] ?? {}
       return {
         id,
         role: server.role,
-        ...peerOf(server),
+        host,
+        quorumPort,
+        electionPort,
+        addresses: server.addresses.slice(1).map(peerAddress),
         clientAddress: server.client === null ? null : server.client.host,
-        clientPort: client.port,
+        clientPort: server.client?.port ?? null,
         weight: hierarchical ? Number(membership.weights.get(server.id) ?? 1n) : null,
         group: groups.get(server.id) ?? null,
         state: member === undefined ? 'down' : isUnreached(member) ? 'unknown' : stateOf(member),
@@ -148,12 +149,6 @@ function serversOf(membership: Membership, members: readonly ObservedMember[]): 
       }
     })
     .sort((a, b) => a.id - b.id)
-}
-
-function peerOf({ addresses }: ServerLine) {
-  const [first, ...others] = addresses
-  const { host = '', quorumPort = 0, electionPort = null } = first ?? {}
-  return { host, quorumPort, electionPort, addresses: others.map(peerAddress) }
 }
 
 /** Reports the members of the configuration that were not queried. */
@@ -193,16 +188,11 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
   const versions = `version ${versionText(membership)}, but the newest is ${versionText(newest)}`
   const what = entries.length === 0 ? '' : `: ${entries.join('; ')}`
   const message = `server ${id} has ${isStatic ? 'a different server list than the other members' : versions}${what}`
-  const advice = isStatic
-    ? { remedy: `Correct the server.N entries in the configuration of server ${id}, then restart it.` }
-    : {}
-  return [
-    reconfigFinding('reconfig.members-differ', 'error', message, {
-      member: key,
-      evidence: { differences: entries },
-      ...advice,
-    }),
-  ]
+  const remedy = isStatic
+    ? `Correct the server.N entries in the configuration of server ${id}, then restart it.`
+    : undefined
+  const evidence = { differences: entries }
+  return [reconfigFinding('reconfig.members-differ', 'error', message, { member: key, evidence, remedy })]
 }
 
 const versionText = ({ version }: Membership): string => (version === null ? 'unknown' : hex64(version))
@@ -212,10 +202,7 @@ function noDynamicConfigFinding(overview: Overview): Finding {
   const { members } = overview
   const states = members.map((member) => `${memberKey(member)}: ${isUnreached(member) ? 'unknown' : stateOf(member)}`)
   const finding = (message: string, remedy?: string): Finding =>
-    reconfigFinding('reconfig.not-kept', 'error', message, {
-      evidence: { states },
-      ...(remedy === undefined ? {} : { remedy }),
-    })
+    reconfigFinding('reconfig.not-kept', 'error', message, { evidence: { states }, remedy })
   if (isCutOff(overview)) return finding(CUT_OFF, noQuorumHint(overview))
   if (members.every(({ answer }) => answer === null)) return finding('no member answers', noQuorumHint(overview))
   if (members.some(({ answer }) => answer !== null && answer.state !== 'looking'))

@@ -10,9 +10,17 @@ import { isUnreached } from '../../ensemble/outage.ts'
 import { verifyExecutors } from '../../ensemble/verify-executors.ts'
 import { observeMember } from '../../net/observe/member.ts'
 import { idOf, isReplaced, type ObservedMember } from '../../net/observe/model.ts'
-import { type Applied, type Check, makePlan, type Plan, type PlanBase } from '../../support/change.ts'
+import {
+  type Applied,
+  type Check,
+  makePlan,
+  type Plan,
+  type PlanBase,
+  reversibleStep,
+  throwIfRefused,
+} from '../../support/change.ts'
 import { clock } from '../../support/clock.ts'
-import { type ErrorCode, isCode, ZkopsError } from '../../support/errors.ts'
+import { isCode, ZkopsError } from '../../support/errors.ts'
 import { warn } from '../../support/warn.ts'
 import type { EnsembleObservation } from './observe.ts'
 import { safeToStop } from './verify.ts'
@@ -43,7 +51,7 @@ export async function stopsOf(
   const staying = overview.members.filter((member) => idOf(member) !== null && !ids.includes(idOf(member)!))
   const allMembers = [...leaving, ...staying].map((member) => ({ ...actionMember(member), up: member.answer !== null }))
   const { refused, findings } = await verifyExecutors({ actions, members: allMembers, ids, purpose: 'stop', signal })
-  if (refused !== null) throw new ZkopsError(refused.code as ErrorCode, refused.why)
+  throwIfRefused(refused)
   for (const { message } of findings) warn(message)
   return leaving.flatMap((member, i) => {
     const disable = actions.disable(members[i]!)
@@ -58,12 +66,7 @@ function actionMember(member: ObservedMember): ActionMember {
 }
 
 export function withStops<Base extends PlanBase>(plan: Plan<Base>, stops: readonly Stop[]): Plan<Base> {
-  const own = stops.map(({ member, action }) => ({
-    action: action.verb,
-    target: `server ${idOf(member)}`,
-    detail: action.text,
-    reversible: true,
-  }))
+  const own = stops.map(({ member, action }) => reversibleStep(action.verb, `server ${idOf(member)}`, action.text))
   return makePlan({ ...plan, steps: [...plan.steps.map(({ n: _, ...step }) => step), ...own] })
 }
 

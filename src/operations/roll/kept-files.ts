@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { putOwnFile } from '../../io/replace-file.ts'
-import { fileError } from '../../support/errors.ts'
+import { throwFileError } from '../../support/attempt.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readBounded } from '../../support/read-file.ts'
 import { stateDirectory } from '../../support/state-directory.ts'
@@ -29,10 +29,7 @@ export function savedFilesDirectory(drafts: readonly MemberDraft[]): string {
 /** Throws `stopped.output`. */
 export async function saveFiles(directory: string, drafts: readonly MemberDraft[]): Promise<void> {
   for (const { id, before, after } of drafts) {
-    for (const [kind, bytes] of [
-      ['old', before],
-      ['new', after],
-    ] as const) {
+    for (const [kind, bytes] of Object.entries({ old: before, new: after })) {
       const memberDirectory = join(directory, kind, String(id))
       await mkdir(memberDirectory, { recursive: true, mode: 0o700 })
       await putOwnFile(join(memberDirectory, 'zoo.cfg'), bytes, 0o600)
@@ -42,7 +39,7 @@ export async function saveFiles(directory: string, drafts: readonly MemberDraft[
 
 /** Reads the saved files of the members that have any. Throws `input.*`. */
 export async function readSavedDrafts(directory: string, env: RollEnv): Promise<readonly MemberDraft[]> {
-  const ids = (await readdir(join(directory, 'new')).catch(rethrowAsFileError(directory))).map(Number)
+  const ids = (await readdir(join(directory, 'new')).catch(throwFileError(directory))).map(Number)
   const read = async (kind: string, id: number) =>
     readBounded(join(directory, kind, String(id), 'zoo.cfg'), LIMITS.configuration)
   return Promise.all(
@@ -53,8 +50,4 @@ export async function readSavedDrafts(directory: string, env: RollEnv): Promise<
         return { id: member.id, file: (await configOf(member, env)).file, before, after }
       }),
   )
-}
-
-const rethrowAsFileError = (file: string) => (error: unknown) => {
-  throw fileError(error, file)
 }

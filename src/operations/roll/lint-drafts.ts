@@ -1,8 +1,7 @@
 /* Parses and lints the files of a roll for each member's release. Only findings that the change adds are reported. */
 
 import type { RollMember } from '../../change/restart/view.ts'
-import type { LoadedMember } from '../../config/files/load.ts'
-import { type Release, releaseOf } from '../../config/release.ts'
+import { releaseOf } from '../../config/release.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Refusal } from '../../support/change.ts'
@@ -34,12 +33,13 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
   const now: Finding[] = []
   let rejected: Refusal | null = null
   for (const group of groupBy(files, ({ release }) => release.name).values()) {
-    const lint = (side: 'before' | 'after') =>
-      lintTogether(
-        group.map((one) => one[side]),
-        group[0]!.release,
-        env.signal,
-      )
+    const { release } = group[0]!
+    const lint = async (side: 'before' | 'after'): Promise<{ verdicts: Verdict[]; findings: readonly Finding[] }> => {
+      const loaded = group.map((one) => one[side])
+      const judged = await allVerdicts(loaded, [release], env.signal)
+      const verdicts = new Map(loaded.map(({ member }) => [member, judged.get(member)!.get(release.name)!]))
+      return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
+    }
     const [before, after] = [await lint('before'), await lint('after')]
     old.push(...before.findings)
     now.push(...after.findings)
@@ -60,16 +60,6 @@ export async function lintDrafts(drafts: readonly MemberDraft[], env: RollEnv): 
     findings: [...assumed, ...added],
     fixed: errorCodes(difference(old, now, changed)),
   }
-}
-
-async function lintTogether(
-  loaded: readonly LoadedMember[],
-  release: Release,
-  signal: AbortSignal,
-): Promise<{ readonly verdicts: readonly Verdict[]; readonly findings: readonly Finding[] }> {
-  const judged = await allVerdicts(loaded, [release], signal)
-  const verdicts = new Map(loaded.map(({ member }) => [member, judged.get(member)!.get(release.name)!]))
-  return { verdicts: [...verdicts.values()], findings: ruleFindings(verdicts, release) }
 }
 
 function rejection(

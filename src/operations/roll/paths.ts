@@ -16,11 +16,11 @@ import {
 } from '../../ensemble/network/paths.ts'
 import { predatesConfig } from '../../ensemble/preflight/next-start.ts'
 import { addressChanges } from '../../ensemble/preflight/server-lists.ts'
+import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
-import { type Refusal, refusal } from '../../support/change.ts'
+import { refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import { rollFinding } from './findings.ts'
 import { readConfig } from './member-config.ts'
@@ -29,9 +29,7 @@ import type { RollEnv, RollKind } from './work.ts'
 
 type Roll = RollEnv & { readonly kind: RollKind }
 
-export interface PathJudgement {
-  readonly refused: Refusal | null
-  readonly findings: readonly Finding[]
+export interface PathJudgement extends Judgement {
   /** Notes for the plan on which paths were checked. */
   readonly notes: readonly string[]
 }

@@ -22,7 +22,7 @@ import { securityFiles } from '../../ensemble/preflight/start-files.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import type { Membership } from '../../net/observe/membership.ts'
 import { listDifferences } from '../../net/observe/server-lists.ts'
-import { type ErrorCode, ZkopsError } from '../../support/errors.ts'
+import { throwIfRefused } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { type Preflight, type PreflightMember, preflight } from '../ensemble/preflight.ts'
@@ -166,8 +166,7 @@ export async function rollPreflight(
 /** Throws `refused.*` if the preflight finds a fault that is not accepted. */
 export async function requirePreflight(view: RollView, step: RollStep, surveys: Surveys, roll: Roll): Promise<void> {
   const { answers } = await rollPreflight(view, [step], surveys, roll)
-  const refused = firstRefusal(answers, roll.accept)
-  if (refused !== null) throw new ZkopsError(refused.code as ErrorCode, refused.why)
+  throwIfRefused(firstRefusal(answers, roll.accept))
 }
 
 /** Notes for the plan on which checks ran and which did not. */

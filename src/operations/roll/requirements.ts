@@ -67,9 +67,7 @@ function adminServer(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv
   const state = affected.every(({ propertiesSeen }) => propertiesSeen) ? 'is not set' : 'could not be confirmed'
   const message = `ZooKeeper ${to.name} starts its AdminServer only with admin.enableServer=true, which ${state} on ${namesOf(affected)}. Without it, metrics, session lists and digests are available only through whitelisted four-letter commands`
   const remedy = `Before the upgrade, run: zkops roll config --set admin.enableServer=true${flags}`
-  return [
-    { ...rollFinding('roll.upgrade-admin', 'warning', message, { evidence: { members: idsOf(affected) } }), remedy },
-  ]
+  return [rollFinding('roll.upgrade-admin', 'warning', message, { evidence: { members: idsOf(affected) }, remedy })]
 }
 
 function digestLogins(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv): readonly Finding[] {
@@ -83,9 +81,7 @@ function digestLogins(runtimes: Runtimes, to: Release, { flags }: RequirementsEn
   const message = `ZooKeeper ${name} refuses SASL logins with DIGEST-MD5 unless fips-mode=false, and ${state} on ${namesOf(affected)}`
   const remedy = `If the JAAS file uses DigestLoginModule, first run: zkops roll config --set fips-mode=false${flags}`
   const evidence = { members: idsOf(affected) }
-  return [
-    { ...rollFinding('roll.upgrade-sasl', withJaas.length > 0 ? 'warning' : 'info', message, { evidence }), remedy },
-  ]
+  return [rollFinding('roll.upgrade-sasl', withJaas.length > 0 ? 'warning' : 'info', message, { evidence, remedy })]
 }
 
 function purgeInterval(runtimes: Runtimes, to: Release): readonly Finding[] {
@@ -106,5 +102,5 @@ function metricsPort(runtimes: Runtimes, to: Release, { flags }: RequirementsEnv
   const message = `ZooKeeper ${to.name} does not start with the Prometheus provider unless metricsProvider.httpPort or httpsPort is set, and neither is set on ${namesOf(affected)}`
   const remedy = `Before the upgrade, run: zkops roll config --set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}${flags}`
   const evidence = { members: idsOf(affected) }
-  return [{ ...rollFinding('roll.upgrade-metrics', 'warning', message, { evidence }), remedy }]
+  return [rollFinding('roll.upgrade-metrics', 'warning', message, { evidence, remedy })]
 }

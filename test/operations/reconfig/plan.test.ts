@@ -1,13 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { entriesOf } from '../../../src/operations/reconfig/current-state.ts'
-import {
-  type Acceptable,
-  type Present,
-  planReconfig,
-  type SeenMember,
-  type Wanted,
-} from '../../../src/operations/reconfig/plan.ts'
+import { type CurrentState, entriesOf, type MemberObservation } from '../../../src/operations/reconfig/current-state.ts'
+import { type Acceptable, planReconfig } from '../../../src/operations/reconfig/plan.ts'
+import type { DesiredChange } from '../../../src/operations/reconfig/wanted.ts'
 import { checkPlan } from '../../../src/quorum/check-plan.ts'
 import { parseMembership } from '../../../src/quorum/membership.ts'
 import { votersOf } from '../../../src/quorum/quorum.ts'
@@ -30,11 +25,11 @@ interface World {
   readonly standaloneEnabled?: boolean
 }
 
-function world(given: World = {}): Present {
+function world(given: World = {}): CurrentState {
   const { voters = [1, 2, 3], observers = [], joiners = [], down = [], behind = [], grouping = [] } = given
   const leader = given.leader ?? voters.at(-1)
   const entries = [...voters.map((id) => line(id)), ...observers.map((id) => line(id, 'observer')), ...grouping]
-  const seen = [...voters, ...observers, ...joiners].map((id): readonly [number, SeenMember] => {
+  const seen = [...voters, ...observers, ...joiners].map((id): readonly [number, MemberObservation] => {
     const connectedAs = id === leader ? 'leader' : observers.includes(id) ? 'observer' : 'follower'
     if (down.includes(id)) return [id, { runs: false, synced: false, connectedAs: null }]
     return [id, { ...SEEN, synced: !behind.includes(id), connectedAs }]
@@ -49,9 +44,9 @@ function world(given: World = {}): Present {
   }
 }
 
-const add = (...ids: number[]): Wanted => ({ kind: 'add', servers: ids.map((id) => line(id)) })
-const remove = (...ids: number[]): Wanted => ({ kind: 'remove', ids })
-const plan = (wanted: Wanted, given: World = {}, ...accept: Acceptable[]) =>
+const add = (...ids: number[]): DesiredChange => ({ kind: 'add', servers: ids.map((id) => line(id)) })
+const remove = (...ids: number[]): DesiredChange => ({ kind: 'remove', ids })
+const plan = (wanted: DesiredChange, given: World = {}, ...accept: Acceptable[]) =>
   planReconfig(wanted, world(given), new Set(accept))
 const requests = (...args: Parameters<typeof plan>) =>
   plan(...args).requests.map(({ joining, leaving, members }) => ({
@@ -66,7 +61,7 @@ test.each([
   ['zk1:2888:3889;2181', undefined],
   ['zk1:2888:3888;2182', undefined],
 ])('moving the only voter to %s gives %s, whatever is accepted', (spec, code) => {
-  const wanted: Wanted = { kind: 'address', server: `server.1=${spec}` }
+  const wanted: DesiredChange = { kind: 'address', server: `server.1=${spec}` }
   for (const observers of [[], [2]]) {
     expect(plan(wanted, { voters: [1], observers }, 'leader', 'unsafe').refused?.code).toBe(code)
   }
@@ -74,7 +69,7 @@ test.each([
 })
 
 describe('steps and their undo', () => {
-  test.each<readonly [string, Wanted, World, readonly object[], string]>([
+  test.each<readonly [string, DesiredChange, World, readonly object[], string]>([
     ['add one', add(4), { joiners: [4] }, [{ joining: line(4) }], 'zkops reconfig remove 4'],
     [
       'add two at once',
@@ -192,7 +187,7 @@ describe('steps and their undo', () => {
 })
 
 describe('refusals', () => {
-  test.each<readonly [string, Wanted, World, string, string]>([
+  test.each<readonly [string, DesiredChange, World, string, string]>([
     ['an id that is no member', remove(9), {}, 'refused.unknown-id', 'server 9 is not a member (members: 1, 2, 3)'],
     ['a role of one', { kind: 'role', id: 9, role: 'observer' }, {}, 'refused.unknown-id', 'server 9'],
     ['a member again', add(1), {}, 'refused.member', 'with the same entry'],
@@ -359,7 +354,7 @@ test('every accepted plan is safe at each step, never has two voters, and can be
       }
       const present = world(given)
       const joining = given.joiners!.map((id) => line(id))
-      const wanted: Wanted =
+      const wanted: DesiredChange =
         kind === 'add'
           ? { kind, servers: ids.map((id) => line(id)) }
           : kind === 'remove'
@@ -389,7 +384,7 @@ test('every accepted plan is safe at each step, never has two voters, and can be
       expect(check.safe).toBe(true)
       for (const to of memberships) if (voters > 2) expect(votersOf(to).length).not.toBe(2)
       // the way back, when everybody who runs is seen
-      const back: Present = { ...present, membership: memberships.at(-1)!, seen: allSeen(present) }
+      const back: CurrentState = { ...present, membership: memberships.at(-1)!, seen: allSeen(present) }
       const everything = new Set<Acceptable>(['leader', 'two-voters', 'reused-id', 'unsafe'])
       const undone = planReconfig({ kind: 'apply', entries: entriesOf(present.membership) }, back, everything)
       expect(entriesOf(undone.requests.at(-1)!.to)).toEqual(entriesOf(present.membership))
@@ -399,17 +394,17 @@ test('every accepted plan is safe at each step, never has two voters, and can be
   expect(planned).toBeGreaterThan(30)
 })
 
-function allSeen({ seen }: Present): Present['seen'] {
+function allSeen({ seen }: CurrentState): CurrentState['seen'] {
   return new Map([...seen].map(([id, { connectedAs }]) => [id, { ...SEEN, connectedAs: connectedAs ?? 'follower' }]))
 }
 
 describe('entries without a client address', () => {
   const bare = (id: number, role = 'participant') => line(id, role).split(';')[0]!
-  const present = (...ids: number[]): Present => ({
+  const present = (...ids: number[]): CurrentState => ({
     ...world({ voters: [1, 2, 3, 4], leader: 1 }),
     membership: parseMembership(ids.map((id) => bare(id))),
   })
-  const back: Wanted = { kind: 'add', servers: [bare(4)] }
+  const back: DesiredChange = { kind: 'add', servers: [bare(4)] }
 
   test('the undo of a removal accepts the entry as it was', () => {
     expect(planReconfig(remove(4), present(1, 2, 3, 4)).plan.undo).toBe(
@@ -419,12 +414,15 @@ describe('entries without a client address', () => {
     expect(planReconfig(back, present(1, 2, 3), new Set(['no-client-part'])).refused).toBeNull()
   })
 
-  test.each<Partial<Present>>([{ tlsOnly: true }, { returning: new Set([4]) }])('are added in bulk: %o', (known) => {
-    const { requests } = planReconfig(back, { ...present(1, 2, 3), ...known })
-    expect(requests).toMatchObject([{ joining: null, members: [1, 2, 3, 4].map((id) => bare(id)).join(',') }])
-  })
+  test.each<Partial<CurrentState>>([{ tlsOnly: true }, { returning: new Set([4]) }])(
+    'are added in bulk: %o',
+    (known) => {
+      const { requests } = planReconfig(back, { ...present(1, 2, 3), ...known })
+      expect(requests).toMatchObject([{ joining: null, members: [1, 2, 3, 4].map((id) => bare(id)).join(',') }])
+    },
+  )
 
-  test.each<Wanted>([
+  test.each<DesiredChange>([
     { kind: 'role', id: 4, role: 'observer' },
     { kind: 'address', server: 'server.4=zk4:2889:3889' },
   ])('are changed in bulk: $kind', (wanted) => {

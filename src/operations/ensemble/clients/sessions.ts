@@ -113,7 +113,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
   refuseKeeper(ensemble.members)
   const first = await connectionsOfAll(ensemble)
   const memberDump = options.heavy ? await fetchDump(ensemble) : null
-  const dump = memberDump?.report.dump ?? null
+  const dump = memberDump?.dump ?? null
   const reports = dump === null ? first : await connectionsOfAll(ensemble)
   const path = options.path === undefined ? null : await ownerOf(options.path, options, context, ensemble, dump)
   const all = sessionsOf(
@@ -143,11 +143,7 @@ export async function ensembleSessions(options: SessionsOptions, context: LiveCo
     findings: [
       ...disconnected.slice(0, MAX_FINDINGS).map(noConnection),
       ...unreportedFindings('connections', reports),
-      ...(memberDump === null || dump !== null
-        ? []
-        : unreportedFindings('sessions and ephemerals', [
-            { member: memberDump.member, unreported: memberDump.report.unreported },
-          ])),
+      ...(memberDump === null || dump !== null ? [] : unreportedFindings('sessions and ephemerals', [memberDump])),
       ...ensemble.findings,
     ],
   }
@@ -162,10 +158,7 @@ function memberOf({ member, via, connections }: MemberConnections): SessionsMemb
   return { ...clientMember(member, via), sessions: via === null ? null : ids.size }
 }
 
-interface MemberDump {
-  readonly member: ObservedMember
-  readonly report: DumpReport
-}
+type MemberDump = DumpReport & { readonly member: ObservedMember }
 
 const ORDER = ['leading', 'standalone', 'following', 'observing', 'serving', 'unknown']
 
@@ -176,8 +169,8 @@ async function fetchDump({ members, one }: QueryableEnsemble): Promise<MemberDum
     .sort((a, b) => ORDER.indexOf(stateOf(a)) - ORDER.indexOf(stateOf(b)))
   let last: MemberDump | null = null
   for (const member of candidates) {
-    last = { member, report: await one(member, readDump) }
-    if (last.report.dump !== null) return last
+    last = { member, ...(await one(member, readDump)) }
+    if (last.dump !== null) return last
   }
   return last
 }

@@ -33,12 +33,6 @@ function supportsContainers({ answer }: ObservedMember): boolean {
 /** A concurrent run may create the parent, or delete it while it is empty. */
 const TRIES = 5
 
-/** Throws `server.*`. */
-async function createParent(session: Session, { path, container }: CanaryParent): Promise<void> {
-  const mode = container ? 'container' : 'persistent'
-  await session.create(path, PARENT_MARK, mode).catch(ignoreCodes('server.node-exists'))
-}
-
 /** Creates an ephemeral child, and recreates the parent if another run has deleted it. Throws `server.*`. */
 export async function createCanary(session: Session, parent: CanaryParent, path: string, data: Buffer): Promise<void> {
   for (let tries = 1; ; tries++) {
@@ -47,7 +41,8 @@ export async function createCanary(session: Session, parent: CanaryParent, path:
       return
     } catch (error) {
       if (!isCode(error, 'server.no-node') || tries === TRIES) throw error
-      await createParent(session, parent)
+      const mode = parent.container ? 'container' : 'persistent'
+      await session.create(parent.path, PARENT_MARK, mode).catch(ignoreCodes('server.node-exists'))
     }
   }
 }

@@ -1,15 +1,7 @@
-/*
- * One canary round, with a writer on one member and a reader on another:
- *
- *   create   the writer creates an ephemeral znode
- *   read     the reader syncs with the leader and must read the same value
- *   watch    the writer changes the value, and the reader's watch must fire
- *   delete   the writer deletes the znode, and the reader must not see it after a sync
- */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { underlyingError } from '../../../net/client/errors.ts'
 import type { Session, WatchEvent } from '../../../net/client/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'
+import { withTimeout } from '../../../support/with-timeout.ts'
 import { canaryPayload } from './note.ts'
 import { type CanaryParent, createCanary } from './parent.ts'
 
@@ -55,7 +47,8 @@ export async function runRound({ writer, reader, parent, path, timeoutMs }: Roun
     })
     await timed('watch', async () => {
       await writer.set(path, changed)
-      const type = await withTimeout(Promise.race([watch.type, lost(reader)]), timeoutMs)
+      const lost = reader.lost.then((error) => Promise.reject(error))
+      const type = await withTimeout(Promise.race([watch.type, lost]), timeoutMs)
       if (type === undefined) throw mismatchError(`the watch on ${path} did not fire within ${timeoutMs} ms`)
       if (type !== 'changed') throw mismatchError(`the watch on ${path} fired with an unexpected event: ${type}`)
     })
@@ -86,22 +79,6 @@ function createWatcher() {
 async function cleanUp(writer: Session, path: string, { code }: ZkopsError): Promise<void> {
   if (['server.timeout', 'server.connection-loss', 'server.session-expired'].includes(code)) return
   await writer.delete(path).catch(() => {})
-}
-
-function lost({ lost: ended }: Session): Promise<never> {
-  return ended.then((error) => {
-    throw error
-  })
-}
-
-async function withTimeout<T>(promise: Promise<T>, timeoutMs: number): Promise<T | undefined> {
-  const timerAbort = new AbortController()
-  const timeoutPromise = sleep(timeoutMs, undefined, { signal: timerAbort.signal }).catch(() => undefined)
-  try {
-    return await Promise.race([promise, timeoutPromise])
-  } finally {
-    timerAbort.abort()
-  }
 }
 
 function mismatchError(message: string): ZkopsError {

@@ -169,22 +169,14 @@ async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome>
   const best = tried
     .filter(({ held }) => held !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
-  return { tried, removed, end: await removeParentVia(best, plan.parent) }
+  for (const { held } of best.slice(0, 2)) {
+    const end = await removeParent(held!.session, plan.parent).catch(nullOnFailure)
+    if (end !== null) return { tried, removed, end }
+  }
+  return { tried, removed, end: 'unknown' }
 }
 
 const withoutRounds = (trial: Trial): TrialResult => ({ ...trial, reader: null, rounds: [] })
-
-/** Tries at most two members, because more would take too long. */
-async function removeParentVia(
-  members: readonly TrialResult[],
-  parent: CanaryParent,
-): Promise<ParentCleanup | 'unknown'> {
-  for (const { held } of members.slice(0, 2)) {
-    const end = await removeParent(held!.session, parent).catch(nullOnFailure)
-    if (end !== null) return end
-  }
-  return 'unknown'
-}
 
 function metricsOf(member: CanaryMember, limits: ReadonlyMap<string, Limits>): readonly HealthMetric[] {
   return timesOf(member).map(([name, value]) => {

@@ -11,6 +11,7 @@ import {
   startOf,
 } from '../../../ensemble/certificate.ts'
 import { bySeverity, type Finding } from '../../../support/finding.ts'
+import { certsFinding } from './findings.ts'
 import {
   byCertificate,
   type CertificateCheckInput,
@@ -159,12 +160,7 @@ function* uncheckedPorts(
   foundChains: readonly FoundChain[],
 ): Generator<Finding> {
   if (foundChains.length === 0 && stores.length === 0 && ports.length === 0) {
-    yield finding({
-      code: 'certs.none',
-      severity: 'info',
-      message: 'no port or store is known to use TLS',
-      member: null,
-    })
+    yield certsFinding('certs.none', 'info', 'no port or store is known to use TLS')
   }
   if (ids.length === 0) return
   const message = `the quorum and election ports of server ${ids.join(', ')} were not checked: they are not known to use TLS`

@@ -58,9 +58,9 @@ export function tlsPorts(
     return clients.map(({ host, port }) => ({ member: null, kind: 'client', host, port, certain: true }))
   }
   const https = known.some(usesHttps)
-  return target.servers.flatMap((server) =>
-    portsOf(server, configOf(configs, server.id) ?? remote.get(server.id), all, https),
-  )
+  const configOf = (id: number): Member | undefined =>
+    configs.find((member) => memberId(member) === BigInt(id)) ?? remote.get(id)
+  return target.servers.flatMap((server) => portsOf(server, configOf(server.id), all, https))
 }
 
 function portsOf(
@@ -86,7 +86,3 @@ function portsOf(
 
 const usesHttps = (member: Member): boolean =>
   isEnabled(member, 'admin.forceHttps') || isEnabled(member, 'admin.portUnification')
-
-function configOf(configs: readonly Member[], id: number | null): Member | undefined {
-  return id === null ? undefined : configs.find((member) => memberId(member) === BigInt(id))
-}

@@ -18,7 +18,7 @@ import { fileSystemOf } from '../../../support/free-space.ts'
 import { noProgress } from '../../../support/progress.ts'
 import { HEAP_SHARE, SYNC_ASSUMPTIONS, SYNC_SAFETY_FACTOR, syncMs, treeHeapBytes } from '../../../tree/needs.ts'
 import { autopurgeOf } from '../autopurge.ts'
-import { certificateInput, type ForecastInput, type ForecastInputs, zxidInput } from './inputs.ts'
+import { certificateInput, type ForecastInput, type ForecastInputs, type SkippedForecast, zxidInput } from './inputs.ts'
 import { type SnapshotFigures, snapshotFigures } from './snapshot-figures.ts'
 import { type Point, trendOf } from './trend.ts'
 
@@ -38,6 +38,12 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
   const times = await zxidTimes(paths.logs, options)
   const trees = await treesOf(paths, times, options)
   const last = times.at(-1)
+  const unseen: SkippedForecast[] = []
+  if (last === undefined) unseen.push({ what: 'zxid', why: 'the logs contain no records' })
+  if (trees === null) unseen.push({ what: 'sequence', why: 'no intact snapshot was found' })
+  if (member?.jvm?.heapBytes == null)
+    unseen.push({ what: 'heap', why: 'unknown heap size: pass --config, with java.env next to it' })
+  if (member === null) unseen.push({ what: 'certificate', why: 'no key store is known: pass --config' })
   return {
     given: [
       ...(last === undefined ? [] : [zxidInput(last.zxid, times)]),
@@ -46,19 +52,7 @@ export async function fromDirectory(options: DirectoryOptions, now: number): Pro
       ...(await diskInputs(paths, times, member)),
       ...certificates(member, now),
     ],
-    unseen: [
-      ...(last === undefined ? [{ what: 'zxid', why: 'the logs contain no records' } as const] : []),
-      ...(trees === null ? [{ what: 'sequence', why: 'no intact snapshot was found' } as const] : []),
-      ...(member?.jvm?.heapBytes == null
-        ? [
-            {
-              what: 'heap',
-              why: 'unknown heap size: pass --config, with java.env next to it',
-            } as const,
-          ]
-        : []),
-      ...(member === null ? [{ what: 'certificate', why: 'no key store is known: pass --config' } as const] : []),
-    ],
+    unseen,
     basis: times.length < 2 ? null : { fromMs: times[0]!.atMs, toMs: last!.atMs, points: times.length },
   }
 }

@@ -1,7 +1,7 @@
 /* A standalone server needs a myid file before it can start as an ensemble of one. */
 
 import type { RollMember } from '../../../change/restart/view.ts'
-import type { Refusal } from '../../../support/change.ts'
+import { type Refusal, refusal } from '../../../support/change.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { runOnMember } from '../../roll/member-config.ts'
 import type { RollEnv } from '../../roll/work.ts'
@@ -14,9 +14,7 @@ interface MyidPlan {
 }
 
 export async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<MyidPlan> {
-  const refuse = (why: string): MyidPlan => ({
-    refused: { code: 'refused.myid', why, counterexample: { server: member.id } },
-  })
+  const refuse = (why: string): MyidPlan => ({ refused: refusal('myid', why, { server: member.id }) })
   const listed = env.found.target.servers.find(({ id }) => id === member.id)
   const dataDir = [file?.get('dataDir'), listed?.dataDir].find((path) => path?.startsWith('/'))
   if (dataDir == null)

@@ -44,7 +44,10 @@ export async function prepareEnable(
 ): Promise<PreparedEnable> {
   const found = await findTargetToChange(options.live)
   const { target } = found
-  const view = await firstView(found, context.signal)
+  const view = (await observerOf(found, context.signal)).first
+  if (view.overview.members.every(({ answer }) => answer === null)) {
+    throw noAnswerError(targetName(target), view.overview, target.flags)
+  }
   const unsupported = releaseRefusal(view)
   if (unsupported !== null) return unchanged(found, unsupported)
   const sessions = await sessionsFor(target, withConfirmation(prompt), context.signal)
@@ -96,15 +99,6 @@ function unchanged(
   const findings = [...found.findings, ...extraFindings]
   const change = refused === null ? idleChange(plan, findings) : refusedChange(plan, refused, findings)
   return { change, files: [], manual: [] }
-}
-
-async function firstView(found: FoundTarget, signal: AbortSignal): Promise<RollView> {
-  const { first } = await observerOf(found, signal)
-  const { overview } = first
-  if (overview.members.every(({ answer }) => answer === null)) {
-    throw noAnswerError(targetName(found.target), overview, found.target.flags)
-  }
-  return first
 }
 
 function releaseRefusal({ overview }: RollView): Refusal | null {
