@@ -6,6 +6,7 @@ import type { SaslMechanism } from '../net/client/sasl-mechanism.ts'
 import type { TlsMaterial } from '../net/exchange.ts'
 import type { Routes } from '../net/transport.ts'
 import { ZkopsError } from '../support/errors.ts'
+import { getOrInsert } from '../support/group.ts'
 import { passwordOf, type Target } from './inventory/target.ts'
 import { routesOf } from './routes.ts'
 
@@ -39,10 +40,7 @@ export async function tlsMaterial(files: TlsFiles | null): Promise<TlsMaterial |
 const mechanisms = new WeakMap<TargetSasl, Promise<SaslMechanism>>()
 
 function mechanismOf(sasl: TargetSasl, timeoutMs: number): Promise<SaslMechanism> {
-  const mechanism =
-    mechanisms.get(sasl) ?? import('./sasl-login.ts').then(({ saslMechanism }) => saslMechanism(sasl, timeoutMs))
-  mechanisms.set(sasl, mechanism)
-  return mechanism
+  return getOrInsert(mechanisms, sasl, async () => (await import('./sasl-login.ts')).saslMechanism(sasl, timeoutMs))
 }
 
 const adminPasswords = new WeakMap<TargetAdmin, Promise<string>>()
@@ -52,8 +50,7 @@ async function adminAccess(admin: TargetAdmin): Promise<AdminAccess> {
   const tls = await tlsMaterial(admin.tls)
   if (auth === null) return { tls, auth }
   if (isImplicitScheme(auth.scheme)) return { tls, auth: { scheme: auth.scheme, credentials: null } }
-  const password = adminPasswords.get(admin) ?? passwordOf(auth, noAdminPassword)
-  adminPasswords.set(admin, password)
+  const password = getOrInsert(adminPasswords, admin, () => passwordOf(auth, noAdminPassword))
   return { tls, auth: { scheme: auth.scheme, credentials: `${auth.user}:${await password}` } }
 }
 

@@ -134,19 +134,13 @@ async function probeMember(
 
 function linksTo(from: PathMember, to: PathMember, masterPort: number | undefined): readonly Link[] {
   const ends = { from: String(from.id), to: String(to.id) }
-  return from.addressesOf(to.id).flatMap(({ host, quorumPort, electionPort }): Link[] => [
-    ...(electionPort === null ? [] : [{ ...ends, port: 'election', host, number: electionPort } as const]),
-    ...(to.votes
-      ? [
-          {
-            ...ends,
-            port: masterPort === undefined ? 'quorum' : 'observer-master',
-            host,
-            number: masterPort ?? quorumPort,
-          } as const,
-        ]
-      : []),
-  ])
+  const learnerPort: Link['port'] = masterPort === undefined ? 'quorum' : 'observer-master'
+  return from
+    .addressesOf(to.id)
+    .flatMap(({ host, quorumPort, electionPort }): Link[] => [
+      ...(electionPort === null ? [] : [{ ...ends, port: 'election', host, number: electionPort } as const]),
+      ...(to.votes ? [{ ...ends, port: learnerPort, host, number: masterPort ?? quorumPort }] : []),
+    ])
 }
 
 /** One sentence for all members that have the same problem. */

@@ -7,12 +7,13 @@
  * Commands that read or replace all data (snapshot, restore) require `Authorization: <scheme> <credentials>` for a
  * user with all permissions on /. Otherwise they return 401 or 403.
  */
+
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { parseJson } from '../../formats/payload/json.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { hostPort } from '../../support/host-port.ts'
 import { isRecord } from '../../support/is-record.ts'
-import type { Endpoint, ExchangeOptions } from '../exchange.ts'
-import { httpGet } from './http.ts'
+import { converse, type Endpoint, type ExchangeOptions } from '../exchange.ts'
 
 export interface AdminReply {
   /** The `error` field. Null if the command succeeded. */
@@ -105,4 +106,37 @@ const SECOND_MS = 1000
 
 function notAdminServerError(endpoint: Endpoint, why: string): ZkopsError {
   return new ZkopsError('server.answer', `${hostPort(endpoint)} is not an AdminServer: ${why}`)
+}
+
+interface HttpResponse {
+  readonly status: number
+  readonly date: string | undefined
+  /** Incomplete if the peer closed the connection early. */
+  readonly body: string
+}
+
+/**
+ * Sends a GET request, and returns null if the peer does not respond with HTTP. The socket, plaintext or TLS, comes from
+ * `converse`, so name lookup, limits and errors are the same as for every other query.
+ */
+async function httpGet(
+  endpoint: Endpoint,
+  path: string,
+  headers: OutgoingHttpHeaders,
+  options: ExchangeOptions,
+): Promise<HttpResponse | null> {
+  const { get } = process.getBuiltinModule('node:http')
+  // node:http throws on characters outside Latin-1, which an internationalized host name may have.
+  const host = Buffer.from(hostPort(endpoint)).toString('latin1')
+  const chunks: Buffer[] = []
+  let response: IncomingMessage | undefined
+  await converse(endpoint, path, options, (socket) => {
+    const request = get({ path, headers: { Host: host, ...headers }, createConnection: () => socket }, (message) => {
+      response = message.on('data', (chunk: Buffer) => chunks.push(chunk))
+    })
+    // `converse` reports socket errors, and a parse error closes the socket.
+    request.on('error', () => {})
+  })
+  if (response === undefined) return null
+  return { status: response.statusCode!, date: response.headers.date, body: Buffer.concat(chunks).toString() }
 }

@@ -1,8 +1,8 @@
 /* The errors for a session that cannot be opened, shared by both clients. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ZkopsError } from '../../support/errors.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { cannotConnect } from '../connect-failure.ts'
-import type { ServerEndpoint } from './resolve.ts'
 import type { SessionOptions } from './types.ts'
 
 /** A server logs a warning for each probe, so ports are probed only if a session takes this long. */
@@ -23,7 +23,7 @@ export function noSession({ connect, timeoutMs }: SessionOptions, why?: string):
 
 /** Returns an error if every port requires TLS. Throws once the signal fires. */
 export async function missingTls(
-  endpoints: readonly ServerEndpoint[],
+  endpoints: readonly HostPort[],
   { timeoutMs, routes }: Pick<SessionOptions, 'timeoutMs' | 'routes'>,
   signal: AbortSignal,
   afterMs = PROBE_AFTER_MS,

@@ -1,15 +1,14 @@
 /* A read-only server disconnects a read-write client without giving a reason. */
 import { ZkopsError } from '../../support/errors.ts'
-import { hostPort } from '../../support/host-port.ts'
+import { type HostPort, hostPort } from '../../support/host-port.ts'
 import { fourLetterCommand } from '../admin/four-letter.ts'
-import type { ServerEndpoint } from './resolve.ts'
 import type { SessionOptions } from './types.ts'
 
 const PROBE_MS = 1000
 
 /** Returns an error if a server is read-only and none accepts writes. Read-only mode always allows `isro`. */
 export async function readOnlyError(
-  endpoints: readonly ServerEndpoint[],
+  endpoints: readonly HostPort[],
   options: SessionOptions,
 ): Promise<ZkopsError | null> {
   const queryOptions = {

@@ -1,15 +1,11 @@
 /* Resolves server addresses, and checks whether any of them accepts connections. */
 import { connect as connectSocket, isIP } from 'node:net'
 import { systemErrorCode, ZkopsError } from '../../support/errors.ts'
+import type { HostPort } from '../../support/host-port.ts'
 import { addressesOf } from '../lookup.ts'
 import type { Routes } from '../transport.ts'
 
-export interface ServerEndpoint {
-  readonly host: string
-  readonly port: number
-}
-
-export interface Address extends ServerEndpoint {
+export interface Address extends HostPort {
   /** The host as the user specified it. */
   readonly name: string
   /** Whether that name has other addresses too, which may be other servers. */
@@ -17,7 +13,7 @@ export interface Address extends ServerEndpoint {
 }
 
 /** Parses `host:port,…`. Throws `usage`. */
-export function parseEndpoints(connect: string): readonly ServerEndpoint[] {
+export function parseEndpoints(connect: string): readonly HostPort[] {
   return connect.split(',').map((member) => {
     const match = /^\[?([^\]]+)\]?:(\d+)$/.exec(member.trim())
     if (match === null) throw new ZkopsError('usage', `invalid address "${member}": expected host:port`)
@@ -27,7 +23,7 @@ export function parseEndpoints(connect: string): readonly ServerEndpoint[] {
 
 /** Replaces each name by its addresses, unless a relay is used. Throws `server.unresolvable` if no name resolves. */
 export async function resolveEndpoints(
-  endpoints: readonly ServerEndpoint[],
+  endpoints: readonly HostPort[],
   routes: Routes | null,
 ): Promise<readonly Address[]> {
   const found = await Promise.allSettled(endpoints.map((endpoint) => resolveEndpoint(endpoint, routes)))
@@ -36,7 +32,7 @@ export async function resolveEndpoints(
   throw (found[0] as PromiseRejectedResult).reason
 }
 
-async function resolveEndpoint({ host, port }: ServerEndpoint, routes: Routes | null): Promise<readonly Address[]> {
+async function resolveEndpoint({ host, port }: HostPort, routes: Routes | null): Promise<readonly Address[]> {
   if (isIP(host) !== 0 || (await routes?.to({ host, port })) != null) return [{ host, port, name: host }]
   try {
     const addresses = await addressesOf(host)
@@ -50,7 +46,7 @@ async function resolveEndpoint({ host, port }: ServerEndpoint, routes: Routes | 
 
 /** Returns undefined as soon as one address accepts a connection. Otherwise returns the reason for the failure. */
 export async function probeConnectFailure(
-  endpoints: readonly ServerEndpoint[],
+  endpoints: readonly HostPort[],
   timeoutMs: number,
 ): Promise<string | undefined> {
   const sockets = endpoints.map(({ host, port }) => connectSocket({ host, port, timeout: timeoutMs }))

@@ -10,6 +10,7 @@
  * `lresp` uses the server's own clock and is ignored. 3.4 to 3.9: ServerCnxn.dumpConnectionInfo, getConnectionInfo.
  */
 
+import { groupBy } from '../../support/group.ts'
 import { id64From, linesOf, numberFrom } from './fields.ts'
 import type { ObservedMember } from './model.ts'
 import { type PortResponse, type QueryOptions, queryMember, type Unreported } from './query.ts'
@@ -145,4 +146,21 @@ export function parseSocketAddress(value: unknown): Pick<Connection, 'address' |
   const match = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text)
   if (match === null) return { address: text === '' ? '?' : text, port: null }
   return { address: match[1]!, port: Number(match[2]) }
+}
+
+export interface TopClient {
+  readonly address: string
+  readonly connections: number
+}
+
+/**
+ * The address with the most connections to one client port of a member. maxClientCnxns applies to each port separately.
+ * Null if the connections cannot be listed or there are none. The cost grows with their number, so call this sparingly.
+ */
+export async function topClient(member: ObservedMember, options: QueryOptions): Promise<TopClient | null> {
+  if (member.answer === null) return null
+  const { connections } = await readConnections(member, options)
+  const byClient = groupBy(connections, ({ address, secure }) => `${address} ${secure}`)
+  const [top] = [...byClient.values()].sort((a, b) => b.length - a.length)
+  return top === undefined ? null : { address: top[0]!.address, connections: top.length }
 }

@@ -1,3 +1,8 @@
+/*
+ * Queries a member through a client session, which shows that it serves and gives /zookeeper/config. Opening a session
+ * is a transaction, so this is the last resort if neither four-letter commands nor the AdminServer are available.
+ */
+
 import { ignoreCodes } from '../../support/attempt.ts'
 import { hostPort } from '../../support/host-port.ts'
 import type { Session, SessionOptions } from '../client/session.ts'

@@ -66,11 +66,7 @@ export async function examineDirectories(
       // The same path on this machine may belong to another member.
       if (named !== undefined && id !== named.id && !(named.id === null && named.role === 'standalone')) continue
       const member = named ?? memberOf(found, id, members, dataDirs <= 1)
-      const logDir = logDirOf(
-        found,
-        member,
-        stores.filter((store) => isLogsOnly(store) && dataDirs === 1),
-      )
+      const logDir = logDirOf(found, member, dataDirs === 1 ? stores.filter(isLogsOnly) : [])
       const layout = logDir === undefined ? found : resolveLayout({ directory, config, logDir })
       if (covered.has(canonical(layout.dataDir.value))) continue
       for (const path of [directory, layout.dataDir.value, layout.dataLogDir.value]) covered.add(canonical(path))

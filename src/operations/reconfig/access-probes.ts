@@ -3,10 +3,11 @@
  * reconfigEnabled nor skipACL, and before 3.7 not the superuser either. Each probe sends a request with a version that
  * cannot match. It changes nothing, and the error shows which check rejected it.
  */
+
+import { CONFIG } from '../../net/client/config.ts'
 import type { Session } from '../../net/client/session.ts'
 import { isCode, isKind } from '../../support/errors.ts'
 
-const CONFIG = '/zookeeper/config'
 const IMPOSSIBLE_VERSION = 2 ** 31 - 2
 
 /** Returns whether the session may write /zookeeper/config, or null if unknown. The ACL is checked before the version. */

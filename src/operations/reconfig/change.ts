@@ -176,8 +176,13 @@ function firstRefusalIn(checks: readonly PreCheck[], codes?: readonly string[]):
     : { code: found.code!, why: `${found.check}: ${found.detail}`, counterexample: null }
 }
 
+interface NamedEnsemble {
+  readonly target: EnsembleObservation['target']
+  readonly sessions: Pick<EnsembleObservation['sessions'], 'addresses'>
+}
+
 /** Refuses a new change while an earlier one is unfinished. */
-export async function refuseIfUnfinished({ target, sessions }: EnsembleObservation): Promise<Refusal | null> {
+export async function refuseIfUnfinished({ target, sessions }: NamedEnsemble): Promise<Refusal | null> {
   const open = (await unfinishedJournals(ensembleName(target, sessions.addresses))).at(-1)
   return open === undefined ? null : unfinishedRefusal(open, target.flags)
 }

@@ -16,6 +16,7 @@ import type { FoundTarget, Target } from '../../ensemble/inventory/target.ts'
 import { memberAddressesOf, targetName } from '../../ensemble/observe-target.ts'
 import { isCutOff, noAnswerError, noQuorumHint } from '../../ensemble/outage.ts'
 import { type Overview, overviewOf } from '../../ensemble/overview.ts'
+import { CONFIG } from '../../net/client/config.ts'
 import type { Acl, Identity, Session } from '../../net/client/session.ts'
 import { type ObservedEnsemble, observeEnsemble } from '../../net/observe/ensemble.ts'
 import { observeMember } from '../../net/observe/member.ts'
@@ -156,8 +157,6 @@ async function readAccess(session: Session): Promise<Access> {
   const read = committed && (await session.acl(CONFIG).catch(ignoreCodes('server.no-auth', 'server.no-node')))
   return { committed, acl: read?.acl ?? null, identities: null, lock: await lockHolder(session) }
 }
-
-const CONFIG = '/zookeeper/config'
 
 /** Syncs first, to see all earlier commits. Null if none is stored: 3.4, standalone, or reconfigEnabled=false. */
 export async function readCommittedConfig(session: Session): Promise<CommittedConfig | null> {

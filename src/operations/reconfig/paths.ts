@@ -1,8 +1,8 @@
 /* Pre-checks of the network paths between the members that must form a quorum after a membership change. */
-import type { ServerLine } from '../../config/ensemble.ts'
+import { normalizeHost, type ServerLine } from '../../config/ensemble.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
-import type { PortKind } from '../../ensemble/network/model.ts'
+import type { Link, PortKind } from '../../ensemble/network/model.ts'
 import type { PathFault, PathMember, PathReport } from '../../ensemble/network/path-model.ts'
 import {
   BLOCKED_PATH,
@@ -13,15 +13,15 @@ import {
   probePaths,
   uncheckedText,
 } from '../../ensemble/network/paths.ts'
-import { nameList } from '../../ensemble/network/text.ts'
+import { nameList, OUTCOME_TEXT } from '../../ensemble/network/text.ts'
 import { idOf, type ObservedMember, stateOf } from '../../net/observe/model.ts'
+import { reach } from '../../net/reach.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import type { ParsedMembership } from '../../quorum/membership.ts'
 import { nullOnFailure } from '../../support/attempt.ts'
 import { plural } from '../../support/plural.ts'
 import { notChecked, type PreCheck, passed, refused } from './check-result.ts'
 import type { PlannedChange } from './ensemble-checks.ts'
-import { electionPorts, JOINER_PORTS, joinerPortsFromHere } from './joiner-ports.ts'
 import type { EnsembleObservation, JoinerObservation } from './observe.ts'
 
 type Change = Pick<PlannedChange, 'committed' | 'path' | 'joiners'>
@@ -156,4 +156,45 @@ function memberCheck({ passed: links, faults, unchecked }: PathReport, joiners: 
   if (uncheckedMembers.length > 0) return notChecked(check, about, `not probed from ${uncheckedText(uncheckedMembers)}`)
   const count = links.filter(({ from, to }) => !joiners.has(Number(from)) && !joiners.has(Number(to))).length
   return passed(check, about, `${plural(count, 'path')} probed; ${IDLE_CAVEAT}`)
+}
+
+const JOINER_PORTS = 'ports reachable from the members'
+const MAX_TIMEOUT_MS = 2000
+
+/**
+ * Probes the election port of a joiner from this machine, if no member can run the probe.
+ * This machine is not a member, so only a refused connection is conclusive.
+ */
+async function joinerPortsFromHere(
+  check: string,
+  { id, line, member }: JoinerObservation,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<PreCheck> {
+  const ports = line.addresses.flatMap(({ host, electionPort: number }) => (number === null ? [] : [{ host, number }]))
+  const options = { timeoutMs: Math.min(timeoutMs, MAX_TIMEOUT_MS), routes: null, signal }
+  const probes = await Promise.all(ports.map(({ host, number }) => reach(host, number, options)))
+  const where = electionPorts(ports)
+  const unknown = (detail: string): PreCheck => notChecked(check, JOINER_PORTS, detail)
+  if (probes.length === 0) return unknown('the entry has no election port')
+  if (probes.some(({ outcome }) => outcome === 'open')) return unknown(`${where} accepts connections from this host`)
+  const { outcome } = probes[0]!
+  if (outcome !== 'refused') return unknown(`${where} is unreachable from this host (${OUTCOME_TEXT[outcome]})`)
+  return isForwarded(member, line)
+    ? unknown(`the election port is closed from here, but server ${id} is reached through another address`)
+    : refused(check, JOINER_PORTS, `no listener on ${where}`, 'refused.joiner-unreachable')
+}
+
+/** A server that responds at an address other than its entry's may be on a network that this machine cannot reach. */
+function isForwarded(
+  { address, answer }: JoinerObservation['member'],
+  { addresses, client }: JoinerObservation['line'],
+): boolean {
+  if (answer === null) return false
+  const otherPort = client !== null && address.clientPort !== null && client.port !== address.clientPort
+  return otherPort || addresses.every(({ host }) => normalizeHost(host) !== normalizeHost(address.host))
+}
+
+function electionPorts(links: readonly Pick<Link, 'host' | 'number'>[]): string {
+  return [...new Set(links.map(({ host, number }) => `${host}:${number}`))].join(', ')
 }

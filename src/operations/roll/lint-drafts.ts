@@ -1,17 +1,27 @@
 /* Parses and lints the files of a roll for each member's release. Only findings that the change adds are reported. */
 
+import { dirname, isAbsolute, join } from 'node:path'
 import type { RollMember } from '../../change/restart/view.ts'
+import { readEnsemble } from '../../config/ensemble.ts'
+import { readLauncherEnv } from '../../config/files/launcher-env.ts'
+import { type LoadedMember, loadMember } from '../../config/files/load.ts'
+import { parseProperties } from '../../config/java/properties.ts'
+import type { JvmEnv } from '../../config/jvm-env.ts'
+import { settingsOf } from '../../config/member.ts'
 import { releaseOf } from '../../config/release.ts'
+import { rewriteProperties } from '../../config/rewrite.ts'
 import type { Verdict } from '../../config/verdict/verdict.ts'
+import type { MemberHost } from '../../ensemble/member-host.ts'
+import { PLACEHOLDER_ADDRESS } from '../../ensemble/preflight/next-start.ts'
 import type { Judgement } from '../../ensemble/verify-executors.ts'
 import type { Refusal } from '../../support/change.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
 import { allVerdicts, ruleFindings } from '../config/lint.ts'
 import { changedKeys, type MemberDraft, memberOf, refusal } from './draft.ts'
-import { keysOf } from './file-membership.ts'
+import { DYNAMIC_FILE, keysOf } from './file-membership.ts'
 import { rollFinding } from './findings.ts'
-import { loadDraft } from './load-draft.ts'
+import { configOf, hostOf } from './member-config.ts'
 import { releaseFor } from './preflight.ts'
 import type { RollEnv } from './work.ts'
 
@@ -111,4 +121,69 @@ function lintRefusal(added: readonly Finding[], { accept }: RollEnv): Refusal | 
   if (codes.length === 0) return null
   const why = `the new settings add lint errors. Correct them, or pass${acceptFlags(codes)}`
   return { code: 'refused.lint', why, counterexample: null }
+}
+
+const METRICS_CLASS = 'metricsProvider.className'
+
+/** Loads a zoo.cfg as the member's server would see it, with the files and JVM flags of the member's host. */
+async function loadDraft(
+  draft: MemberDraft,
+  member: RollMember,
+  env: RollEnv,
+): Promise<{ readonly before: LoadedMember; readonly after: LoadedMember }> {
+  const { file, id } = draft
+  const host = hostOf(member, env)
+  const { isLocal } = await configOf(member, env)
+  const jvm = isLocal ? readLauncherEnv(dirname(file)) : await remoteEnv(host, dirname(file))
+  const dynamicFile = keysOf(draft.after).get(DYNAMIC_FILE)
+  const read = dynamicFile !== undefined && isAbsolute(dynamicFile) ? await host.read(dynamicFile) : 'denied'
+  // The live membership stands in for a dynamic file that only the server can locate or read.
+  const content = read === 'denied' ? Buffer.from(env.observer.first.membership?.text ?? '') : read
+  const dynamic = content === 'missing' ? content : parseProperties(content)
+  const entries = dynamicFile === undefined || dynamic === 'missing' ? [] : settingsOf(dynamicFile, dynamic)
+  // Names that a remote member already uses need not resolve on this machine.
+  const values = [...keysOf(draft.before).values(), ...entries.map(({ value }) => value)]
+  const usedNames = new Set(isLocal ? [] : values.flatMap((value) => value.split(/[:;|]/)))
+
+  const load = (bytes: Uint8Array): LoadedMember => {
+    const loaded = loadMember(file, withDefaultMetricsProvider(bytes, draft.before), undefined, jvm)
+    const { properties, settings } = loaded.member
+    const usesDynamic = dynamicFile !== undefined && settings.has(DYNAMIC_FILE)
+    return {
+      ...loaded,
+      member: {
+        ...loaded.member,
+        myid: { state: 'id', id: BigInt(id) },
+        dynamic: usesDynamic ? { file: dynamicFile, settings: entries } : null,
+        ensemble: readEnsemble([...settings.values(), ...(usesDynamic ? entries : [])]),
+      },
+      view: {
+        ...loaded.view,
+        properties: (path) => (path === file ? properties : path === dynamicFile ? dynamic : 'missing'),
+        myid: () => ({ line: String(id) }),
+        lookup: (name) => (usedNames.has(name) ? { address: PLACEHOLDER_ADDRESS } : loaded.view.lookup(name)),
+        writable: () => true,
+      },
+    }
+  }
+  return { before: load(draft.before), after: load(draft.after) }
+}
+
+/** A third-party metrics provider that the member already uses is on its class path. */
+function withDefaultMetricsProvider(bytes: Uint8Array, before: Uint8Array): Uint8Array {
+  const name = keysOf(bytes).get(METRICS_CLASS)
+  if (name === undefined || name.startsWith('org.apache.zookeeper.') || name !== keysOf(before).get(METRICS_CLASS))
+    return bytes
+  const builtIn = 'org.apache.zookeeper.metrics.impl.DefaultMetricsProvider'
+  return rewriteProperties(parseProperties(bytes), new Map([[METRICS_CLASS, builtIn]]))
+}
+
+async function remoteEnv(host: MemberHost, confDir: string): Promise<JvmEnv | null> {
+  const read = async (name: string) => {
+    const file = join(confDir, name)
+    const bytes = await host.read(file)
+    return bytes === 'missing' ? [] : [{ file, text: bytes === 'denied' ? null : bytes.toString() }]
+  }
+  const files = (await Promise.all(['environment', 'zookeeper-env.sh', 'java.env'].map(read))).flat()
+  return readLauncherEnv(confDir, (path) => files.filter(({ file }) => file === path))
 }

@@ -11,6 +11,7 @@ import { entersContainer } from '../../ensemble/verify-executors.ts'
 import { putFile } from '../../io/replace-file.ts'
 import { serverFiles } from '../../sandbox/files.ts'
 import { ZkopsError } from '../../support/errors.ts'
+import { getOrInsert } from '../../support/group.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readBounded } from '../../support/read-file.ts'
 import { quoted } from '../../support/shell-words.ts'
@@ -31,8 +32,7 @@ export async function configOf(member: RollMember, env: RollEnv): Promise<Member
   const { found, actions } = env
   const server = found.target.servers.find(({ id }) => id === member.id)
   const spec = actions.sandbox?.servers.find(({ id }) => id === member.id)
-  const known = foundFiles.get(actions) ?? new Map<number, string>()
-  foundFiles.set(actions, known)
+  const known = getOrInsert(foundFiles, actions, () => new Map<number, string>())
   const given = server?.config ?? (spec && serverFiles(actions.sandbox!, spec).config)
   const file = given ?? known.get(member.id) ?? (await findConfig(member, env))
   known.set(member.id, file)

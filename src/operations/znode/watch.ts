@@ -145,9 +145,7 @@ async function follow(
     }
     if (trigger === 'child') armed.children = false
     else if (trigger !== 'check') armed.node = false
-    const { stat, data } = armed.node
-      ? await readAndWatch(session, real(path))
-      : await readAndWatch(session, real(path), onZnodeEvent)
+    const { stat, data } = await readAndWatch(session, real(path), armed.node ? undefined : onZnodeEvent)
     armed.node = true
     const now =
       children && stat !== null ? await list(session, real(path), armed.children ? undefined : onChildEvent) : []

@@ -67,7 +67,7 @@ function operationsOf(client: Client): Session {
     lastZxid: () => client.lastZxid,
     isConnected: () => client.connected,
     async create(path, data, mode = 'persistent', options = {}) {
-      checkCreate(path, mode, options.ttlMs)
+      if (!isValidCreate(path, mode, options.ttlMs)) throw serverError(BAD_ARGUMENTS, 'create', path)
       return queue.submit({ request: wire.create(path, data, mode, options), what: 'create', path })
     },
     get: async (path) => (await session.read(path)).data,
@@ -141,10 +141,6 @@ function subjectOf(first: string, count: number): string {
 function isValidCreate(path: string, mode: CreateMode, ttlMs: number | undefined): boolean {
   if (MALFORMED.test(mode.endsWith('sequential') ? `${path}0` : path)) return false
   return ttlMs === undefined || (Number.isSafeInteger(ttlMs) && (mode === 'persistent' || mode === 'sequential'))
-}
-
-function checkCreate(path: string, mode: CreateMode, ttlMs: number | undefined): void {
-  if (!isValidCreate(path, mode, ttlMs)) throw serverError(BAD_ARGUMENTS, 'create', path)
 }
 
 function checkOp(op: MultiOp, index: number): void {

@@ -10,10 +10,11 @@
 
 import { setTimeout as sleep, setImmediate as turn } from 'node:timers/promises'
 import { ZkopsError } from '../../../support/errors.ts'
+import type { HostPort } from '../../../support/host-port.ts'
 import { onAbort } from '../../../support/on-abort.ts'
 import { missingTls, noSession, refused } from '../connect-errors.ts'
 import { errorCodeOf, noAnswer, serverError } from '../errors.ts'
-import { parseEndpoints, probeConnectFailure, resolveEndpoints, type ServerEndpoint } from '../resolve.ts'
+import { parseEndpoints, probeConnectFailure, resolveEndpoints } from '../resolve.ts'
 import type { OpenSession, SessionOptions } from '../types.ts'
 import { companionOf } from './companion.ts'
 import { loadNativeClient, type NativeClient } from './load.ts'
@@ -78,7 +79,7 @@ const PROBE_AFTER_MS = 250
 
 /** Resolves if no address accepts connections, in which case the addon would retry indefinitely. */
 async function detectRefusal(
-  addresses: readonly ServerEndpoint[],
+  addresses: readonly HostPort[],
   { connect, timeoutMs }: SessionOptions,
   signal: AbortSignal,
 ): Promise<ZkopsError> {

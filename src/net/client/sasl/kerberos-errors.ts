@@ -2,13 +2,9 @@
 import { ZkopsError } from '../../../support/errors.ts'
 import { quoted } from '../../../support/shell-words.ts'
 import { GSS_TIMEOUT } from './gss-process.ts'
+import type { KerberosLogin } from './gssapi.ts'
 
-interface Attempt {
-  readonly principal: string | null
-  readonly keytab: string | null
-  readonly ticketCache: string | null
-  readonly krb5Config: string | null
-}
+type Attempt = Pick<KerberosLogin, 'principal' | 'keytab' | 'ticketCache' | 'krb5Config'>
 
 export const isUnknownService = (message: string): boolean =>
   /Server (\S+ )?not found in Kerberos database|LOOKING_UP_SERVER|UNKNOWN_SERVER/.test(message)

@@ -46,19 +46,12 @@ export function collectionNotes(bundle: Bundle, recognized: ReadonlySet<string>)
     const problems = [...collected.problems, ...unrecognizedLogs(bundle, collected, recognized)]
     const [name, member] = [`server ${id} (${host})`, String(id)]
     // diagnose.not-running already says why a stopped container cannot be entered.
-    const severityOf = (problem: string) =>
-      platform?.state === 'down' && problem.startsWith('exec') ? 'info' : 'warning'
-    const notes = problems.map((problem) =>
-      collectFinding(
-        'diagnose.not-collected',
-        severityOf(problem),
-        `the evidence of ${name} is incomplete: ${problem}`,
-        {
-          member,
-          remedy: REMEDIES.find(([pattern]) => pattern.test(problem))?.[1] ?? platform?.remedy,
-        },
-      ),
-    )
+    const notes = problems.map((problem) => {
+      const severity = platform?.state === 'down' && problem.startsWith('exec') ? 'info' : 'warning'
+      const message = `the evidence of ${name} is incomplete: ${problem}`
+      const remedy = REMEDIES.find(([pattern]) => pattern.test(problem))?.[1] ?? platform?.remedy
+      return collectFinding('diagnose.not-collected', severity, message, { member, remedy })
+    })
     if (clockOffsetMs) {
       const difference = `${secondsText(Math.abs(clockOffsetMs))} ${clockOffsetMs > 0 ? 'ahead' : 'behind'}`
       const message = `the clock of ${name} is ${difference}; its log times were corrected`

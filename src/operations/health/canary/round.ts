@@ -1,3 +1,12 @@
+/*
+ * One canary round, with a writer on one member and a reader on another:
+ *
+ *   create   the writer creates an ephemeral znode
+ *   read     the reader syncs with the leader and must read the same value
+ *   watch    the writer changes the value, and the reader's watch must fire
+ *   delete   the writer deletes the znode, and the reader must not see it after a sync
+ */
+
 import { underlyingError } from '../../../net/client/errors.ts'
 import type { Session, WatchEvent } from '../../../net/client/session.ts'
 import { ZkopsError } from '../../../support/errors.ts'

@@ -169,6 +169,7 @@ async function runTrials(trials: readonly Trial[], plan: Plan): Promise<Outcome>
   const best = tried
     .filter(({ held }) => held !== null)
     .sort((a, b) => Number(a.failure !== null) - Number(b.failure !== null))
+  // Trying more than two members would take too long.
   for (const { held } of best.slice(0, 2)) {
     const end = await removeParent(held!.session, plan.parent).catch(nullOnFailure)
     if (end !== null) return { tried, removed, end }

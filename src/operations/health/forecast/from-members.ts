@@ -28,6 +28,7 @@ export interface MembersOptions extends LiveOptions {
 export interface MemberInputs extends ForecastInputs {
   readonly ensemble: string
   readonly kind: 'state' | 'samples'
+  readonly answered: boolean
   readonly flags: string
 }
 
@@ -49,6 +50,7 @@ export async function fromMembers(options: MembersOptions): Promise<MemberInputs
   return {
     ensemble: targetName(found.target),
     kind,
+    answered,
     flags: found.target.flags,
     given: [...zxid(overview, points), ...tree.given, ...(await certificates(found, overview, signal))],
     unseen: [

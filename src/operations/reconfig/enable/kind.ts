@@ -4,17 +4,22 @@ import { downtimeNotes, type RollMember, type RollView } from '../../../change/r
 import { parseProperties } from '../../../config/java/properties.ts'
 import { rewriteProperties } from '../../../config/rewrite.ts'
 import { hostKind } from '../../../config/topology.ts'
+import { type Check, type Refusal, refusal } from '../../../support/change.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import type { Finding } from '../../../support/finding.ts'
+import { SETUP_GAPS } from '../../../support/setup-gaps.ts'
+import { quoted } from '../../../support/shell-words.ts'
 import { configKind, resumedConfig } from '../../roll/config.ts'
 import type { ConfigDiff } from '../../roll/config-diff.ts'
+import { DYNAMIC_FILE, keysOf } from '../../roll/file-membership.ts'
+import { readConfig, runOnMember } from '../../roll/member-config.ts'
 import type { KindData, RollEnv, RollKind, RollKindOf } from '../../roll/work.ts'
+import { inconclusive, probeWriteAccess } from '../access-probes.ts'
 import { linesOf } from '../current-state.ts'
 import { reconfigFinding } from '../findings.ts'
 import { type Sessions, sessionsFor } from '../sessions.ts'
 import { type Restart, undoOf } from './edits.ts'
-import { createMyid, planMyid } from './myid.ts'
-import { verifyEnabled } from './verify.ts'
+import { leaderAccepts, type MemberSurvey, toObservedMember } from './survey.ts'
 
 export const KIND = 'reconfig enable'
 
@@ -97,4 +102,79 @@ function extend(base: RollKind, data: EnableData, env: RollEnv, sessions: Sessio
     ],
     checks: () => verifyEnabled(env, sessions),
   }
+}
+
+interface MyidPlan {
+  /** The file to create, if it does not exist. */
+  readonly create?: string
+  readonly refused?: Refusal
+}
+
+/** A standalone server needs a myid file before it can start as an ensemble of one. */
+async function planMyid({ member, file }: MemberSurvey, env: RollEnv): Promise<MyidPlan> {
+  const refuse = (why: string): MyidPlan => ({ refused: refusal('myid', why, { server: member.id }) })
+  const listed = env.found.target.servers.find(({ id }) => id === member.id)
+  const dataDir = [file?.get('dataDir'), listed?.dataDir].find((path) => path?.startsWith('/'))
+  if (dataDir == null)
+    return refuse(`cannot create myid: dataDir of ${member.name} is relative. Set its absolute dataDir in zkops.yaml`)
+  const path = `${dataDir}/myid`
+  const script = `if [ -e ${quoted(path)} ]; then head -n 1 ${quoted(path)}; elif [ -w ${quoted(dataDir)} ]; then echo missing; else echo denied; fi`
+  const found = String(await runOnMember(member, script, env)).trim()
+  if (found === 'missing') return { create: path }
+  if (found === 'denied') return refuse(`cannot create ${path}: the directory is not writable through "exec"`)
+  if (found === String(member.id)) return {}
+  return refuse(
+    `${path} contains "${found}", but zkops.yaml lists the server with id ${member.id}. Correct one of them`,
+  )
+}
+
+/** Creates the file atomically, and leaves an existing one unchanged. */
+async function createMyid(member: RollMember, path: string, env: RollEnv): Promise<void> {
+  const [file, temporary] = [quoted(path), quoted(`${path}.zkops`)]
+  const write = `echo ${member.id} >${temporary} && chmod 644 ${temporary} && sync && mv -- ${temporary} ${file}`
+  await runOnMember(member, `[ -e ${file} ] || (${write})`, env)
+}
+
+/** Verifies after the restarts that a membership change would be accepted and stored. */
+async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly Check[]> {
+  const { members } = await env.observer.poll()
+  const enabled = await leaderAccepts(members, sessions)
+  const writable = await Promise.all(
+    members.map((member) => sessions.at(toObservedMember(member), probeWriteAccess).catch(inconclusive)),
+  )
+  const files = await Promise.all(members.map(async (member) => keysOf(await readConfig(member, env))))
+  const access = 'write access to /zookeeper/config'
+  return [
+    {
+      check: 'reconfigEnabled',
+      ok: enabled,
+      detail:
+        enabled === null
+          ? 'no session with the leader'
+          : `the leader ${enabled ? 'accepts' : 'rejects'} reconfig requests`,
+    },
+    sessions.credentials === null && sessions.access.sasl === null && writable.includes(false)
+      ? { check: access, ok: null, detail: 'no password was given' }
+      : checkAllMembers(access, members, writable, 'the login was rejected'),
+    checkAllMembers(
+      'membership stored in a dynamic file',
+      members,
+      files.map((keys) => keys.has(DYNAMIC_FILE)),
+      'make the directory of zoo.cfg writable for the server, and restart it',
+    ),
+    { check: 'standaloneEnabled', ok: null, detail: `false in zoo.cfg; ${SETUP_GAPS.unreported}` },
+  ]
+}
+
+function checkAllMembers(
+  check: string,
+  members: readonly RollMember[],
+  results: readonly (boolean | null)[],
+  failure: string,
+): Check {
+  const names = (result: boolean | null): string =>
+    members.flatMap(({ name }, i) => (results[i] === result ? [name] : [])).join(', ')
+  if (results.includes(false)) return { check, ok: false, detail: `${names(false)}: ${failure}` }
+  if (results.includes(null)) return { check, ok: null, detail: `no session with ${names(null)}` }
+  return { check, ok: true, detail: names(true) }
 }

@@ -65,33 +65,26 @@ export function observedLoss({ planner: { observed } }: PlanContext): Loss {
 
 export function observedFindings({ planner: { observed } }: PlanContext): Finding[] {
   const { ephemerals, skippedEphemerals, masked, notEmpty } = observed
-  const pathFindings = (code: Parameters<typeof znodeFinding>[0], paths: Tally<string>, message: () => string) =>
-    paths.count === 0 ? [] : [znodeFinding(code, 'warning', message(), { path: paths.first[0] })]
-  const ephemeral = 'ephemeral znode'
-  return [
-    ...pathFindings(
-      'znode.ephemeral',
-      ephemerals,
-      () =>
-        `this deletes ${tallyText(ephemerals, ephemeral)}, which an undo will not recreate. With znode rm, --kind persistent keeps them`,
-    ),
-    ...pathFindings(
-      'znode.ephemeral',
-      skippedEphemerals,
-      () => `${tallyText(skippedEphemerals, ephemeral)} will not be recreated`,
-    ),
-    ...pathFindings(
-      'znode.masked-acl',
-      masked,
-      () => `the masked digest entries in the ACL of ${tallyText(masked)} cannot be restored`,
-    ),
-    ...pathFindings(
-      'znode.kept',
-      notEmpty,
-      () =>
-        `${tallyText(notEmpty)} will not be deleted, because children remain. Children that match are still deleted`,
-    ),
-  ]
+  const findings: Finding[] = []
+  const warn = (
+    code: Parameters<typeof znodeFinding>[0],
+    paths: Tally<string>,
+    message: (text: string) => string,
+  ): void => {
+    if (paths.count === 0) return
+    const text = code === 'znode.ephemeral' ? tallyText(paths, 'ephemeral znode') : tallyText(paths)
+    findings.push(znodeFinding(code, 'warning', message(text), { path: paths.first[0] }))
+  }
+  const keepAdvice = 'With znode rm, --kind persistent keeps them'
+  warn('znode.ephemeral', ephemerals, (text) => `this deletes ${text}, which an undo will not recreate. ${keepAdvice}`)
+  warn('znode.ephemeral', skippedEphemerals, (text) => `${text} will not be recreated`)
+  warn('znode.masked-acl', masked, (text) => `the masked digest entries in the ACL of ${text} cannot be restored`)
+  warn(
+    'znode.kept',
+    notEmpty,
+    (text) => `${text} will not be deleted, because children remain. Children that match are still deleted`,
+  )
+  return findings
 }
 
 export function observedNotes({

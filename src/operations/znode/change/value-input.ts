@@ -8,6 +8,7 @@ import { temporaryDirectory } from '../../../io/temporary-directory.ts'
 import { ZkopsError } from '../../../support/errors.ts'
 import { LIMITS } from '../../../support/limits.ts'
 import { readBounded, readBoundedInput } from '../../../support/read-file.ts'
+import { baseName } from '../../../support/znode-path.ts'
 
 export interface ValueSource {
   /** `-` is standard input. */
@@ -53,13 +54,8 @@ export async function editValue(path: string, value: Uint8Array | null): Promise
   const editor = process.env.EDITOR || process.env.VISUAL || 'vi'
   const { directory, remove } = await temporaryDirectory('zkops-edit-')
   try {
-    const file = join(
-      directory,
-      path
-        .slice(path.lastIndexOf('/') + 1)
-        .replaceAll(/[^\w.-]/g, '_')
-        .slice(0, 100) || 'root',
-    )
+    const name = baseName(path).replaceAll(/[^\w.-]/g, '_')
+    const file = join(directory, name.slice(0, 100) || 'root')
     await writeFile(file, before, { mode: 0o600 })
     // The variable may hold arguments. The editor draws on stderr, because stdout carries the result.
     const child = spawn('/bin/sh', ['-c', `${editor} "$1"`, 'sh', file], { stdio: [0, 2, 2] })
