@@ -19,16 +19,18 @@ function* sharedHosts({ ensemble }: Member): Iterable<Omit<Issue, 'member'>> {
   }
 }
 
-export const rule = memberRule({
-  id: 'L-E05',
-  code: 'config.domain-majority',
-  level: 'HIGH',
-  summary: 'One failure domain contains a majority of the voters.',
-  cause: 'Members were placed without regard to host, rack, zone or site. Losing that domain breaks the quorum.',
-  evidence: 'The domain and its voters.',
-  remedy: 'Spread the voters over three domains.',
-  source: 'deployment guide',
-  *check(member, { facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-E05',
+    code: 'config.domain-majority',
+    level: 'HIGH',
+    summary: 'One failure domain contains a majority of the voters.',
+    cause: 'Members were placed without regard to host, rack, zone or site. Losing that domain breaks the quorum.',
+    evidence: 'The domain and its voters.',
+    remedy: 'Spread the voters over three domains.',
+    source: 'deployment guide',
+  },
+  function* (member, { facts }) {
     yield* sharedHosts(member)
     if (facts.zones.size === 0) return
     const domains = domainsOf(member, facts)
@@ -42,4 +44,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

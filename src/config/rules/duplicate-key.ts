@@ -1,16 +1,18 @@
 import { displaySettingValue, type Setting, settingsOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S05',
-  code: 'config.duplicate-key',
-  level: 'MEDIUM',
-  summary: 'A key is set twice with different values.',
-  cause: 'A line was added instead of edited. The last value applies, and the server logs no warning.',
-  evidence: 'Both lines.',
-  remedy: 'Remove the unwanted line.',
-  source: 'java.util.Properties',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-S05',
+    code: 'config.duplicate-key',
+    level: 'MEDIUM',
+    summary: 'A key is set twice with different values.',
+    cause: 'A line was added instead of edited. The last value applies, and the server logs no warning.',
+    evidence: 'Both lines.',
+    remedy: 'Remove the unwanted line.',
+    source: 'java.util.Properties',
+  },
+  function* (member) {
     const lists = [settingsOf(member.file, member.properties), member.dynamic?.settings ?? []]
     for (const settings of lists) {
       const seen = new Map<string, Setting>()
@@ -29,4 +31,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

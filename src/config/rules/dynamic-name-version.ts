@@ -1,16 +1,18 @@
 import { versionOfName } from '../verdict/verdict.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S12',
-  code: 'config.dynamic-name-version',
-  level: 'HIGH',
-  summary: 'The name of the dynamic file is misread as a version.',
-  cause: 'The text after the last dot in the name is read as the version if it is hexadecimal: .de, .be, .ad, .face.',
-  evidence: 'The name and the version.',
-  remedy: 'Rename the file with another extension, for example zoo.cfg.dynamic.',
-  source: 'QuorumPeerConfig.getVersionFromFilename',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-S12',
+    code: 'config.dynamic-name-version',
+    level: 'HIGH',
+    summary: 'The name of the dynamic file is misread as a version.',
+    cause: 'The text after the last dot in the name is read as the version if it is hexadecimal: .de, .be, .ad, .face.',
+    evidence: 'The name and the version.',
+    remedy: 'Rename the file with another extension, for example zoo.cfg.dynamic.',
+    source: 'QuorumPeerConfig.getVersionFromFilename',
+  },
+  function* (member, { release }) {
     const setting = member.settings.get('dynamicConfigFile')
     if (setting === undefined || release.minor < 5) return
     const version = versionOfName(setting.value)
@@ -21,4 +23,4 @@ export const rule = memberRule({
       evidence: { version: `0x${version}` },
     }
   },
-})
+)

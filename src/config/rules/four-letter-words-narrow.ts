@@ -3,16 +3,18 @@ import { isSince } from '../release.ts'
 import { adminAddress, isAdminOptIn } from '../topology.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-X05',
-  code: 'config.four-letter-words-narrow',
-  level: 'LOW',
-  summary: 'The server does not report its metrics.',
-  cause: 'The whitelist lacks mntr and the AdminServer is disabled, as it is by default since 3.10.',
-  evidence: 'The missing command.',
-  remedy: 'Add mntr to 4lw.commands.whitelist.',
-  source: 'FourLetterCommands',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-X05',
+    code: 'config.four-letter-words-narrow',
+    level: 'LOW',
+    summary: 'The server does not report its metrics.',
+    cause: 'The whitelist lacks mntr and the AdminServer is disabled, as it is by default since 3.10.',
+    evidence: 'The missing command.',
+    remedy: 'Add mntr to 4lw.commands.whitelist.',
+    source: 'FourLetterCommands',
+  },
+  function* (member, { release }) {
     const setting = settingOf(member, '4lw.commands.whitelist')
     if (!isSince(release, '3.4.10 3.5.3') || (setting === undefined && release.minor === 4)) return
     const words = setting?.value.split(',').map((word) => word.trim()) ?? []
@@ -26,4 +28,4 @@ export const rule = memberRule({
       evidence: { missing: ['mntr'] },
     }
   },
-})
+)

@@ -5,16 +5,18 @@ import { memberRule } from './rule.ts'
 const EXPENSIVE = new Set(['*', 'wchc', 'wchp'])
 const RISKY = new Set([...EXPENSIVE, 'cons', 'dump', 'stat', 'crst', 'srst', 'stmk', 'envi'])
 
-export const rule = memberRule({
-  id: 'L-X04',
-  code: 'config.four-letter-words-wide',
-  level: 'MEDIUM',
-  summary: 'The whitelist allows four-letter commands that are expensive or change server state.',
-  cause: 'The whitelist is *, or includes wchc, wchp, cons, dump, stat, crst, srst, stmk or envi.',
-  evidence: 'The commands.',
-  remedy: 'Limit 4lw.commands.whitelist to srvr, mntr, ruok, isro, conf.',
-  source: 'FourLetterCommands',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-X04',
+    code: 'config.four-letter-words-wide',
+    level: 'MEDIUM',
+    summary: 'The whitelist allows four-letter commands that are expensive or change server state.',
+    cause: 'The whitelist is *, or includes wchc, wchp, cons, dump, stat, crst, srst, stmk or envi.',
+    evidence: 'The commands.',
+    remedy: 'Limit 4lw.commands.whitelist to srvr, mntr, ruok, isro, conf.',
+    source: 'FourLetterCommands',
+  },
+  function* (member) {
     const setting = settingOf(member, '4lw.commands.whitelist')
     const words = setting?.value.split(',').map((word) => word.trim()) ?? []
     const risky = words.filter((word) => RISKY.has(word))
@@ -27,4 +29,4 @@ export const rule = memberRule({
       evidence: { words: risky },
     }
   },
-})
+)

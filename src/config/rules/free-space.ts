@@ -1,17 +1,19 @@
 import { numberOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D10',
-  code: 'config.free-space',
-  level: 'HIGH',
-  summary: 'There is not enough free space for snapshots and logs.',
-  cause:
-    'The device is too small or too full. A server that cannot write exits, and a truncated file can prevent it from starting.',
-  evidence: 'Free and needed bytes.',
-  remedy: 'Free space, purge more often, or use a larger device.',
-  source: "Administrator's Guide: Ongoing Data Directory Cleanup; PurgeTxnLog, FilePadding",
-  *check(member, { release, facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-D10',
+    code: 'config.free-space',
+    level: 'HIGH',
+    summary: 'There is not enough free space for snapshots and logs.',
+    cause:
+      'The device is too small or too full. A server that cannot write exits, and a truncated file can prevent it from starting.',
+    evidence: 'Free and needed bytes.',
+    remedy: 'Free space, purge more often, or use a larger device.',
+    source: "Administrator's Guide: Ongoing Data Directory Cleanup; PurgeTxnLog, FilePadding",
+  },
+  function* (member, { release, facts }) {
     const data = member.settings.get('dataDir')?.value
     const log = member.settings.get('dataLogDir')?.value ?? data
     const step = (numberOf(member, 'preAllocSize', release) ?? 65_536) * 1024
@@ -30,4 +32,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { numberOf, settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D06',
-  code: 'config.fsync-threshold',
-  level: 'LOW',
-  summary: 'Slow disks go unnoticed.',
-  cause: 'fsync.warningthresholdms is above one second, or above half of tickTime times syncLimit.',
-  evidence: 'The threshold.',
-  remedy: 'Set fsync.warningthresholdms to 1000 or less.',
-  source: 'FileTxnLog',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-D06',
+    code: 'config.fsync-threshold',
+    level: 'LOW',
+    summary: 'Slow disks go unnoticed.',
+    cause: 'fsync.warningthresholdms is above one second, or above half of tickTime times syncLimit.',
+    evidence: 'The threshold.',
+    remedy: 'Set fsync.warningthresholdms to 1000 or less.',
+    source: 'FileTxnLog',
+  },
+  function* (member, { release }) {
     const threshold = numberOf(member, 'fsync.warningthresholdms', release)
     const setting = settingOf(member, 'fsync.warningthresholdms')
     if (threshold === null || setting === undefined) return
@@ -23,4 +25,4 @@ export const rule = memberRule({
         evidence: { thresholdMs: threshold },
       }
   },
-})
+)

@@ -2,16 +2,18 @@ import { isFlagKnown } from '../jvm-env.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-M03',
-  code: 'config.heap-resizes',
-  level: 'LOW',
-  summary: 'The heap grows while the server runs.',
-  cause: '-Xms differs from -Xmx.',
-  evidence: 'Both values.',
-  remedy: 'Set -Xms and -Xmx to the same value.',
-  source: 'zkops config lint',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-M03',
+    code: 'config.heap-resizes',
+    level: 'LOW',
+    summary: 'The heap grows while the server runs.',
+    cause: '-Xms differs from -Xmx.',
+    evidence: 'Both values.',
+    remedy: 'Set -Xms and -Xmx to the same value.',
+    source: 'zkops config lint',
+  },
+  function* (member) {
     const { jvm } = member
     if (
       jvm?.heapBytes == null ||
@@ -27,4 +29,4 @@ export const rule = memberRule({
       evidence: { xms: jvm.startHeapBytes, xmx: jvm.heapBytes },
     }
   },
-})
+)

@@ -1,17 +1,19 @@
 import { jvmOverhead } from '../profiles/sizing.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-M01',
-  code: 'config.heap-too-large',
-  level: 'HIGH',
-  summary: 'The heap is too large for the available memory.',
-  cause:
-    '-Xmx exceeds three quarters of the memory, or heap plus direct memory plus the JVM itself (512 MB, at most half of the memory) exceeds all of it. The machine swaps or kills the server.',
-  evidence: 'The heap size and the total memory.',
-  remedy: 'Lower -Xmx.',
-  source: 'deployment guide',
-  *check(member, { facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-M01',
+    code: 'config.heap-too-large',
+    level: 'HIGH',
+    summary: 'The heap is too large for the available memory.',
+    cause:
+      '-Xmx exceeds three quarters of the memory, or heap plus direct memory plus the JVM itself (512 MB, at most half of the memory) exceeds all of it. The machine swaps or kills the server.',
+    evidence: 'The heap size and the total memory.',
+    remedy: 'Lower -Xmx.',
+    source: 'deployment guide',
+  },
+  function* (member, { facts }) {
     const { jvm } = member
     const ram = facts.host?.ramBytes
     if (jvm?.heapBytes == null || ram === undefined) return
@@ -23,4 +25,4 @@ export const rule = memberRule({
       evidence: { heapBytes: jvm.heapBytes, ramBytes: ram },
     }
   },
-})
+)

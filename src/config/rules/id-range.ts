@@ -1,17 +1,19 @@
 import { isOn } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S08',
-  code: 'config.id-range',
-  level: 'MEDIUM',
-  summary: 'The id of a member is outside 1 to 255.',
-  cause:
-    'The high byte of a session id is the id of the server that issued it, so larger ids collide. With TTL znodes, the maximum id is 254.',
-  evidence: 'The id.',
-  remedy: 'Use an id from 1 to 255 (254 with extendedTypesEnabled).',
-  source: 'SessionTrackerImpl, EphemeralType',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-S08',
+    code: 'config.id-range',
+    level: 'MEDIUM',
+    summary: 'The id of a member is outside 1 to 255.',
+    cause:
+      'The high byte of a session id is the id of the server that issued it, so larger ids collide. With TTL znodes, the maximum id is 254.',
+    evidence: 'The id.',
+    remedy: 'Use an id from 1 to 255 (254 with extendedTypesEnabled).',
+    source: 'SessionTrackerImpl, EphemeralType',
+  },
+  function* (member, { release }) {
     const last = isOn(member, 'extendedTypesEnabled', release) ? 254n : 255n
     for (const { id, setting } of member.ensemble.servers.values()) {
       if (id < 1n || id > last)
@@ -24,4 +26,4 @@ export const rule = memberRule({
         }
     }
   },
-})
+)

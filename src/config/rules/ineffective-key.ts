@@ -3,17 +3,19 @@ import { displaySettingValue } from '../member.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S03',
-  code: 'config.ineffective-key',
-  level: 'HIGH',
-  summary: 'The key has no effect in a configuration file.',
-  cause:
-    'The documented name is not read by any server, or the key works only as a JVM flag. In the file, it becomes the unused system property zookeeper.<key>.',
-  evidence: 'The key and its replacement.',
-  remedy: 'Replace the key with the setting or JVM flag that the finding names.',
-  source: 'QuorumPeerConfig.parseProperties; the classes that read the properties',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-S03',
+    code: 'config.ineffective-key',
+    level: 'HIGH',
+    summary: 'The key has no effect in a configuration file.',
+    cause:
+      'The documented name is not read by any server, or the key works only as a JVM flag. In the file, it becomes the unused system property zookeeper.<key>.',
+    evidence: 'The key and its replacement.',
+    remedy: 'Replace the key with the setting or JVM flag that the finding names.',
+    source: 'QuorumPeerConfig.parseProperties; the classes that read the properties',
+  },
+  function* (member) {
     for (const setting of member.settings.values()) {
       const { key } = setting
       const value = displaySettingValue(key, setting.value)
@@ -44,4 +46,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

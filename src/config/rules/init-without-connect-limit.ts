@@ -1,16 +1,18 @@
 import { numberOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-T09',
-  code: 'config.init-without-connect-limit',
-  level: 'LOW',
-  summary: 'An unreachable leader is detected late.',
-  cause: 'initLimit is above 60 ticks and connectToLearnerMasterLimit is not set.',
-  evidence: 'The limit.',
-  remedy: 'Set connectToLearnerMasterLimit=10.',
-  source: 'Learner.connectToLeader',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-T09',
+    code: 'config.init-without-connect-limit',
+    level: 'LOW',
+    summary: 'An unreachable leader is detected late.',
+    cause: 'initLimit is above 60 ticks and connectToLearnerMasterLimit is not set.',
+    evidence: 'The limit.',
+    remedy: 'Set connectToLearnerMasterLimit=10.',
+    source: 'Learner.connectToLeader',
+  },
+  function* (member, { release }) {
     const init = numberOf(member, 'initLimit', release)
     if (
       release.minor < 6 ||
@@ -25,4 +27,4 @@ export const rule = memberRule({
       evidence: { initLimit: init },
     }
   },
-})
+)

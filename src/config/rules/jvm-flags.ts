@@ -53,46 +53,52 @@ function removedOptions(jvm: JvmEnv, { release, facts }: LintContext): readonly 
   })
 }
 
-export const invalidJvmFlag: Rule = memberRule({
-  id: 'L-J01',
-  code: 'config.jvm-flag-invalid',
-  level: 'ERROR',
-  summary: 'Java does not start with these JVM flags.',
-  cause:
-    'A size is malformed, -Xms exceeds -Xmx, an argument is not an option or was removed from Java, or the file has CRLF line endings.',
-  evidence: 'The file and line of the flag.',
-  remedy: 'Correct the flag, for example -Xmx4g. ZK_SERVER_HEAP takes megabytes without a unit: ZK_SERVER_HEAP=4096.',
-  source: 'zkEnv.sh, zkServer.sh',
-  check: ({ jvm }, context) =>
+export const invalidJvmFlag: Rule = memberRule(
+  {
+    id: 'L-J01',
+    code: 'config.jvm-flag-invalid',
+    level: 'ERROR',
+    summary: 'Java does not start with these JVM flags.',
+    cause:
+      'A size is malformed, -Xms exceeds -Xmx, an argument is not an option or was removed from Java, or the file has CRLF line endings.',
+    evidence: 'The file and line of the flag.',
+    remedy: 'Correct the flag, for example -Xmx4g. ZK_SERVER_HEAP takes megabytes without a unit: ZK_SERVER_HEAP=4096.',
+    source: 'zkEnv.sh, zkServer.sh',
+  },
+  ({ jvm }, context) =>
     jvm === null ? [] : [...issuesOf(jvm.fatal, 'Java does not start: '), ...removedOptions(jvm, context)],
-})
+)
 
-export const ignoredJvmFlag: Rule = memberRule({
-  id: 'L-J02',
-  code: 'config.jvm-flag-ignored',
-  level: 'MEDIUM',
-  summary: 'JVM flags do not reach the server as written.',
-  cause:
-    'The launcher does not use the variable or file, a later line overwrites it, the assignment is invalid, or a property name has the wrong case.',
-  evidence: 'The file and line of the flags.',
-  remedy:
-    'Write each assignment as SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dname=value". Debian\'s package reads conf/environment, and its init script passes only JAVA_OPTS.',
-  source: 'zkEnv.sh, zkServer.sh',
-  check: ({ jvm }) => (jvm === null ? [] : [...issuesOf(jvm.ignored, ''), ...miscasedProperties(jvm)]),
-})
+export const ignoredJvmFlag: Rule = memberRule(
+  {
+    id: 'L-J02',
+    code: 'config.jvm-flag-ignored',
+    level: 'MEDIUM',
+    summary: 'JVM flags do not reach the server as written.',
+    cause:
+      'The launcher does not use the variable or file, a later line overwrites it, the assignment is invalid, or a property name has the wrong case.',
+    evidence: 'The file and line of the flags.',
+    remedy:
+      'Write each assignment as SERVER_JVMFLAGS="$SERVER_JVMFLAGS -Dname=value". Debian\'s package reads conf/environment, and its init script passes only JAVA_OPTS.',
+    source: 'zkEnv.sh, zkServer.sh',
+  },
+  ({ jvm }) => (jvm === null ? [] : [...issuesOf(jvm.ignored, ''), ...miscasedProperties(jvm)]),
+)
 
-export const uncheckedJvmFlags: Rule = memberRule({
-  id: 'L-J03',
-  code: 'config.jvm-flags-not-checked',
-  level: 'INFO',
-  summary: 'Some or all JVM flags are unknown and were not checked.',
-  cause: 'There is no launcher environment file, or a value depends on shell code that zkops does not execute.',
-  evidence: 'The line that could not be evaluated, if any.',
-  remedy: 'To check the flags, set them with plain assignments in an environment file next to the configuration.',
-  source: 'zkEnv.sh',
-  check: ({ jvm }) => {
+export const uncheckedJvmFlags: Rule = memberRule(
+  {
+    id: 'L-J03',
+    code: 'config.jvm-flags-not-checked',
+    level: 'INFO',
+    summary: 'Some or all JVM flags are unknown and were not checked.',
+    cause: 'There is no launcher environment file, or a value depends on shell code that zkops does not execute.',
+    evidence: 'The line that could not be evaluated, if any.',
+    remedy: 'To check the flags, set them with plain assignments in an environment file next to the configuration.',
+    source: 'zkEnv.sh',
+  },
+  ({ jvm }) => {
     if (jvm !== null) return issuesOf(jvm.unknown, 'JVM flags not fully checked: ')
     const flags = 'heap, db.autocreate, datadir.autocreate'
     return [{ message: `JVM flags not checked (${flags}): no java.env, zookeeper-env.sh or environment file found` }]
   },
-})
+)

@@ -2,17 +2,19 @@ import { defaultOf, keySpec } from '../keys/table.ts'
 import { numberOf, settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-M06',
-  code: 'config.large-requests',
-  level: 'LOW',
-  summary: 'Requests of the maximum size do not fit in the heap.',
-  cause:
-    'A limit was raised, and globalOutstandingLimit or a cache size times jute.maxbuffer exceeds a quarter of the heap.',
-  evidence: 'The limit, jute.maxbuffer and the heap size.',
-  remedy: 'Set largeRequestThreshold and reduce the cache sizes, or increase the heap.',
-  source: 'ZooKeeperServer, ResponseCache',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-M06',
+    code: 'config.large-requests',
+    level: 'LOW',
+    summary: 'Requests of the maximum size do not fit in the heap.',
+    cause:
+      'A limit was raised, and globalOutstandingLimit or a cache size times jute.maxbuffer exceeds a quarter of the heap.',
+    evidence: 'The limit, jute.maxbuffer and the heap size.',
+    remedy: 'Set largeRequestThreshold and reduce the cache sizes, or increase the heap.',
+    source: 'ZooKeeperServer, ResponseCache',
+  },
+  function* (member, { release }) {
     const heap = member.jvm?.heapBytes
     const buffer = numberOf(member, 'jute.maxbuffer', release)
     if (heap == null || buffer === null || (numberOf(member, 'largeRequestThreshold', release) ?? -1) > 0) return
@@ -32,4 +34,4 @@ export const rule = memberRule({
       return
     }
   },
-})
+)

@@ -9,17 +9,19 @@ const LITERALS: Readonly<Record<string, { readonly words: readonly string[]; rea
   'admin.enableServer': { words: ['true', 'false'], effect: 'the AdminServer runs' },
 }
 
-export const rule = memberRule({
-  id: 'L-LIT',
-  code: 'config.literal',
-  level: 'HIGH',
-  summary: 'A switch has an unrecognized value.',
-  cause:
-    'leaderServes and forceSync recognize only "no", skipACL only "yes", and admin.enableServer (up to 3.9) only "false". Any other value leaves the default in effect.',
-  evidence: 'The value and its effect.',
-  remedy: 'Use yes, no, true or false, as the key requires.',
-  source: 'Leader, FileTxnLog, ZooKeeperServer, AdminServerFactory',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-LIT',
+    code: 'config.literal',
+    level: 'HIGH',
+    summary: 'A switch has an unrecognized value.',
+    cause:
+      'leaderServes and forceSync recognize only "no", skipACL only "yes", and admin.enableServer (up to 3.9) only "false". Any other value leaves the default in effect.',
+    evidence: 'The value and its effect.',
+    remedy: 'Use yes, no, true or false, as the key requires.',
+    source: 'Leader, FileTxnLog, ZooKeeperServer, AdminServerFactory',
+  },
+  function* (member, { release }) {
     for (const [key, { words, effect }] of Object.entries(LITERALS)) {
       const setting = settingOf(member, key)
       if (setting === undefined || words.includes(setting.value)) continue
@@ -32,4 +34,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

@@ -13,18 +13,20 @@ export function isDedicated(data: Device, log: Device): boolean | null {
 /** Sharing a disk costs little unless the disk has to seek. */
 const levelOn = (log: DirectoryFacts | undefined): Level => (log?.rotational === true ? 'HIGH' : 'LOW')
 
-export const rule = memberRule({
-  id: 'L-D01',
-  code: 'config.log-device',
-  level: 'LOW',
-  summary: 'Transaction logs are not on a dedicated device.',
-  cause:
-    'dataLogDir is unset, equal to dataDir, or on the same disk. Every write waits for an fsync of the log, which competes with snapshot I/O.',
-  evidence: 'Both directories; with --check-files their devices.',
-  remedy:
-    'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. While the server is stopped, move the existing version-2/log.* to version-2 in the new directory.',
-  source: 'deployment guide; configuration parameters',
-  *check(member, { facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-D01',
+    code: 'config.log-device',
+    level: 'LOW',
+    summary: 'Transaction logs are not on a dedicated device.',
+    cause:
+      'dataLogDir is unset, equal to dataDir, or on the same disk. Every write waits for an fsync of the log, which competes with snapshot I/O.',
+    evidence: 'Both directories; with --check-files their devices.',
+    remedy:
+      'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. While the server is stopped, move the existing version-2/log.* to version-2 in the new directory.',
+    source: 'deployment guide; configuration parameters',
+  },
+  function* (member, { facts }) {
     const data = member.settings.get('dataDir')
     const log = member.settings.get('dataLogDir')
     if (data === undefined) return
@@ -47,4 +49,4 @@ export const rule = memberRule({
       evidence: { device: b.device, disks: b.disks, rotational: b.rotational },
     }
   },
-})
+)

@@ -12,17 +12,19 @@ const SHARED_KEYS = [
   ...['serverCnxnFactory', 'localSessionsEnabled', 'jute.maxbuffer.extrasize', '4lw.commands.whitelist'],
 ]
 
-export const rule = ensembleRule({
-  id: 'E6',
-  code: 'config.members-differ',
-  level: 'MEDIUM',
-  summary: 'A setting that should be the same on all members differs.',
-  cause:
-    'Only some of the files were changed. Behavior then depends on which member leads or which member a client connects to.',
-  evidence: 'The value on each member.',
-  remedy: 'Use the same value on every member; change one member at a time.',
-  source: "Administrator's Guide: Configuration Parameters; zkops help reconfig",
-  *check({ members, release }) {
+export const rule = ensembleRule(
+  {
+    id: 'E6',
+    code: 'config.members-differ',
+    level: 'MEDIUM',
+    summary: 'A setting that should be the same on all members differs.',
+    cause:
+      'Only some of the files were changed. Behavior then depends on which member leads or which member a client connects to.',
+    evidence: 'The value on each member.',
+    remedy: 'Use the same value on every member; change one member at a time.',
+    source: "Administrator's Guide: Configuration Parameters; zkops help reconfig",
+  },
+  function* ({ members, release }) {
     for (const key of SHARED_KEYS) yield* findMismatches(members, key, release)
   },
-})
+)

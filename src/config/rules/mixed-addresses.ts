@@ -3,17 +3,19 @@ import type { Member } from '../member.ts'
 import { hostKind } from '../topology.ts'
 import { ensembleRule } from './rule.ts'
 
-export const rule = ensembleRule({
-  id: 'L-S11',
-  code: 'config.mixed-addresses',
-  level: 'MEDIUM',
-  summary: 'Some members identify a server by host name and others by IP address.',
-  cause:
-    "The files were written at different times or by different tools. A member compares the leader's addresses literally, and restarts if they differ.",
-  evidence: 'Both forms.',
-  remedy: 'Use the same form on every member. Prefer host names if DNS is reliable.',
-  source: 'QuorumPeer.processReconfig; ZOOKEEPER-4708',
-  *check({ members }) {
+export const rule = ensembleRule(
+  {
+    id: 'L-S11',
+    code: 'config.mixed-addresses',
+    level: 'MEDIUM',
+    summary: 'Some members identify a server by host name and others by IP address.',
+    cause:
+      "The files were written at different times or by different tools. A member compares the leader's addresses literally, and restarts if they differ.",
+    evidence: 'Both forms.',
+    remedy: 'Use the same form on every member. Prefer host names if DNS is reliable.',
+    source: 'QuorumPeer.processReconfig; ZOOKEEPER-4708',
+  },
+  function* ({ members }) {
     const forms = new Map<bigint, { kind: string; host: string; member: Member }>()
     for (const member of members) {
       for (const { id, addresses, setting } of member.ensemble.servers.values()) {
@@ -29,4 +31,4 @@ export const rule = ensembleRule({
       }
     }
   },
-})
+)

@@ -7,18 +7,20 @@ import { filesRule } from './rule.ts'
 export const MISSING_MYID =
   'Check that the disk of dataDir is mounted. If the data is lost, see: zkops help replace-a-dead-disk. Otherwise write the id of this host, and no other, to dataDir/myid.'
 
-export const rule = filesRule({
-  id: 'L-S07',
-  code: 'config.myid',
-  level: 'ERROR',
-  summary: 'The myid file is missing or invalid.',
-  cause:
-    'The file is missing, contains more than a number, has an id that is not in the server list, or was copied from another member.',
-  evidence: 'The content of the file and the ids in the server list.',
-  remedy:
-    'Write only the id of this host to dataDir/myid. Never reuse the current or former id of another server: the two would displace each other in elections.',
-  source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
-  *check({ members }) {
+export const rule = filesRule(
+  {
+    id: 'L-S07',
+    code: 'config.myid',
+    level: 'ERROR',
+    summary: 'The myid file is missing or invalid.',
+    cause:
+      'The file is missing, contains more than a number, has an id that is not in the server list, or was copied from another member.',
+    evidence: 'The content of the file and the ids in the server list.',
+    remedy:
+      'Write only the id of this host to dataDir/myid. Never reuse the current or former id of another server: the two would displace each other in elections.',
+    source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
+  },
+  function* ({ members }) {
     for (const member of members) {
       if (!isEnsembleMember(member)) continue
       const { myid, ensemble } = member
@@ -54,4 +56,4 @@ export const rule = filesRule({
       }
     }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { isMembershipUnknown, ownEntries } from '../topology.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S15',
-  code: 'config.no-client-port',
-  level: 'HIGH',
-  summary: 'The member has no client port.',
-  cause: "clientPort is not set, and the member's server entry has no client address.",
-  evidence: "The member's server entry.",
-  remedy: 'Append ;2181 to the server entry, or set clientPort. Even with reconfig, the member needs a restart.',
-  source: 'QuorumPeerConfig.setupClientPort',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-S15',
+    code: 'config.no-client-port',
+    level: 'HIGH',
+    summary: 'The member has no client port.',
+    cause: "clientPort is not set, and the member's server entry has no client address.",
+    evidence: "The member's server entry.",
+    remedy: 'Append ;2181 to the server entry, or set clientPort. Even with reconfig, the member needs a restart.',
+    source: 'QuorumPeerConfig.setupClientPort',
+  },
+  function* (member, { release }) {
     const { settings, ensemble } = member
     if (release.minor < 5 || settings.has('clientPort') || settings.has('secureClientPort')) return
     if (isMembershipUnknown(member) || !settings.has('dataDir')) return
@@ -30,4 +32,4 @@ export const rule = memberRule({
       message: `${subject} client address and clientPort is not set: clients cannot connect`,
     }
   },
-})
+)

@@ -2,16 +2,18 @@ import { isFlagKnown } from '../jvm-env.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-M02',
-  code: 'config.no-heap-size',
-  level: 'LOW',
-  summary: 'The size of the heap is not set.',
-  cause: 'The launcher environment sets neither -Xmx nor ZK_SERVER_HEAP, so a default applies.',
-  evidence: 'The launcher environment files.',
-  remedy: 'Set -Xms and -Xmx in the launcher environment.',
-  source: 'zkEnv.sh',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-M02',
+    code: 'config.no-heap-size',
+    level: 'LOW',
+    summary: 'The size of the heap is not set.',
+    cause: 'The launcher environment sets neither -Xmx nor ZK_SERVER_HEAP, so a default applies.',
+    evidence: 'The launcher environment files.',
+    remedy: 'Set -Xms and -Xmx in the launcher environment.',
+    source: 'zkEnv.sh',
+  },
+  function* (member, { release }) {
     const { jvm } = member
     if (jvm === null || jvm.heapBytes !== null || jvm.fatal.length > 0 || !isFlagKnown(jvm, '-Xmx')) return
     const hasDefault = jvm.launcher === 'apache' && release.minor >= 5
@@ -29,4 +31,4 @@ export const rule = memberRule({
       remedy: `Choose a heap size, for example ${size}. ${flagRemedy(member, `-Xms${size} -Xmx${size}`)}`,
     }
   },
-})
+)

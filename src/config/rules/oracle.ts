@@ -2,16 +2,18 @@ import { votersOf } from '../ensemble.ts'
 import { isSince } from '../release.ts'
 import { filesRule } from './rule.ts'
 
-export const rule = filesRule({
-  id: 'L-E13',
-  code: 'config.oracle',
-  level: 'HIGH',
-  summary: 'The oracle can allow two servers to lead at the same time.',
-  cause: 'Both servers read the same oracle, or the ensemble does not have exactly two voters.',
-  evidence: 'The path and the number of voters.',
-  remedy: 'Use oraclePath with exactly two voters, and an oracle that authorizes only one of them.',
-  source: 'QuorumOracleMaj',
-  *check({ members, release }) {
+export const rule = filesRule(
+  {
+    id: 'L-E13',
+    code: 'config.oracle',
+    level: 'HIGH',
+    summary: 'The oracle can allow two servers to lead at the same time.',
+    cause: 'Both servers read the same oracle, or the ensemble does not have exactly two voters.',
+    evidence: 'The path and the number of voters.',
+    remedy: 'Use oraclePath with exactly two voters, and an oracle that authorizes only one of them.',
+    source: 'QuorumOracleMaj',
+  },
+  function* ({ members, release }) {
     if (!isSince(release, '3.8.0')) return
     const users = members.filter(({ settings }) => settings.has('oraclePath'))
     for (const member of users) {
@@ -29,4 +31,4 @@ export const rule = filesRule({
         }
     }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { ownEntries } from '../topology.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S18',
-  code: 'config.peer-type',
-  level: 'MEDIUM',
-  summary: 'peerType contradicts the server entry.',
-  cause: 'The role was changed in only one place. The server entry takes precedence, and the server logs a warning.',
-  evidence: 'Both roles.',
-  remedy: 'Remove peerType. Since 3.5, the server entry is sufficient.',
-  source: 'QuorumPeerConfig.setupPeerType',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-S18',
+    code: 'config.peer-type',
+    level: 'MEDIUM',
+    summary: 'peerType contradicts the server entry.',
+    cause: 'The role was changed in only one place. The server entry takes precedence, and the server logs a warning.',
+    evidence: 'Both roles.',
+    remedy: 'Remove peerType. Since 3.5, the server entry is sufficient.',
+    source: 'QuorumPeerConfig.setupPeerType',
+  },
+  function* (member, { release }) {
     const setting = member.settings.get('peerType')
     // Since 3.5, an observer needs no peerType.
     if (setting === undefined && release.minor >= 5) return
@@ -25,4 +27,4 @@ export const rule = memberRule({
       evidence: { peerType, role },
     }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-X15',
-  code: 'config.plain-and-tls',
-  level: 'LOW',
-  summary: 'Clients can also connect without TLS.',
-  cause: 'clientPort and secureClientPort are both open.',
-  evidence: 'Both ports.',
-  remedy: 'Close clientPort once all clients use TLS.',
-  source: 'QuorumPeerConfig',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-X15',
+    code: 'config.plain-and-tls',
+    level: 'LOW',
+    summary: 'Clients can also connect without TLS.',
+    cause: 'clientPort and secureClientPort are both open.',
+    evidence: 'Both ports.',
+    remedy: 'Close clientPort once all clients use TLS.',
+    source: 'QuorumPeerConfig',
+  },
+  function* (member, { release }) {
     const plain = settingOf(member, 'clientPort')
     const secure = settingOf(member, 'secureClientPort')
     if (
@@ -27,4 +29,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

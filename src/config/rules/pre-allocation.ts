@@ -1,17 +1,19 @@
 import { numberOf, settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D08',
-  code: 'config.pre-allocation',
-  level: 'LOW',
-  summary: 'The preallocation size of transaction logs is too small or too large.',
-  cause:
-    'preAllocSize is below 1 MB (every few writes the file is extended), or more than a log can hold before it is rolled.',
-  evidence: 'The size.',
-  remedy: 'Set preAllocSize to the default of 65536.',
-  source: 'FilePadding',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-D08',
+    code: 'config.pre-allocation',
+    level: 'LOW',
+    summary: 'The preallocation size of transaction logs is too small or too large.',
+    cause:
+      'preAllocSize is below 1 MB (every few writes the file is extended), or more than a log can hold before it is rolled.',
+    evidence: 'The size.',
+    remedy: 'Set preAllocSize to the default of 65536.',
+    source: 'FilePadding',
+  },
+  function* (member, { release }) {
     const setting = settingOf(member, 'preAllocSize')
     const [step, count] = [numberOf(member, 'preAllocSize', release), numberOf(member, 'snapCount', release)]
     if (setting === undefined || step === null || step <= 0) return
@@ -25,4 +27,4 @@ export const rule = memberRule({
         evidence: { kb: step, expectedKb },
       }
   },
-})
+)

@@ -14,16 +14,18 @@ function isPublic(host: string): boolean {
   return v6 !== undefined && /^[23]/.test(v6) && v6.split(':')[0]!.length === 4 && !v6.startsWith('2001:db8:')
 }
 
-export const rule = memberRule({
-  id: 'L-X07',
-  code: 'config.quorum-open',
-  level: 'HIGH',
-  summary: 'Unauthenticated servers can join the quorum.',
-  cause: 'Members have public addresses, and neither sslQuorum nor quorum.auth is on.',
-  evidence: 'The addresses.',
-  remedy: 'Enable sslQuorum or quorum SASL, or use a private network.',
-  source: 'CVE-2018-8012',
-  *check(member, { release, facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-X07',
+    code: 'config.quorum-open',
+    level: 'HIGH',
+    summary: 'Unauthenticated servers can join the quorum.',
+    cause: 'Members have public addresses, and neither sslQuorum nor quorum.auth is on.',
+    evidence: 'The addresses.',
+    remedy: 'Enable sslQuorum or quorum SASL, or use a private network.',
+    source: 'CVE-2018-8012',
+  },
+  function* (member, { release, facts }) {
     const guarded = isOn(member, 'sslQuorum', release) || isOn(member, 'quorum.auth.serverRequireSasl', release)
     if (guarded) return
     const hosts = [...member.ensemble.servers.values()].flatMap(({ addresses }) => addresses.map(({ host }) => host))
@@ -35,4 +37,4 @@ export const rule = memberRule({
         evidence: { hosts: open },
       }
   },
-})
+)

@@ -4,16 +4,18 @@ import { DEFAULT_PROMETHEUS_PORT, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import { flagRemedy } from './flag-remedy.ts'
 import { filesRule } from './rule.ts'
 
-export const rule = filesRule({
-  id: 'L-S01',
-  code: 'config.rejected',
-  level: 'ERROR',
-  summary: 'A server of this release does not start with this file.',
-  cause: 'The configuration parser rejects a value, a line or a combination of settings.',
-  evidence: "The server's error message. --json shows the verdict of every release line.",
-  remedy: 'Fix the reported error and run lint again: a server reports only the first error.',
-  source: 'QuorumPeerConfig.parse',
-  *check({ release, verdicts }) {
+export const rule = filesRule(
+  {
+    id: 'L-S01',
+    code: 'config.rejected',
+    level: 'ERROR',
+    summary: 'A server of this release does not start with this file.',
+    cause: 'The configuration parser rejects a value, a line or a combination of settings.',
+    evidence: "The server's error message. --json shows the verdict of every release line.",
+    remedy: 'Fix the reported error and run lint again: a server reports only the first error.',
+    source: 'QuorumPeerConfig.parse',
+  },
+  function* ({ release, verdicts }) {
     for (const [member, { accepted, serverError }] of verdicts) {
       if (accepted) continue
       if (serverError?.endsWith('(Is a directory)') && member.settings.size === 0) {
@@ -34,7 +36,7 @@ export const rule = filesRule({
       }
     }
   },
-})
+)
 
 /** Returns a remedy for causes that are not obvious from the server's error message. */
 function remedyFor(member: Member, serverError: string): string | undefined {

@@ -19,20 +19,22 @@ const VULNERABILITIES: readonly Vulnerability[] = [
   { description: 'reverse DNS lookups and client logs disclose information', since: '3.8', fixed: '3.8.6 3.9.5' },
 ]
 
-export const rule = filesRule({
-  id: 'L-V03',
-  code: 'config.release-cve',
-  level: 'HIGH',
-  summary: 'This release has known security vulnerabilities.',
-  cause: 'The release predates the fixes.',
-  evidence: 'The CVEs.',
-  remedy: 'Upgrade to the latest release of this or a newer release line.',
-  source: 'the ZooKeeper security page',
-  *check({ members: [member], release, exactRelease }) {
+export const rule = filesRule(
+  {
+    id: 'L-V03',
+    code: 'config.release-cve',
+    level: 'HIGH',
+    summary: 'This release has known security vulnerabilities.',
+    cause: 'The release predates the fixes.',
+    evidence: 'The CVEs.',
+    remedy: 'Upgrade to the latest release of this or a newer release line.',
+    source: 'the ZooKeeper security page',
+  },
+  function* ({ members: [member], release, exactRelease }) {
     if (member === undefined || !exactRelease) return
     const known = VULNERABILITIES.flatMap(({ description, since, fixed }) =>
       isSince(release, since) && !isSince(release, fixed) ? [description] : [],
     )
     if (known.length > 0) yield { member, message: `${release.name}: ${known.join('; ')}`, evidence: { known } }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { numberOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D03',
-  code: 'config.retain-count',
-  level: 'LOW',
-  summary: 'Fewer than three retained snapshots are configured.',
-  cause: 'autopurge.snapRetainCount is below 3; the server keeps 3.',
-  evidence: 'The value.',
-  remedy: 'Set autopurge.snapRetainCount to 3 or more.',
-  source: 'QuorumPeerConfig',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-D03',
+    code: 'config.retain-count',
+    level: 'LOW',
+    summary: 'Fewer than three retained snapshots are configured.',
+    cause: 'autopurge.snapRetainCount is below 3; the server keeps 3.',
+    evidence: 'The value.',
+    remedy: 'Set autopurge.snapRetainCount to 3 or more.',
+    source: 'QuorumPeerConfig',
+  },
+  function* (member, { release }) {
     const count = numberOf(member, 'autopurge.snapRetainCount', release)
     if (count !== null && count < 3)
       yield {
@@ -19,4 +21,4 @@ export const rule = memberRule({
         evidence: { count },
       }
   },
-})
+)

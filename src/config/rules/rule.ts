@@ -53,24 +53,28 @@ export interface Rule {
   check(context: LintContext): Iterable<Issue>
 }
 
-type RuleDefinition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation & { check: Check }
-type MemberCheck = (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>
+type RuleMetadata = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation
 
 /** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule({ id, code, level, check, ...explanation }: RuleDefinition): Rule {
+export function filesRule({ id, code, level, ...explanation }: RuleMetadata, check: Rule['check']): Rule {
   return { id, code, level, explanation, check }
 }
 
 /** Creates a rule that checks each member separately. */
-export function memberRule(definition: RuleDefinition<MemberCheck>): Rule {
-  const check: Rule['check'] = (context) =>
-    context.members.flatMap((member) => [...definition.check(member, context)].map((issue) => ({ member, ...issue })))
-  return filesRule({ ...definition, check })
+export function memberRule(
+  metadata: RuleMetadata,
+  check: (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>,
+): Rule {
+  return filesRule(metadata, function* (context) {
+    for (const member of context.members) {
+      for (const issue of check(member, context)) yield { member, ...issue }
+    }
+  })
 }
 
 /** Creates a rule that compares members, and therefore needs at least two. */
-export function ensembleRule(definition: RuleDefinition): Rule {
-  return filesRule({ ...definition, check: (context) => (context.members.length < 2 ? [] : definition.check(context)) })
+export function ensembleRule(metadata: RuleMetadata, check: Rule['check']): Rule {
+  return filesRule(metadata, (context) => (context.members.length < 2 ? [] : check(context)))
 }
 
 /** Returns the members outside the largest group, each with its value. */

@@ -48,17 +48,19 @@ function disjoint(a: Ensemble, b: Ensemble): boolean {
   return needed(x!.size) + needed(y!.size) <= shared
 }
 
-export const rule = ensembleRule({
-  id: 'L-S09',
-  code: 'config.server-lists-differ',
-  level: 'HIGH',
-  summary: 'Members have different server lists.',
-  cause:
-    'A rolling change is unfinished or missed a member. Members that disagree on the quorum can elect two leaders.',
-  evidence: 'The differences, and whether disjoint quorums are possible.',
-  remedy: 'Make the lists identical, one member at a time, and wait until all members are in sync after each.',
-  source: 'zkops help quorum; zkops help preflight',
-  *check({ members }) {
+export const rule = ensembleRule(
+  {
+    id: 'L-S09',
+    code: 'config.server-lists-differ',
+    level: 'HIGH',
+    summary: 'Members have different server lists.',
+    cause:
+      'A rolling change is unfinished or missed a member. Members that disagree on the quorum can elect two leaders.',
+    evidence: 'The differences, and whether disjoint quorums are possible.',
+    remedy: 'Make the lists identical, one member at a time, and wait until all members are in sync after each.',
+    source: 'zkops help quorum; zkops help preflight',
+  },
+  function* ({ members }) {
     const hosts = advertisedHosts(members)
     // A dynamic file that could not be read is reported by another finding.
     const known = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
@@ -77,4 +79,4 @@ export const rule = ensembleRule({
       }
     }
   },
-})
+)

@@ -1,17 +1,19 @@
 import { numberOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-T07',
-  code: 'config.session-timeout-short',
-  level: 'LOW',
-  summary: 'Sessions can expire after one missed ping.',
-  cause:
-    'minSessionTimeout or maxSessionTimeout is below two ticks; expiry is rounded to ticks. Both are in milliseconds.',
-  evidence: 'Both values.',
-  remedy: 'Set minSessionTimeout to two ticks or more.',
-  source: 'SessionTrackerImpl',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-T07',
+    code: 'config.session-timeout-short',
+    level: 'LOW',
+    summary: 'Sessions can expire after one missed ping.',
+    cause:
+      'minSessionTimeout or maxSessionTimeout is below two ticks; expiry is rounded to ticks. Both are in milliseconds.',
+    evidence: 'Both values.',
+    remedy: 'Set minSessionTimeout to two ticks or more.',
+    source: 'SessionTrackerImpl',
+  },
+  function* (member, { release }) {
     const [tick, min] = [numberOf(member, 'tickTime', release), numberOf(member, 'minSessionTimeout', release)]
     const max = numberOf(member, 'maxSessionTimeout', release)
     if (tick !== null && max !== null && max >= 0 && max < Math.min(2 * tick, 1000))
@@ -29,4 +31,4 @@ export const rule = memberRule({
         evidence: { minMs: min, tickMs: tick },
       }
   },
-})
+)

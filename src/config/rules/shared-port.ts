@@ -30,16 +30,18 @@ function* clashes({ ensemble }: Member) {
   }
 }
 
-export const rule = filesRule({
-  id: 'L-S17',
-  code: 'config.shared-port',
-  level: 'ERROR',
-  summary: 'Two members on one host share a port or a directory.',
-  cause: 'An entry or file was copied. The second member cannot bind its port, or both write to the same directory.',
-  evidence: 'The members and the shared port or directory.',
-  remedy: 'Assign separate ports and directories to each member.',
-  source: 'QuorumCnxManager, NIOServerCnxnFactory',
-  *check({ members }) {
+export const rule = filesRule(
+  {
+    id: 'L-S17',
+    code: 'config.shared-port',
+    level: 'ERROR',
+    summary: 'Two members on one host share a port or a directory.',
+    cause: 'An entry or file was copied. The second member cannot bind its port, or both write to the same directory.',
+    evidence: 'The members and the shared port or directory.',
+    remedy: 'Assign separate ports and directories to each member.',
+    source: 'QuorumCnxManager, NIOServerCnxnFactory',
+  },
+  function* ({ members }) {
     const seen = new Set<string>()
     for (const member of members) {
       for (const { setting, message, evidence } of clashes(member)) {
@@ -87,4 +89,4 @@ export const rule = filesRule({
       }
     }
   },
-})
+)

@@ -1,16 +1,18 @@
 import { numberOf, settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D07',
-  code: 'config.small-log-limit',
-  level: 'MEDIUM',
-  summary: 'Logs are rolled so early that each may hold one transaction.',
-  cause: 'txnLogSizeLimitInKb is below twice preAllocSize, and preallocated space counts towards the limit.',
-  evidence: 'Both values.',
-  remedy: 'Set txnLogSizeLimitInKb to a multiple of preAllocSize, at least twice its value.',
-  source: 'FileTxnLog; configuration parameters',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-D07',
+    code: 'config.small-log-limit',
+    level: 'MEDIUM',
+    summary: 'Logs are rolled so early that each may hold one transaction.',
+    cause: 'txnLogSizeLimitInKb is below twice preAllocSize, and preallocated space counts towards the limit.',
+    evidence: 'Both values.',
+    remedy: 'Set txnLogSizeLimitInKb to a multiple of preAllocSize, at least twice its value.',
+    source: 'FileTxnLog; configuration parameters',
+  },
+  function* (member, { release }) {
     const limit = numberOf(member, 'txnLogSizeLimitInKb', release)
     const step = numberOf(member, 'preAllocSize', release)
     if (release.minor < 6 || limit === null || step === null || limit <= 0 || limit >= 2 * step) return
@@ -20,4 +22,4 @@ export const rule = memberRule({
       evidence: { limitKb: limit, preAllocKb: step },
     }
   },
-})
+)

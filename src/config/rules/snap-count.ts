@@ -1,17 +1,19 @@
 import { numberOf, settingOf } from '../member.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-D09',
-  code: 'config.snap-count',
-  level: 'MEDIUM',
-  summary: 'Snapshots are taken too often or too rarely.',
-  cause:
-    'snapCount is below 10,000 (snapshots keep the disk busy), or above a million on a slow disk (log replay slows down startup).',
-  evidence: 'The count.',
-  remedy: 'Set snapCount to 100000, unless measurements support another value.',
-  source: 'SyncRequestProcessor',
-  *check(member, { release, facts }) {
+export const rule = memberRule(
+  {
+    id: 'L-D09',
+    code: 'config.snap-count',
+    level: 'MEDIUM',
+    summary: 'Snapshots are taken too often or too rarely.',
+    cause:
+      'snapCount is below 10,000 (snapshots keep the disk busy), or above a million on a slow disk (log replay slows down startup).',
+    evidence: 'The count.',
+    remedy: 'Set snapCount to 100000, unless measurements support another value.',
+    source: 'SyncRequestProcessor',
+  },
+  function* (member, { release, facts }) {
     const setting = settingOf(member, 'snapCount')
     const count = numberOf(member, 'snapCount', release)
     if (setting === undefined || count === null) return
@@ -29,4 +31,4 @@ export const rule = memberRule({
         evidence: { count },
       }
   },
-})
+)

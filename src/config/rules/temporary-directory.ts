@@ -1,17 +1,19 @@
 import { posix } from 'node:path'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-S19',
-  code: 'config.temporary-directory',
-  level: 'HIGH',
-  summary: 'Data is stored in a directory that gets cleaned up.',
-  cause:
-    'Temporary directories are emptied at boot or after some days. In /var/log, transaction logs are mistaken for text logs and deleted.',
-  evidence: 'The path.',
-  remedy: 'Stop the server, move the data to a persistent directory such as /var/lib/zookeeper, and change the path.',
-  source: 'conf/zoo_sample.cfg',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-S19',
+    code: 'config.temporary-directory',
+    level: 'HIGH',
+    summary: 'Data is stored in a directory that gets cleaned up.',
+    cause:
+      'Temporary directories are emptied at boot or after some days. In /var/log, transaction logs are mistaken for text logs and deleted.',
+    evidence: 'The path.',
+    remedy: 'Stop the server, move the data to a persistent directory such as /var/lib/zookeeper, and change the path.',
+    source: 'conf/zoo_sample.cfg',
+  },
+  function* (member) {
     for (const key of ['dataDir', 'dataLogDir']) {
       const setting = member.settings.get(key)
       if (setting === undefined) continue
@@ -27,4 +29,4 @@ export const rule = memberRule({
       }
     }
   },
-})
+)

@@ -3,16 +3,18 @@ import { isSince } from '../release.ts'
 import { ownEntries } from '../topology.ts'
 import { memberRule } from './rule.ts'
 
-export const rule = memberRule({
-  id: 'L-X08',
-  code: 'config.tls-incomplete',
-  level: 'HIGH',
-  summary: 'TLS is enabled, but its configuration is incomplete.',
-  cause: 'secureClientPort is set without Netty or a key store, or sslQuorum without a key store and trust store.',
-  evidence: 'The missing settings.',
-  remedy: 'Add the missing settings.',
-  source: 'NettyServerCnxnFactory, X509Util',
-  *check(member, { release }) {
+export const rule = memberRule(
+  {
+    id: 'L-X08',
+    code: 'config.tls-incomplete',
+    level: 'HIGH',
+    summary: 'TLS is enabled, but its configuration is incomplete.',
+    cause: 'secureClientPort is set without Netty or a key store, or sslQuorum without a key store and trust store.',
+    evidence: 'The missing settings.',
+    remedy: 'Add the missing settings.',
+    source: 'NettyServerCnxnFactory, X509Util',
+  },
+  function* (member, { release }) {
     const has = (key: string) => settingOf(member, key) !== undefined
     const port = settingOf(member, 'secureClientPort')
     const entries = release.minor >= 10 ? ownEntries(member) : []
@@ -41,4 +43,4 @@ export const rule = memberRule({
         evidence: { missing },
       }
   },
-})
+)

@@ -32,17 +32,19 @@ function bundledClasses(key: string, { minor }: Release): readonly string[] {
   }
 }
 
-export const rule: Rule = memberRule({
-  id: 'L-J04',
-  code: 'config.unknown-class',
-  level: 'ERROR',
-  summary: 'A setting names a class that ZooKeeper does not provide.',
-  cause:
-    'The name is misspelled, lacks its package, or belongs to another release. The server exits or runs without the feature.',
-  evidence: 'The class, and the most similar bundled class.',
-  remedy: 'Correct the class name. If the class is your own, add it to the class path and ignore this finding.',
-  source: 'ServerCnxnFactory.createFactory, WatchManagerFactory, ProviderRegistry',
-  *check(member, { release }) {
+export const rule: Rule = memberRule(
+  {
+    id: 'L-J04',
+    code: 'config.unknown-class',
+    level: 'ERROR',
+    summary: 'A setting names a class that ZooKeeper does not provide.',
+    cause:
+      'The name is misspelled, lacks its package, or belongs to another release. The server exits or runs without the feature.',
+    evidence: 'The class, and the most similar bundled class.',
+    remedy: 'Correct the class name. If the class is your own, add it to the class path and ignore this finding.',
+    source: 'ServerCnxnFactory.createFactory, WatchManagerFactory, ProviderRegistry',
+  },
+  function* (member, { release }) {
     const properties = [...member.flags.keys()].map((name) => name.replace(/^zookeeper\./, ''))
     for (const key of new Set([...member.settings.keys(), ...properties])) {
       const classes = bundledClasses(key, release).map((name) => PACKAGE + name)
@@ -67,4 +69,4 @@ export const rule: Rule = memberRule({
       }
     }
   },
-})
+)

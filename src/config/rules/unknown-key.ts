@@ -7,17 +7,19 @@ const MAX_SUGGESTIONS = 100
 
 const NAMES = KEYS.map(({ name }) => name)
 
-export const rule = memberRule({
-  id: 'L-S02',
-  code: 'config.unknown-key',
-  level: 'MEDIUM',
-  summary: 'No server reads this key.',
-  cause:
-    'The key is misspelled, has the wrong case (keys are case-sensitive), or belongs to other software. The server still starts, and the key becomes an unused system property.',
-  evidence: 'The key, and the nearest one that exists.',
-  remedy: 'Correct or remove the key.',
-  source: 'QuorumPeerConfig.parseProperties',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'L-S02',
+    code: 'config.unknown-key',
+    level: 'MEDIUM',
+    summary: 'No server reads this key.',
+    cause:
+      'The key is misspelled, has the wrong case (keys are case-sensitive), or belongs to other software. The server still starts, and the key becomes an unused system property.',
+    evidence: 'The key, and the nearest one that exists.',
+    remedy: 'Correct or remove the key.',
+    source: 'QuorumPeerConfig.parseProperties',
+  },
+  function* (member) {
     let remainingSuggestions = MAX_SUGGESTIONS
     for (const setting of member.settings.values()) {
       const { key } = setting
@@ -44,4 +46,4 @@ export const rule = memberRule({
       yield { setting, message: `no server reads ${key}${hint}`, remedy, evidence: { didYouMean: suggestion ?? null } }
     }
   },
-})
+)

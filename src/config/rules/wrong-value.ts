@@ -10,24 +10,26 @@ const CHECKED_BY_OTHER_RULES = new Set([
   ...['autopurge.purgeInterval', 'autopurge.snapRetainCount'],
 ])
 
-export const rule = memberRule({
-  id: 'E4',
-  code: 'config.wrong-value',
-  level: 'MEDIUM',
-  summary: 'A value has the wrong type or is outside the reasonable range.',
-  cause:
-    'A number has a unit or other suffix or is negative, or a boolean is "yes" instead of "true". Servers validate few values at startup: they use the default, assume false, or fail later.',
-  evidence: 'The value and the expected range.',
-  remedy: 'Use a value that "zkops config explain KEY" describes.',
-  source: 'QuorumPeerConfig; the classes that read the properties',
-  *check(member) {
+export const rule = memberRule(
+  {
+    id: 'E4',
+    code: 'config.wrong-value',
+    level: 'MEDIUM',
+    summary: 'A value has the wrong type or is outside the reasonable range.',
+    cause:
+      'A number has a unit or other suffix or is negative, or a boolean is "yes" instead of "true". Servers validate few values at startup: they use the default, assume false, or fail later.',
+    evidence: 'The value and the expected range.',
+    remedy: 'Use a value that "zkops config explain KEY" describes.',
+    source: 'QuorumPeerConfig; the classes that read the properties',
+  },
+  function* (member) {
     for (const setting of [...member.settings.values(), ...member.flags.values()]) {
       const spec = specOf(setting, member.flags)
       const problem = spec === undefined ? undefined : problemWith(spec, setting.value)
       if (problem !== undefined) yield { setting, ...problem }
     }
   },
-})
+)
 
 /** Returns the spec that applies to a setting, which depends on whether it is a JVM flag or a file entry. */
 function specOf(setting: Setting, flags: ReadonlyMap<string, Setting>): KeySpec | undefined {
