@@ -7,6 +7,7 @@ import {
   type Inspection,
   inspect,
   needsTemporary,
+  onVolumes,
   runArguments,
   stopRefusal,
   volumeRefusal,
@@ -32,7 +33,8 @@ export async function surveyContainer(
   let result = await survey()
   const found = await inspect(executor, signal)
   if (found === undefined || !needsTemporary(found.inspected, Date.now())) return result
-  if (result.failure !== undefined) {
+  const wasEntered = result.failure === undefined
+  if (!wasEntered) {
     const prelude = await preludeOf(found, executor.config)
     if (prelude instanceof ZkopsError) return { survey: undefined, failure: prelude }
     const copy = await survey(prelude, runArguments(found))
@@ -40,7 +42,8 @@ export async function surveyContainer(
     result = { ...copy, survey: copy.survey && { ...copy.survey, absent: [] } }
   }
   const failure = result.survey && volumeRefusal(found, dataPaths(result.survey))
-  return failure === undefined ? result : { survey: undefined, failure }
+  if (failure === undefined && result.survey?.dataDir !== undefined) onVolumes.add(found.inspected.Id)
+  return failure === undefined || wasEntered ? result : { survey: undefined, failure }
 }
 
 /** Throws `refused.executor` if the member is a container whose data could not be reached after a stop. */

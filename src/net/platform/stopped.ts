@@ -15,8 +15,11 @@ export interface Inspection {
 
 /** An engine that will restart a container reports it as `restarting` (Docker) or `stopped` (Podman). */
 const AT_REST = /^(?:exited|created|configured)$/
-/** A container that its engine has restarted within this time is likely to exit again during a transfer. */
-const SETTLED_MS = 60_000
+/** A container that its engine has restarted within this time may still be loading its data, and exit during a transfer. */
+const SETTLED_MS = 30 * 60_000
+
+/** The ids of running containers whose data a survey has found on volumes. The others are read through `exec`. */
+export const onVolumes = new Set<string | undefined>()
 
 /** Undefined unless `exec` enters a container of Docker or Podman. The result is never cached. */
 export async function inspect(executor: Executor, signal: AbortSignal): Promise<Inspection | undefined> {
@@ -49,6 +52,7 @@ export function needsTemporary({ State = {}, RestartCount = 0 }: InspectedContai
 /** Undefined if a script must go through `exec` itself. The root is read-only, so only a volume can take a change. */
 export async function temporaryFor(executor: Executor, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const found = await inspect(executor, signal)
+  if (found?.inspected.State?.Status === 'running' && !onVolumes.has(found.inspected.Id)) return undefined
   return found && needsTemporary(found.inspected, Date.now()) ? runArguments(found, '--read-only') : undefined
 }
 
