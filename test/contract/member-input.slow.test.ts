@@ -112,13 +112,14 @@ test('config lint finds the files of a stopped member, and reports what it does 
   using remote = new ExecMember({ clientPort: (await reservePorts(1))[0]! })
   writeFileSync(remote.config, 'forceSync=no\nsnapcount=5\n', { flag: 'a' })
   writeFileSync(join(remote.config, '../java.env'), 'SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes\n')
-  writeFileSync(join(remote.config, '../.zkops-source'), '/zkops/zoo.cfg\n')
   const local = JSON.parse((await zkopsInProcess(['config', 'lint', '--json', remote.config])).stdout)
   const { stdout } = await remote.run(['config', 'lint', '--json'])
   const { findings, ...rest } = JSON.parse(stdout.replaceAll('zk1.invalid:/', '/'))
   const isRemote = ({ code }: { code: string }): boolean => /generated|live-not-seen/.test(code)
   expect({ ...rest, findings: findings.filter((one: { code: string }) => !isRemote(one)) }).toEqual(local)
-  expect(findings.filter(isRemote)).toMatchObject([{ message: expect.stringContaining('/zkops/zoo.cfg') }, {}])
+  writeFileSync(join(remote.config, '../.zkops-source'), '/zkops/zoo.cfg\n')
+  const generated = JSON.parse((await remote.run(['config', 'lint', '--json'])).stdout).findings
+  expect(generated.filter(isRemote)).toMatchObject([{ message: expect.stringContaining('/zkops/zoo.cfg') }, {}])
 })
 
 test.each(NAMES.filter((name) => isOffline(name) && has(name, 'dry-run') && !has(name, 'member')))(
