@@ -43,7 +43,8 @@ export async function surveyContainer(
   }
   const failure = result.survey && volumeRefusal(found, dataPaths(result.survey))
   if (failure === undefined && result.survey?.dataDir !== undefined) onVolumes.add(found.inspected.Id)
-  return failure === undefined || wasEntered ? result : { survey: undefined, failure }
+  const staysOnExec = wasEntered && found.inspected.State?.Status === 'running'
+  return failure === undefined || staysOnExec ? result : { survey: undefined, failure }
 }
 
 /** Throws `refused.executor` if the member is a container whose data could not be reached after a stop. */
