@@ -9,7 +9,7 @@ for root in "$data" "$logs"; do
   until [ -d "$root/" ]; do root=${root%/*}; done
   section entries /; stat -L -c "$format" -- "$root/"
 done
-for store in "$data" "$logs" "$data/version-2" "$logs/version-2" "$undo" "$undo"/*; do
+for store in "$data" "$logs" "$data/version-2" "$logs/version-2" "$data/version-2/version-2" "$logs/version-2/version-2" "$undo" "$undo"/*; do
   [ -d "$store" ] || continue
   [ -w "$store" ] || section denied "$store"
   cd "$store" || continue

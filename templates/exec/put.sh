@@ -12,10 +12,10 @@ trap "" HUP
 fail() { printf "%s\n" "$2" >&2; exit "$1"; }
 flush() { sync "$@" 2>/dev/null || sync; }
 
-# Changes whenever a server or another zkops writes. Hidden files are staged, and do not count.
+# Changes whenever a server or another zkops writes. Staging changes only hidden files and the times of directories.
 fingerprint() {
   {
-    for store in "$data/version-2" "$logs/version-2"; do (cd "$store" && stat -c "%n %s %y" -- *) || :; done
+    for store in "$data/version-2" "$logs/version-2"; do (cd "$store" && stat -c "%n %F %s %y" -- * version-2/* | sed "s/ directory .*//") || :; done
     cat "$data/myid" || :
     ls "$undo" || :
   } 2>/dev/null | sha256sum | cut -c 1-64
@@ -37,7 +37,10 @@ directory() {
 
 holds() { [ "$(cat "$undo/.lease" 2>/dev/null)" = "$lease" ]; }
 renew() { holds || fail 4 "another zkops process has taken over $data"; touch "$undo/.lease"; }
-clean() { rm -rf "$undo"/.[0-9]*.partial-* "$undo"/.[0-9]*.removed "$data"/.zkops-* "$logs"/.zkops-* "$data"/version-2/.zkops-* "$logs"/version-2/.zkops-*; }
+clean() {
+  rm -rf "$undo"/.[0-9]*.partial-* "$undo"/.[0-9]*.removed
+  for root in "$data" "$logs"; do rm -rf "$root"/.zkops-* "$root"/version-2/.zkops-* "$root"/version-2/version-2/.zkops-*; done
+}
 # Takes the lease, in place of the stale lease $1.
 acquire() {
   [ ! -e "$undo/.lease" ] || [ "$(cat "$undo/.lease")" != "$1" ] || rm "$undo/.lease"
@@ -47,7 +50,10 @@ acquire() {
   }
   clean
 }
-release() { holds || return 0; clean; rm "$undo/.lease"; rmdir "$undo" 2>/dev/null || :; }
+release() {
+  if holds; then clean; rm "$undo/.lease"; fi
+  rmdir "$undo" "$data/.zkops-new" "$logs/.zkops-new" 2>/dev/null || :
+}
 staging() { renew; trap '[ $? = 0 ] || ! holds || clean' EXIT; }
 
 verify() { [ "$(sha256sum <"$1" | cut -c 1-64)" = "$2" ] || fail 1 "$1 is incomplete or has the wrong checksum"; }

@@ -101,7 +101,7 @@ export function editRefusal(edits: FileEdits): Refusal | null {
   const targets = swap?.bundle.entries.map(({ target }) => target) ?? []
   // The copy has the content behind a link, so the bundle would not describe the member.
   const isUnsupported = (path: string): boolean =>
-    ![host.dataDir, host.dataLogDir].some((one) => [one, join(one, 'version-2')].includes(dirname(path))) ||
+    ![host.dataDir, host.dataLogDir].includes(dirname(path).replace(/(\/version-2){1,2}$/, '')) ||
     (files.links.has(path) && swap!.bundle.entries.some(({ target, old }) => target === path && old?.kind !== 'link'))
   const unsupported = targets.find(isUnsupported)
   if (unsupported !== undefined) {

@@ -9,6 +9,7 @@ import { isPortOpen, restartAgain, runAction, waitForExit } from '../restart/com
 import type { RestartWork } from '../restart/env.ts'
 import { watchStart } from '../restart/failed-start.ts'
 import { lostSince } from '../restart/gates.ts'
+import { knownServers } from '../restart/rollout.ts'
 import { traceOf } from '../restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
 import type { DataHost } from './host.ts'
@@ -45,9 +46,9 @@ export async function stopMember(
         hint: `The start command was run to reverse that. Check ${other.name}, and correct stop in zkops.yaml.`,
       })
     }
-    if (!(await hasProcess(host, work))) return true
+    if (!(await isRunning(member, host, work, view))) return false
     if (await watch.isNew()) throw restartedError(member)
-    return false
+    return true
   })
 }
 
@@ -63,19 +64,22 @@ export function startMember(
   return restartAgain({ ...member, ready: false, answer: null }, view, { ...work, outage }, commands)
 }
 
-/** Whether a server runs on the member's files, or may do so. */
-export async function isRunning(member: RollMember, host: DataHost, work: ServiceWork): Promise<boolean> {
-  return (await Promise.all([hasProcess(host, work), isPortOpen(member, work)])).includes(true)
-}
-
-/** The engine decides for a container, unless the server is stopped inside it. */
-async function hasProcess({ executor, dataDir, dataLogDir }: DataHost, work: ServiceWork): Promise<boolean> {
-  const { service, signal } = work
+/** Whether a server runs on the member's files, or may do so. An open port alone may be that of a proxy. */
+export async function isRunning(
+  member: RollMember,
+  host: DataHost,
+  work: ServiceWork,
+  view?: RollView,
+): Promise<boolean> {
+  const { service, observer, signal } = work
+  const { executor, dataDir, dataLogDir } = host
+  if (knownServers(view ?? (await observer.poll())).some(({ id, answer }) => id === member.id && answer)) return true
+  // The engine decides for a container, unless the server is stopped inside it.
   const isAtRest = entersContainer(service?.stop.text ?? null) ? undefined : await isStopped(executor, signal)
   if (isAtRest !== undefined) return !isAtRest
   const { survey, failure } = await surveyHost(executor, { signal, dataDir, dataLogDir })
   if (failure !== undefined) throw failure
-  return survey?.process !== undefined
+  return survey!.state === 'unknown' ? isPortOpen(member, work) : survey!.state !== 'absent'
 }
 
 export function restartedError({ name }: RollMember): ZkopsError {

@@ -79,19 +79,19 @@ export async function isPortOpen({ address }: RollMember, { found }: RestartEnv)
   return port !== null && (await isListening(address.host, port, PORT_MS * 10, routesOf(found.target))) === true
 }
 
-/** `isGone` is a further condition, which may throw to end the wait. */
+/** `runs` replaces the check of the local process or the port, and may throw to end the wait. */
 export async function waitForExit(
   member: RollMember,
   trace: Trace,
   work: RestartWork,
-  isGone?: () => Promise<boolean>,
+  runs?: () => Promise<boolean>,
 ): Promise<void> {
   const { waitMs, signal } = work
   const deadline = clock.now() + waitMs
   const [pid, ...startedAt] = trace.process?.split(' ') ?? []
   const remains = async (): Promise<boolean> =>
     pid === undefined ? isPortOpen(member, work) : isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
-  while ((await isGone?.()) === false || (await remains())) {
+  while (await (runs ?? remains)()) {
     if (clock.now() > deadline) {
       throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
         hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',

@@ -9,6 +9,8 @@ import { type Check, type Refusal, refusal } from '../../support/change.ts'
 import type { RehearsedJob } from './rehearse.ts'
 
 export const SERVES = 'the member serves'
+const ROOT_OWNED =
+  'the server is assumed to run as root; otherwise, first give the data directories to its user (chown)'
 
 export interface Situation extends RehearsedJob {
   readonly kind: string
@@ -45,7 +47,7 @@ function shouldServe(situation: Situation): boolean {
 }
 
 export function courseOf(situation: Situation): Course {
-  const { view, member, pod, service, refused } = situation
+  const { view, member, pod, service, refused, edits } = situation
   const changes = changesFiles(situation)
   const verifies = shouldServe(situation) && !pod?.isHeld
   const problem = changes && refused === null ? startProblem(situation) : undefined
@@ -54,6 +56,7 @@ export function courseOf(situation: Situation): Course {
     start: verifies && (changes || !runs(situation)) ? service?.start : undefined,
     verifies,
     notes: [
+      ...(edits.directories.some(({ uid }) => uid === 0) ? [ROOT_OWNED] : []),
       ...(changes && member.ready ? downtimeNotes(view, [member.id]) : []),
       ...(problem === undefined ? [] : [`${member.name} stays stopped: ${problem}`]),
     ],
@@ -73,10 +76,10 @@ export function courseRefusal(situation: Situation): Refusal | null {
   if (needsStart && !view.members.some((one) => one.id === id)) {
     return refusal('not-listed', `${name} is not in the membership. To change only its files, pass --no-start`)
   }
-  if (needsStart && situation.isEmpty && view.members.length === 1 && kind !== 'data init') {
-    const advice =
-      'Check its mount, or restore a backup (zkops help restore). To change only its files, pass --no-start'
-    return refusal('no-help', `${name} would start with an empty tree, and no other member has the data. ${advice}`)
+  const isAlone = view.members.every((one) => one.id === id || one.answer === null)
+  if (needsStart && situation.isEmpty && isAlone && kind !== 'data init') {
+    const advice = 'Check its mount, and start a member that has the data or restore a backup (zkops help restore)'
+    return refusal('no-help', `${name} would start with an empty tree, and no other member runs. ${advice}`)
   }
   const forgetful = needsStart && needsQuorum ? forgetfulStartRefusal(view, member) : null
   if (forgetful !== null) return forgetful

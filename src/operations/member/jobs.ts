@@ -1,8 +1,11 @@
 /* Points the planners of the offline commands at a member's copy. */
+
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { isBundleId, listBundles } from '../../change/files/undo-bundle.ts'
+import { nullIfUnavailable } from '../../change/restart/survey.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
+import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
 import { emptyPlan, refusal, refusedChange } from '../../support/change.ts'
@@ -24,6 +27,7 @@ type Given = Partial<RepairOptions>
 type WithLimit = Given & { readonly juteMaxbuffer: number }
 
 const RESYNC = 'data.resync'
+const PATCH = 'log.patch'
 
 /** An interrupted change is finished before anything else, whichever command began it. */
 function finishingFirst(kind: string, given: Given, plan: MemberJob['plan']): MemberJob {
@@ -62,8 +66,26 @@ export function repairJob(given: Given): MemberJob {
       const why = `${empty} has no data. Check its mount. If the disk was replaced, run: ${repairCommand(options, RESYNC)}`
       return refusedChange(emptyPlan('data repair', { directory: options.dir }), refusal('other-command', why))
     }
-    return repair(options)
+    if (options.remedy === PATCH && options.peers.length === 0) return repair(await withPeers(options, id))
+    const change = await repair(options)
+    if (!hasPeers || change.refused?.code !== 'refused.loss' || (options.remedy ?? options.plan) !== undefined)
+      return change
+    const patch = await repair(await withPeers(options, id))
+    return patch.refused === null ? patch : change
   })
+}
+
+/** Adds the logs of the other members that can be read, which may have the records that this one has lost. */
+async function withPeers(options: RepairOptions, ownId: number): Promise<RepairOptions> {
+  const { live = {}, signal, progress } = options
+  const logsOf = async (id: number): Promise<string | null> => {
+    const { location } = await openCopy({ id, live, signal, progress })
+    await location.remote.fetchAll()
+    return existsSync(location.logs) ? location.logs : null
+  }
+  const others = (await findTarget(live)).target.servers.filter(({ id }) => id !== ownId)
+  const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullIfUnavailable)))
+  return { ...options, peers: [...options.peers, ...logs.filter((path) => path !== null)] }
 }
 
 export function epochJob(given: WithLimit): MemberJob {

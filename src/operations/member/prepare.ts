@@ -1,4 +1,5 @@
 /* Turns an offline command with --member into a change that stops, changes, starts and verifies that member. */
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { findTargetToChange } from '../../change/ensemble/maintenance.ts'
 import { listBundles } from '../../change/files/undo-bundle.ts'
@@ -8,6 +9,7 @@ import { editRefusal } from '../../change/member/edits.ts'
 import { othersServe } from '../../change/member/gates.ts'
 import { leaseRefusal } from '../../change/member/lease.ts'
 import { knownServers } from '../../change/restart/rollout.ts'
+import { surveyOf } from '../../change/restart/survey.ts'
 import { actionMember, observerOf } from '../../change/restart/view.ts'
 import { requireReachableAfterStop } from '../../ensemble/survey/container.ts'
 import { podHold } from '../../net/platform/pod-hold.ts'
@@ -29,6 +31,7 @@ import {
   type JobChange,
   type MemberJob,
   type MemberRequest,
+  type OpenedMember,
   openCopy,
   type RehearsedJob,
   rehearse,
@@ -76,7 +79,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   if (unusable !== null) return refusedChange(emptyPlan(job.kind, { directory: dataDir, member: id }), unusable)
 
   const now = { target: found.target, responds: member.answer !== null, othersServe: othersServe(view, id) }
-  const rehearsal = await rehearse(job, copy, request, now)
+  const rehearsal = await rehearse(job, await withPeerUser(copy, env), request, now)
   const rehearsedMs = Date.now()
   const pod = await podHold({ ...executor, dataDir, dataLogDir: copy.host.dataLogDir }, signal)
   const service = pod === undefined ? env.actions.stopAndStart(actionMember(member)) : undefined
@@ -138,6 +141,15 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     return { ...applied, undo: isUndoable ? `zkops data undo ${basename(applied.journal!)}${env.flags}` : null }
   }
   return { plan, refused: null, findings, typed: rehearsal.typed, apply }
+}
+
+/** On a new disk, no file shows the server's user. Unless a unit names it, that of a running peer is assumed. */
+async function withPeerUser(copy: OpenedMember, env: MemberEnv): Promise<OpenedMember> {
+  const { user } = copy.survey
+  const isUnknown = user === undefined || (user.uid === 0 && user.source.startsWith('the owner'))
+  const peer = env.observer.first.members.find(({ ready }) => ready)
+  if (!isUnknown || peer === undefined || existsSync(copy.location.layout.snapshots)) return copy
+  return { ...copy, survey: { ...copy.survey, user: (await surveyOf(peer, env))?.user } }
 }
 
 /** A resync that is proven to lose nothing needs no warning here, because the start has its own gate. */

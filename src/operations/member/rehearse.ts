@@ -52,7 +52,7 @@ export interface MemberJob {
 }
 
 /** What a simulated start shows. The tree itself is not kept. */
-interface Outlook extends Pick<Prediction, 'lastZxid' | 'nodes'> {
+interface Outlook extends Pick<Prediction, 'server' | 'lastZxid' | 'nodes'> {
   readonly checks: readonly Check[]
   readonly loaded: Loaded | undefined
 }
@@ -76,7 +76,7 @@ interface Circumstances {
 
 /** The files are fetched when they are read. Throws `usage`, `input.*`, `refused.executor` and `server.*`. */
 export async function openCopy(
-  { id, live, signal, progress }: MemberRequest,
+  { id, live, signal, progress }: Pick<MemberRequest, 'id' | 'live' | 'signal' | 'progress'>,
   reuse?: RemoteCopy,
 ): Promise<OpenedMember> {
   const selection = { ensemble: live.ensemble, inventory: live.inventory, ids: [id] }
@@ -157,6 +157,6 @@ export async function rehearse(
 const starts = (outlook: Outlook | undefined): boolean => outlook?.checks.every(({ ok }) => ok !== false) ?? false
 
 function outlookOf(examination: Examination, reaches: bigint | null = null): Outlook {
-  const { lastZxid, nodes } = examination.result.prediction
-  return { lastZxid, nodes, checks: startChecks(examination.result, reaches), loaded: loadedBy(examination) }
+  const { server, lastZxid, nodes } = examination.result.prediction
+  return { server, lastZxid, nodes, checks: startChecks(examination.result, reaches), loaded: loadedBy(examination) }
 }

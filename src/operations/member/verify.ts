@@ -1,13 +1,15 @@
 /* The checks of a member that was started on changed files. */
+
 import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/env.ts'
 import type { RollView } from '../../change/restart/view.ts'
+import { lineOf } from '../../config/release.ts'
 import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
 import { idOf } from '../../net/observe/model.ts'
 import type { Check } from '../../support/change.ts'
 import { hex64 } from '../../support/hex.ts'
 import { compareMembers } from '../../znodes/members/compare.ts'
-import { checkMemberData, checkResultFor } from '../../znodes/members/gate.ts'
+import { checkResultFor } from '../../znodes/members/gate.ts'
 import { SERVES } from './course.ts'
 import type { RehearsedJob } from './rehearse.ts'
 
@@ -28,7 +30,9 @@ export async function verifyMember(
   // An only server has no peer to compare with, so it must serve what the simulated start has loaded.
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
   const zxid = BigInt.asIntN(64, after?.lastZxid ?? 0n)
-  const data = isAlone ? { zxid: hex64(zxid < 0n ? 0n : zxid), znodes: after?.nodes ?? 0, isExact: true } : undefined
+  // Releases differ in their built-in znodes.
+  const znodes = after && lineOf(after.server) === lineOf(member.version ?? '') ? (after.nodes ?? 0) : 0
+  const data = isAlone ? { zxid: hex64(zxid < 0n ? 0n : zxid), znodes, isExact: true } : undefined
   const compared = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
   return [
     { check: SERVES, ok: true, detail: `${member.name} is ${member.state}` },
@@ -44,25 +48,24 @@ function checkOf(check: string, comparison: Comparison | undefined): readonly Ch
   return [{ check, ok: comparison.answer === 'no' ? false : null, detail: comparison.why }]
 }
 
-/** If counts and digests do not decide, the trees are read. An unknown answer fails the check. */
-export async function sameDataCheck(
-  id: number,
-  view: RollView,
-  { found: { target }, signal }: RestartEnv,
-): Promise<Check> {
-  const members = view.overview.members.filter((one) =>
-    view.members.some((member) => member.ready && member.id === idOf(one)),
-  )
-  const request = { target, members, leaving: [], joiningOrPromoted: [], signal }
-  const sampled = await checkMemberData(request)
-  const { answer, detail, differing } =
-    sampled.answer === 'unknown'
-      ? checkResultFor(await compareMembers(members, { target, depth: { path: '/', shallow: false }, signal }), request)
-      : sampled
-  const isAnother = differing.length > 0 && !differing.includes(id)
-  return {
-    check: isAnother ? 'warning' : "the member has the ensemble's data",
-    ok: answer === 'yes' || isAnother,
-    detail,
+/** If counts and digests do not decide, the trees are read. Only znodes that ACLs hide may remain uncompared. */
+export async function sameDataCheck(id: number, view: RollView, { found, signal }: RestartEnv): Promise<Check> {
+  const serving = view.members.filter(({ ready }) => ready).map((member) => member.id)
+  const members = view.overview.members.filter((one) => serving.includes(idOf(one)!))
+  const request = { target: found.target, leaving: [], joiningOrPromoted: [], signal }
+  let comparison = await compareMembers(members, { ...request, depth: 'small-trees' })
+  if (comparison.verdict.verdict === 'unknown')
+    comparison = await compareMembers(members, { ...request, depth: { path: '/' } })
+  const { answer, detail, differing } = checkResultFor(comparison, request)
+  const { trees } = comparison
+  const check = "the member has the ensemble's data"
+  if (
+    answer === 'unknown' &&
+    trees?.unreadable.count &&
+    trees.failures.size + trees.unservable.size + trees.differing.count === 0
+  ) {
+    return { check, ok: true, detail: 'the readable znodes are equal; those that need a login were not compared' }
   }
+  const isAnother = differing.length > 0 && !differing.includes(id)
+  return { check: isAnother ? 'warning' : check, ok: answer === 'yes' || isAnother, detail }
 }

@@ -7,7 +7,8 @@ import { IS_ROOT, stoppedMember } from '../../helpers/mocks/stopped-member.ts'
 import { shouldTestWith } from '../../helpers/programs/required.ts'
 import { SEED } from '../../helpers/runner/sample.ts'
 
-const SEEDS = Array.from({ length: FULL ? 100 : 4 }, (_, i) => 1000 * SEED + i)
+/** Seed 7037 has a version-2 inside version-2. */
+const SEEDS = [...new Set([7037, ...Array.from({ length: FULL ? 100 : 2 }, (_, i) => 1000 * SEED + i)])]
 
 test.each(SEEDS)(
   'seed %i: a repair through exec equals the local one, and either side undoes it',

@@ -33,6 +33,7 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
     beforeAll(async () => {
       deployment = await startDeployment({ zookeeper })
       deployment.writeInventory()
+      await sh('zkops znode create /hidden value --acl world:anyone:a --execute')
       writer = await startWriter(deployment.connect, 250)
       await vi.waitUntil(() => writer.acknowledged.length > 25, 60_000)
     }, TIMEOUT_MS)
@@ -59,6 +60,15 @@ describe.each(scenarioReleases(['3.4', '3.5', '3.6', '3.8', '3.10'], ['3.9']))(
       expect(result.plan.steps.map(({ action }) => action)).toEqual(['stop', 'write', 'start', 'verify'])
       expect(await deployment.mode(id)).toBe('follower')
       expect(await sh(`zkops data repair --member ${id} --execute`)).toContain('Nothing to do')
+    })
+
+    test.runIf(FULL)("without a quorum, a damaged log is patched from another member's files", async () => {
+      const ids = await withMode('follower')
+      await deployment.kill(...ids)
+      for (const id of ids) await sh(damageLog(id))
+      expect(await sh(`zkops data repair --member ${ids[0]} --execute --json`)).toContain('"remedy": "log.patch"')
+      await sh(`zkops data repair --member ${ids[1]} --execute`)
+      expect(await withMode('follower')).toHaveLength(2)
     })
 
     test('the leader returns from damage in the log that it writes', async () => {

@@ -32,7 +32,7 @@ export function stoppedMember(entry: CatalogueEntry, { release = '3.9.5', isMini
   if (hasMounts) sh('for one in zk/*; do mount -t tmpfs -o size=4m,mode=755 tmpfs "$one"; done')
   if (hasMounts && !entry.apart)
     sh(
-      'mkdir -p source/logs/version-2; find source/version-2 -maxdepth 1 -name "log.*" -exec mv {} source/logs/version-2 ";"',
+      'mkdir -p source/version-2 source/logs/version-2; find source/version-2 -maxdepth 1 -name "log.*" -exec mv {} source/logs/version-2 ";"',
     )
   sh(
     '[ ! -d source/logs ] || { cp -a source/logs/. zk/log*; rm -r source/logs; }; echo 3 >source/myid; cp -a source/. zk/it*',

@@ -29,6 +29,7 @@ test.each([
   ['FLF', FAULT, 'refused.no-help'],
   ['-LF', { ...UNCHANGED, ...FAULT }, 'refused.no-help'],
   ['-', { ...UNCHANGED, isEmpty: true }, 'refused.no-help'],
+  ['---', { isEmpty: true, typed: '0x0..0x9' }, 'refused.no-help'],
   ['-?-', { needsQuorum: true }, 'refused.no-leader'],
   ['-LF', { member: { id: 4, answer: null } }, 'refused.not-listed'],
   ['-LF', { service: undefined }, 'refused.no-executor'],

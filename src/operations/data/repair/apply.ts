@@ -109,7 +109,8 @@ export async function finishBundle(
   options: ApplyOptions,
 ): Promise<Applied> {
   const stepsDone = await applySwap(bundle)
-  const examination = await examine(options)
+  // The peers of a member's copy may be temporary copies too, which no printed command could name.
+  const examination = await examine(options.remote === undefined ? options : { ...options, peers: [] })
   options.onExamined?.(examination, reaches)
   return {
     stepsDone,

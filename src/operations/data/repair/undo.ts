@@ -130,7 +130,7 @@ async function refusalOf(bundle: Bundle): Promise<Refusal | undefined> {
   if (server !== undefined) return server
   const obstacle = await undoObstacle(bundle)
   if (obstacle === undefined) return undefined
-  const why = `${obstacle.why}: the original files remain in ${bundle.directory}`
+  const why = `${obstacle.why}. A change can be undone only until its files are written again, as by a server. The original files remain in ${bundle.directory}`
   return { code: 'refused.changed', why, counterexample: { file: obstacle.file } }
 }
 
