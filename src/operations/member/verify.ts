@@ -3,7 +3,7 @@
 import { compareWith } from '../../change/restart/baseline.ts'
 import type { RestartEnv } from '../../change/restart/env.ts'
 import type { RollView } from '../../change/restart/view.ts'
-import { lineOf } from '../../config/release.ts'
+import { nearestRelease } from '../../config/release.ts'
 import type { Baseline, Comparison } from '../../ensemble/restart/compare.ts'
 import { idOf } from '../../net/observe/model.ts'
 import type { Check } from '../../support/change.ts'
@@ -31,7 +31,8 @@ export async function verifyMember(
   const isAlone = view.members.filter(({ ready }) => ready).length === 1
   const zxid = BigInt.asIntN(64, after?.lastZxid ?? 0n)
   // Releases differ in their built-in znodes.
-  const znodes = after && lineOf(after.server) === lineOf(member.version ?? '') ? (after.nodes ?? 0) : 0
+  const znodes =
+    after && nearestRelease(after.server)?.line === nearestRelease(member.version ?? '')?.line ? (after.nodes ?? 0) : 0
   const data = isAlone ? { zxid: hex64(zxid < 0n ? 0n : zxid), znodes, isExact: true } : undefined
   const compared = await compareWith({ ...baseline, ports: baseline.ports ?? {}, data }, member, view, env)
   return [
