@@ -187,7 +187,7 @@ async function runSteps<R extends Rehearsal>(work: MemberWork<R>, host: DataHost
   const restored =
     mayRestore && (await startMember(member, await observer.poll(), [service!.start], work).catch(nullOnFailure))
   const state = isUnchanged ? `No file was changed, and ${member.name} ${restored ? 'runs again' : 'is stopped'}.` : []
-  const hint = [state, error.hint ?? [], 'To continue, run the same command again.'].flat().join(' ')
+  const hint = [state, 'Fix the cause, and run the same command again.', error.hint ?? []].flat().join(' ')
   const putSteps = plan.steps.filter(({ action }) => action !== 'start' && action !== 'verify').length
   const stepsDone = isPut ? putSteps : Math.min(index, numberOf('stop'))
   const stopped = { code: error.code, why: error.message, hint, ...(step && { step }) }
