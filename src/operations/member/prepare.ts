@@ -17,6 +17,7 @@ import {
   type Applied,
   emptyPlan,
   idleChange,
+  type Refusal,
   refusedChange,
   refusedPreview,
   throwIfRefused,
@@ -99,7 +100,7 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
   const findings = [...found.findings, ...rehearsal.findings.map(withoutManualStart(rehearsal))]
   const refused =
     (await (changes ? memberStopRefusal(view, rehearsal, env) : idleRefusal(job.kind, rehearsal, env))) ??
-    rehearsal.refused ??
+    withRouteFlags(rehearsal.refused, request) ??
     (changes ? editRefusal(rehearsal.edits) : null) ??
     courseRefusal(situation)
   if (refused !== null) return (changes ? refusedPreview : refusedChange)(plan, refused, findings)
@@ -141,6 +142,12 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
     return { ...applied, undo: isUndoable ? `zkops data undo ${basename(applied.journal!)}${env.flags}` : null }
   }
   return { plan, refused: null, findings, typed: rehearsal.typed, apply }
+}
+
+/** The refusal of a loss ends with the command that accepts it, which must keep the user's other choices. */
+function withRouteFlags(refused: Refusal | null, { starts, accept }: MemberRequest): Refusal | null {
+  const flags = [...(starts ? [] : [' --no-start']), ...accept.map((risk) => ` --accept ${risk}`)]
+  return refused?.code === 'refused.loss' ? { ...refused, why: refused.why + flags.join('') } : refused
 }
 
 /** On a new disk, no file shows the server's user. Unless a unit names it, that of a running peer is assumed. */

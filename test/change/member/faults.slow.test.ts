@@ -137,3 +137,13 @@ test('a purge deletes the same files as the local one, also on a full volume', a
   expect(member.files()).toEqual(local.files())
   expect(member.files().length).toBeLessThan(before.length)
 })
+
+test('the printed command that accepts a loss keeps --no-start', async () => {
+  using member = stoppedMember(DAMAGED_LOG)
+  const { stdout } = await member.remote(['data', 'repair', '--remedy', 'log.truncate', '--no-start'])
+  const printed = /run: zkops (.*)/.exec(stdout)[1].replace(' --member 3', '').split(' ')
+  expect(await member.remote([...printed, '--execute'])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('left stopped'),
+  })
+})

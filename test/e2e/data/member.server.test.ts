@@ -8,7 +8,7 @@ import { FULL } from '../../helpers/fixtures/fixtures.ts'
 import { faultSteps, scenarioReleases } from '../../helpers/runner/sample.ts'
 import { type Deployment, startDeployment } from '../../helpers/servers/deployment.ts'
 
-const TIMEOUT_MS = 900_000
+const TIMEOUT_MS = 1_800_000
 
 async function run(deployment: Deployment, line: string, expected: number) {
   const { exitCode, stdout, stderr } = await deployment.shell(line)

@@ -7,7 +7,7 @@ import { checkMemberData, checkResultFor } from '../../../src/znodes/members/gat
 
 vi.mock('../../../src/znodes/members/compare.ts')
 
-const target = { flags: ' --connect zk1:2181' } as Target
+const target = { flags: ' --connect zk1:2181', servers: [] } as Target
 
 /** One letter for each member, from id 1. Equal letters are equal digests, a capital is an observer, and - has none. */
 function comparisonOf(letters: string): MemberComparison {
