@@ -5,7 +5,7 @@ import { duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 const { connect: _connect, config: _config, ...TARGET } = LIVE
-const ON_MEMBER = { dependsOn: ['member'], helpGroup: 'CHANGE' }
+const ON_MEMBER = { dependsOn: ['member'] }
 
 /** Selects the member. */
 export const MEMBER_TARGET = {
@@ -13,7 +13,7 @@ export const MEMBER_TARGET = {
     Object.entries(TARGET).map(([name, flag]) => [name, { ...flag, dependsOn: ['member'] }]),
   ) as typeof TARGET),
   member: Flags.integer({
-    summary: "Member to change through the inventory's exec, in place of a path.",
+    summary: 'Member to change through exec, in place of a path.',
     helpValue: '<id>',
     min: 0,
   }),

@@ -8,7 +8,7 @@ import { prepareReconfig } from '../../operations/reconfig/change.ts'
 export default class ReconfigRemove extends OnlineChangeCommand {
   static override summary = 'Remove servers from a running ensemble.'
   static override description =
-    "Remove servers before stopping them: stopping first uses up the ensemble's failure tolerance. A removed server keeps running without a vote, and zkops reports when it has verified that stopping it is safe. Several ids are removed in one request.\n\nRefused (exit 5) if an id is not a member (ZooKeeper would report success) or is the leader, if two voters would remain, or if one more failure would lose the quorum. See --accept."
+    "Remove servers before stopping them: stopping first uses up the ensemble's failure tolerance. A removed server keeps running without a vote, and zkops verifies that stopping it is safe. Several ids are removed in one request.\n\nRefused (exit 5) if an id is not a member (ZooKeeper would report success) or is the leader, if two voters would remain, or if one more failure would lose the quorum. See --accept."
   static override examples = [
     example('Preview removing a server.', '3 --dry-run --connect zk1:2181'),
     example('Preview removing two servers in one request.', '4 5 --connect zk1:2181 --auth-user super --dry-run'),
