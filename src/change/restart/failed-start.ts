@@ -1,8 +1,9 @@
 /* Watches a restarted member's process to detect a new process or an exit, and to find the cause of a failed start. */
 import type { Survey } from '../../ensemble/survey/model.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { clock } from '../../support/clock.ts'
 import type { LoggedCause, RestartEnv } from './env.ts'
-import { nullIfUnavailable, surveyOf } from './survey.ts'
+import { surveyOf } from './survey.ts'
 import type { RollMember } from './view.ts'
 
 export interface StartWatch {
@@ -35,10 +36,10 @@ export function watchStart(member: RollMember, oldPid: number | undefined, env: 
   const server = env.found.target.servers.find(({ id }) => id === member.id)
   return startWatch(oldPid, {
     survey: async () =>
-      (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullIfUnavailable)) ?? undefined,
+      (await surveyOf(member, env, { timeoutMs: SURVEY_TIMEOUT_MS }).catch(nullOnFailure)) ?? undefined,
     async cause() {
       if (server === undefined) return undefined
-      return (await env.loggedCause(server, sinceMs, env.signal).catch(nullIfUnavailable)) ?? undefined
+      return (await env.loggedCause(server, sinceMs, env.signal).catch(nullOnFailure)) ?? undefined
     },
   })
 }

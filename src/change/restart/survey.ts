@@ -3,7 +3,6 @@ import { isLocalHost } from '../../ensemble/member-host.ts'
 import type { Survey } from '../../ensemble/survey/model.ts'
 import { type SurveyOptions, surveyHost, surveyOrFailure } from '../../ensemble/survey/survey.ts'
 import { serverFiles } from '../../sandbox/files.ts'
-import { isCode, ZkopsError } from '../../support/errors.ts'
 import type { RestartEnv } from './env.ts'
 import { actionMember, type RollMember } from './view.ts'
 
@@ -27,9 +26,4 @@ export async function surveyOf(
       { ...options, signal, port: member.address.clientPort, dataDir, dataLogDir },
     ),
   )
-}
-
-export function nullIfUnavailable(error: unknown): null {
-  if (!(error instanceof ZkopsError) || isCode(error, 'interrupted')) throw error
-  return null
 }

@@ -3,11 +3,11 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { isBundleId, listBundles } from '../../change/files/undo-bundle.ts'
-import { nullIfUnavailable } from '../../change/restart/survey.ts'
 import { withServerLimit } from '../../datadir/resolve/record-limit.ts'
 import { findTarget } from '../../ensemble/inventory/target.ts'
 import { nextStartOf } from '../../ensemble/preflight/next-start.ts'
 import { fetchBundle } from '../../input/member/bundles.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { emptyPlan, refusal, refusedChange } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { examine } from '../data/doctor/doctor.ts'
@@ -84,7 +84,7 @@ async function withPeers(options: RepairOptions, ownId: number): Promise<RepairO
     return existsSync(location.logs) ? location.logs : null
   }
   const others = (await findTarget(live)).target.servers.filter(({ id }) => id !== ownId)
-  const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullIfUnavailable)))
+  const logs = await Promise.all(others.map(({ id }) => logsOf(id).catch(nullOnFailure)))
   return { ...options, peers: [...options.peers, ...logs.filter((path) => path !== null)] }
 }
 

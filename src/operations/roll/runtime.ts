@@ -4,7 +4,7 @@
  *   Java        the runtime that starts a sandbox; the AdminServer or envi; the release file of the running JVM
  *   properties  zoo.cfg, which overrides the rest at the next start; the AdminServer; the flags of the running JVM
  */
-import { nullIfUnavailable, surveyOf } from '../../change/restart/survey.ts'
+import { surveyOf } from '../../change/restart/survey.ts'
 import { actionMember, type RollMember } from '../../change/restart/view.ts'
 import { accessOf } from '../../ensemble/access.ts'
 import { systemProperties } from '../../ensemble/survey/flags.ts'
@@ -12,6 +12,7 @@ import { queryAdmin } from '../../net/admin/admin-access.ts'
 import { queryMember } from '../../net/observe/query.ts'
 import type { Executor } from '../../net/remote/command.ts'
 import { installedJavaMajor } from '../../sandbox/programs.ts'
+import { nullOnFailure } from '../../support/attempt.ts'
 import { javaMajor } from '../../support/java-version.ts'
 import { keysOf } from './file-membership.ts'
 import type { RollEnv } from './work.ts'
@@ -39,11 +40,11 @@ export async function runtimesOf(members: readonly RollMember[], env: RollEnv): 
   const runtimeOf = async (member: RollMember): Promise<MemberRuntime> => {
     const { address, answer } = member
     const [host, reported, environment] = await Promise.all([
-      surveyOf(member, env).catch(nullIfUnavailable),
+      surveyOf(member, env).catch(nullOnFailure),
       // An AdminServer is queried only if it has already answered as this member.
       address.admin === null || answer?.via !== 'admin'
         ? null
-        : queryAdmin(address.admin, 'system_properties', access).catch(nullIfUnavailable),
+        : queryAdmin(address.admin, 'system_properties', access).catch(nullOnFailure),
       queryMember({ command: 'environment', fourLetterWord: 'envi' }, { address, answer, failures: [] }, access),
     ])
     const file = host?.files.config?.status === 'read' ? Buffer.from(host.files.config.content, 'latin1') : null
