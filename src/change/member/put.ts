@@ -11,6 +11,7 @@ import { createReadStream } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { sha256 } from '../../support/sha256.ts'
+import { printfFormat } from '../../support/shell-words.ts'
 import { BUNDLE_FILE, type Bundle, bundleText, type Content } from '../files/undo-bundle.ts'
 import { deltaOf } from './delta.ts'
 import { type FileEdits, incomingFiles, lengthOf, type Swap } from './edits.ts'
@@ -123,10 +124,10 @@ async function newFileScript(
     .reduce((best, one) => (one.sent < best.sent ? one : best), { from: '', ...deltaOf(root + target) })
   const read = () => createReadStream(root + target, { start: head, end: head + sent - 1 })
   const isInline = sent <= INLINE_BYTES
-  const inline = isInline && sent > 0 ? [...(await buffer(read()))] : []
+  const inline = isInline && sent > 0 ? printfFormat(await buffer(read())) : ''
   const pieces = [
     ...(head === 0 ? [] : [call('head', '-c', head, from)]),
-    isInline ? call('printf', inline.map((byte) => `\\${byte.toString(8)}`).join('')) : call('head', '-c', sent),
+    isInline ? `printf '${inline}'` : call('head', '-c', sent),
     ...(tail === 0 ? [] : [`${call('tail', '-c', `+${tailFrom + 1}`, from)} | head -c ${tail}`]),
   ]
   const attributes = files.entries.get(target) ?? { ...nearestEntry(files, target)!, mode: 0o644 }

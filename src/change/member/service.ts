@@ -5,12 +5,11 @@ import { surveyHost } from '../../ensemble/survey/survey.ts'
 import { entersContainer } from '../../ensemble/verify-executors.ts'
 import { isStopped } from '../../net/platform/stopped.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import { isPortOpen, restartAgain, runAction, waitForExit } from '../restart/commands.ts'
+import { isPortOpen, restartAgain, runAction, waitWhile } from '../restart/commands.ts'
 import type { RestartWork } from '../restart/env.ts'
 import { watchStart } from '../restart/failed-start.ts'
 import { lostSince } from '../restart/gates.ts'
 import { knownServers } from '../restart/rollout.ts'
-import { traceOf } from '../restart/trace.ts'
 import { hasQuorumWithout, type RollMember, type RollView } from '../restart/view.ts'
 import type { DataHost } from './host.ts'
 
@@ -32,10 +31,10 @@ export async function stopMember(
   work: ServiceWork,
 ): Promise<void> {
   const { service, observer, signal } = work
-  const [trace, watch] = [await traceOf(member), watchStart(member, undefined, work)]
+  const watch = watchStart(member, undefined, work)
   // A member that is down is stopped too, because its supervisor may be about to start it.
   await runAction(service!.stop, member.answer === null, signal)
-  await waitForExit(member, trace, work, async () => {
+  await waitWhile(member, work, async () => {
     const view = await observer.poll()
     const other = lostSince(before, view, member.id).find(({ state }) => state === 'down')
     const hasStopped =

@@ -79,19 +79,18 @@ export async function isPortOpen({ address }: RollMember, { found }: RestartEnv)
   return port !== null && (await isListening(address.host, port, PORT_MS * 10, routesOf(found.target))) === true
 }
 
-/** `runs` replaces the check of the local process or the port, and may throw to end the wait. */
-export async function waitForExit(
-  member: RollMember,
-  trace: Trace,
-  work: RestartWork,
-  runs?: () => Promise<boolean>,
-): Promise<void> {
+export function waitForExit(member: RollMember, trace: Trace, work: RestartWork): Promise<void> {
+  const [pid, ...startedAt] = trace.process?.split(' ') ?? []
+  return waitWhile(member, work, async () =>
+    pid === undefined ? isPortOpen(member, work) : isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') }),
+  )
+}
+
+/** Throws `stopped.not-gone` if the member still `runs` after the timeout. */
+export async function waitWhile(member: RollMember, work: RestartWork, runs: () => Promise<boolean>): Promise<void> {
   const { waitMs, signal } = work
   const deadline = clock.now() + waitMs
-  const [pid, ...startedAt] = trace.process?.split(' ') ?? []
-  const remains = async (): Promise<boolean> =>
-    pid === undefined ? isPortOpen(member, work) : isRunning({ pid: Number(pid), startedAt: startedAt.join(' ') })
-  while (await (runs ?? remains)()) {
+  while (await runs()) {
     if (clock.now() > deadline) {
       throw new ZkopsError('stopped.not-gone', `${member.name} did not exit within ${waitMs / 1000} s`, {
         hint: 'Find out why the process does not exit. SIGKILL does not harm its files.',

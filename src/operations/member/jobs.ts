@@ -91,7 +91,9 @@ async function withPeers(options: RepairOptions, ownId: number): Promise<RepairO
 export function epochJob(given: WithLimit): MemberJob {
   return finishingFirst('epoch repair', given, async ({ location }, options) => {
     const work = withServerLimit({ ...options, juteMaxbuffer: given.juteMaxbuffer }, location)
-    const running = await runningMembers(options.live!, await examine(options), work)
+    const examination = await examine(options)
+    options.onExamined?.(examination, null)
+    const running = await runningMembers(options.live!, examination, work)
     return planEpochRepair({ ...work, config: undefined, directories: [options.dir], copy: location, running })
   })
 }

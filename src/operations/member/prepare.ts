@@ -126,7 +126,8 @@ export async function planOnMember(job: MemberJob, request: MemberRequest): Prom
       const { swap } = rehearsal.edits
       const bundle = (await listBundles(copy.location.directory)).find((one) => one.id === swap?.bundle.id)
       if (swap?.kind === 'create') await undoSwap(bundle!)
-      const again = await rehearse(job, await openCopy(request, rehearsal.remote), request, { ...now, responds: false })
+      const stopped = await openCopy(request, copy.location.remote)
+      const again = await rehearse(job, stopped, request, { ...now, responds: false })
       throwIfRefused(replanRefusal(rehearsal, again) ?? editRefusal(again.edits))
       return again
     },

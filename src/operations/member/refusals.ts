@@ -54,7 +54,8 @@ async function filesVerdict(
     votes: member.role === 'participant',
     loaded: before?.loaded,
   }
-  if (judgeStop(own).answer !== 'no') return judgeStop(own)
+  const alone = judgeStop(own)
+  if (alone.answer !== 'no') return alone
   const all = view.overview.members.map((one) => surveyRunning(one, found.target, { includeLocal: true, signal }))
   return judgeStop(own, await Promise.all(all), view.membership)
 }

@@ -58,7 +58,6 @@ interface Outlook extends Pick<Prediction, 'server' | 'lastZxid' | 'nodes'> {
 }
 
 export interface RehearsedJob extends Rehearsal, Omit<JobChange, 'apply'> {
-  readonly remote: RemoteCopy
   /** An interrupted run has already changed the files. */
   readonly isResumed: boolean
   /** The server would start without data, and is not the first member of a new ensemble. */
@@ -143,7 +142,6 @@ export async function rehearse(
     typed: planned.typed?.replace(member.root, ''),
     edits,
     command,
-    remote,
     isResumed,
     isEmpty,
     before,

@@ -71,10 +71,14 @@ export async function readMembers(
 ): Promise<MemberEpochs[]> {
   const members: MemberEpochs[] = []
   for (const location of await resolveAllServerDirectories(directories, options)) {
-    const files = await readEpochFiles(location.snapshots)
-    members.push({ location, files, reach: await reachOf(location, withServerLimit({ ...options, depth }, location)) })
+    members.push(await readEpochs(location, { ...options, depth }))
   }
   return members
+}
+
+export async function readEpochs(location: DataLocation, options: ReachOptions): Promise<MemberEpochs> {
+  const files = await readEpochFiles(location.snapshots)
+  return { location, files, reach: await reachOf(location, withServerLimit(options, location)) }
 }
 
 export function rowOf(

@@ -17,12 +17,10 @@ import { type Bundle, undoCommand } from '../../../change/files/undo-bundle.ts'
 import { rootOf } from '../../../datadir/log-files.ts'
 import type { DataLocation } from '../../../datadir/resolve/input.ts'
 import { isFreshRestore, unknownRefusal } from '../../../datadir/resolve/layout-findings.ts'
-import { withServerLimit } from '../../../datadir/resolve/record-limit.ts'
 import { readEpochFiles } from '../../../datadir/startup/epoch/files.ts'
 import { epochAcceptance } from '../../../datadir/startup/epoch/foreign.ts'
 import { simulateEpochCheck } from '../../../datadir/startup/epoch/start.ts'
 import { predictMember, untrustedEpochReason } from '../../../datadir/startup/member-start.ts'
-import { reachOf } from '../../../datadir/startup/reach.ts'
 import { DEFAULT_JUTE_MAXBUFFER } from '../../../formats/txnlog/scan.ts'
 import { resolveAllServerDirectories } from '../../../input/directories.ts'
 import {
@@ -42,7 +40,7 @@ import { quoted } from '../../../support/shell-words.ts'
 import { accessChecks } from '../access-check.ts'
 import { unfinishedRefusal } from '../doctor/unfinished.ts'
 import { ENSEMBLE_DATA, peerEpochs } from './foreign-data.ts'
-import type { EpochOptions, MemberEpochs } from './inspect.ts'
+import { type EpochOptions, type MemberEpochs, readEpochs } from './inspect.ts'
 import { type EpochWrite, epochWrites } from './values.ts'
 
 interface Target extends EpochWrite {
@@ -80,8 +78,7 @@ export async function planEpochRepair(options: EpochRepairOptions): Promise<Epoc
   for (const location of await locationsOf(options)) {
     const { snapshots, logs } = location
     locks.push(await changeLockFor(rootOf(snapshots), [snapshots, logs]))
-    const reach = await reachOf(location, withServerLimit({ ...options, depth: 'whole' as const }, location))
-    members.push({ location, files: await readEpochFiles(snapshots), reach })
+    members.push(await readEpochs(location, { ...options, depth: 'whole' }))
   }
   const selected = members.slice(0, options.firstOnly ? 1 : undefined)
   const targets = selected.flatMap((member) => {
