@@ -8,21 +8,17 @@ import { effectiveOf, type Member, memberId } from '../member.ts'
 import { unreachableLoopback, wildcardEntries } from '../peer-hosts.ts'
 import type { Release } from '../release.ts'
 import { NO_FACTS } from '../rules/facts.ts'
-import { rule as juteDiffers } from '../rules/jute-maxbuffer-differs.ts'
-import { rule as membersDiffer } from '../rules/members-differ.ts'
-import { rule as reconfigDiffers } from '../rules/reconfig-differs.ts'
+import { RULES } from '../rules/index.ts'
 import type { Rule } from '../rules/rule.ts'
-import { rule as serverListsDiffer } from '../rules/server-lists-differ.ts'
-import { rule as tickDiffers } from '../rules/tick-differs.ts'
 import type { Joiner, JoinerInputs } from './joiner.ts'
 
 const SHARED_SETTING_RULES: readonly Rule[] = [
-  tickDiffers,
-  membersDiffer,
-  reconfigDiffers,
-  juteDiffers,
-  serverListsDiffer,
-]
+  'config.tick-differs',
+  'config.members-differ',
+  'config.reconfig-differs',
+  'config.jute-maxbuffer-differs',
+  'config.server-lists-differ',
+].map((code) => RULES.find((rule) => rule.code === code)!)
 
 /** A setting that a running member reports. */
 export interface LiveSetting {

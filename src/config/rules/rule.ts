@@ -1,4 +1,4 @@
-/* The types and helpers of lint rules. Each rule has its own file and is listed in index.ts. */
+/* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
 import type { Finding, FindingExplanation } from '../../support/finding.ts'
 import type { Member, Setting } from '../member.ts'
 import type { Release } from '../release.ts'
@@ -53,28 +53,27 @@ export interface Rule {
   check(context: LintContext): Iterable<Issue>
 }
 
-type RuleMetadata = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation
+type Definition<Check = Rule['check']> = Pick<Rule, 'id' | 'code' | 'level'> & FindingExplanation & { check: Check }
+type MemberCheck = (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>
 
 /** Creates a rule that checks all files together, even if there is only one. */
-export function filesRule({ id, code, level, ...explanation }: RuleMetadata, check: Rule['check']): Rule {
+export function filesRule({ id, code, level, check, ...explanation }: Definition): Rule {
   return { id, code, level, explanation, check }
 }
 
 /** Creates a rule that checks each member separately. */
-export function memberRule(
-  metadata: RuleMetadata,
-  check: (member: Member, context: LintContext) => Iterable<Omit<Issue, 'member'>>,
-): Rule {
-  return filesRule(metadata, function* (context) {
+export function memberRule({ check, ...metadata }: Definition<MemberCheck>): Rule {
+  function* checkAll(context: LintContext): Iterable<Issue> {
     for (const member of context.members) {
       for (const issue of check(member, context)) yield { member, ...issue }
     }
-  })
+  }
+  return filesRule({ ...metadata, check: checkAll })
 }
 
 /** Creates a rule that compares members, and therefore needs at least two. */
-export function ensembleRule(metadata: RuleMetadata, check: Rule['check']): Rule {
-  return filesRule(metadata, (context) => (context.members.length < 2 ? [] : check(context)))
+export function ensembleRule({ check, ...metadata }: Definition): Rule {
+  return filesRule({ ...metadata, check: (context) => (context.members.length < 2 ? [] : check(context)) })
 }
 
 /** Returns the members outside the largest group, each with its value. */

@@ -1,0 +1,106 @@
+/* Lint rules about how clients and servers are authenticated and audited. */
+
+import { isOn, settingOf } from '../member.ts'
+import { memberRule, type Rule } from './rule.ts'
+
+export const AUTHENTICATION_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-X13',
+    code: 'config.kerberos-reconfig',
+    level: 'LOW',
+    summary: 'New members are rejected until the others restart.',
+    cause: 'With Kerberos between servers, the list of authorized hosts is read only at startup.',
+    evidence: 'The settings.',
+    remedy: 'Perform a rolling restart after adding a member.',
+    source: 'QuorumPeer.initialize, SaslQuorumAuthServer',
+    *check(member, { release }) {
+      const principal = settingOf(member, 'quorum.auth.kerberos.servicePrincipal')
+      if (
+        principal !== undefined &&
+        isOn(member, 'quorum.auth.enableSasl', release) &&
+        isOn(member, 'reconfigEnabled', release)
+      ) {
+        yield {
+          setting: principal,
+          message: 'members added by reconfig are rejected until the others have restarted',
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X14',
+    code: 'config.forwarded-for',
+    level: 'HIGH',
+    summary: 'Clients can spoof their address.',
+    cause: 'IPAuthenticationProvider.usexforwardedfor=true trusts a header that any client can send.',
+    evidence: 'The line.',
+    remedy: 'Remove the setting, unless the server is reachable only through a proxy that sets the header.',
+    source: 'CVE-2024-51504',
+    *check(member) {
+      const setting = settingOf(member, 'IPAuthenticationProvider.usexforwardedfor')
+      if (setting?.value.toLowerCase() === 'true') yield { setting, message: 'the ip scheme trusts X-Forwarded-For' }
+    },
+  }),
+  memberRule({
+    id: 'L-X15',
+    code: 'config.plain-and-tls',
+    level: 'LOW',
+    summary: 'Clients can also connect without TLS.',
+    cause: 'clientPort and secureClientPort are both open.',
+    evidence: 'Both ports.',
+    remedy: 'Close clientPort once all clients use TLS.',
+    source: 'QuorumPeerConfig',
+    *check(member, { release }) {
+      const plain = settingOf(member, 'clientPort')
+      const secure = settingOf(member, 'secureClientPort')
+      if (
+        release.minor >= 5 &&
+        plain !== undefined &&
+        secure !== undefined &&
+        plain.value !== '0' &&
+        secure.value !== '0'
+      ) {
+        yield {
+          setting: plain,
+          message: `clients may use port ${plain.value} without TLS`,
+          evidence: { clientPort: plain.value, secureClientPort: secure.value },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X16',
+    code: 'config.audit-off',
+    level: 'LOW',
+    summary: 'The audit log is disabled.',
+    cause: 'audit.enable is set to false.',
+    evidence: 'The line.',
+    remedy: 'If changes must be audited, set audit.enable=true and configure the audit logger.',
+    source: 'ZKAuditProvider',
+    *check(member, { release }) {
+      const setting = settingOf(member, 'audit.enable')
+      if (release.minor >= 6 && setting?.value.toLowerCase() === 'false')
+        yield { setting, message: 'audit.enable=false: changes are not audited' }
+    },
+  }),
+  memberRule({
+    id: 'L-X17',
+    code: 'config.super-digest',
+    level: 'MEDIUM',
+    summary: 'The superuser password crosses the network in plaintext.',
+    cause: 'superDigest is set permanently, and clients connect without TLS.',
+    evidence: 'The key; never the digest.',
+    remedy:
+      'Authenticate as the superuser only over TLS or a trusted network. Remove the digest if reconfig does not need it.',
+    source: 'DigestAuthenticationProvider',
+    *check(member) {
+      const setting = settingOf(member, 'DigestAuthenticationProvider.superDigest')
+      const secure = settingOf(member, 'secureClientPort') !== undefined
+      const plain =
+        settingOf(member, 'clientPort') !== undefined ||
+        [...member.ensemble.servers.values()].some(({ client }) => client !== null)
+      if (setting !== undefined && (plain || !secure))
+        yield { setting, message: 'superDigest is set and clients connect without TLS' }
+    },
+  }),
+]

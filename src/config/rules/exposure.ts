@@ -1,0 +1,162 @@
+/* Lint rules about what a client can do without a login. */
+
+import { isOn, settingOf } from '../member.ts'
+import { isSince } from '../release.ts'
+import { adminAddress, adminSettings, hostKind, isAdminOptIn } from '../topology.ts'
+import { memberRule, type Rule } from './rule.ts'
+
+/** Any client can stall a server by listing all its watches. */
+const EXPENSIVE = new Set(['*', 'wchc', 'wchp'])
+const RISKY = new Set([...EXPENSIVE, 'cons', 'dump', 'stat', 'crst', 'srst', 'stmk', 'envi'])
+
+export const EXPOSURE_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-X01',
+    code: 'config.skip-acl',
+    level: 'ERROR',
+    summary: 'ACL checks are disabled.',
+    cause: 'With skipACL=yes, any client can read, change and delete any znode.',
+    evidence: 'The line.',
+    remedy: 'Remove skipACL. To regain access to protected znodes, use the superuser.',
+    source: 'ZooKeeperServer.skipACL',
+    *check(member) {
+      const setting = settingOf(member, 'skipACL')
+      if (setting?.value === 'yes') yield { setting, message: 'skipACL=yes: every client has unrestricted access' }
+    },
+  }),
+  memberRule({
+    id: 'L-X02',
+    code: 'config.admin-exposed',
+    level: 'HIGH',
+    summary: 'The AdminServer is exposed without authentication.',
+    cause:
+      'The AdminServer listens on all addresses without HTTPS and client certificates. It exposes the configuration file and all system properties, including passwords.',
+    evidence: 'The AdminServer address.',
+    remedy:
+      'Set admin.serverAddress=127.0.0.1, or admin.forceHttps=true and admin.needClientAuth=true, or admin.enableServer=false.',
+    source: 'JettyAdminServer; Commands',
+    *check(member, { release }) {
+      const address = adminAddress(member, release)
+      if (address === null || hostKind(address) === 'loopback') return
+      if (isOn(member, 'admin.forceHttps', release) && isOn(member, 'admin.needClientAuth', release)) return
+      yield {
+        setting: settingOf(member, 'admin.serverAddress'),
+        key: 'admin.serverAddress',
+        message: `the AdminServer listens on ${address} without authentication`,
+        evidence: { address },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X03',
+    code: 'config.admin-restore',
+    level: 'ERROR',
+    summary: 'Any client that can reach the AdminServer can replace the database.',
+    cause: 'Snapshot and restore require all permissions on the root znode, which its default ACL grants to everyone.',
+    evidence: 'The AdminServer address and the commands. The root ACL cannot be checked from configuration files.',
+    remedy:
+      'Set admin.restore.enabled=false and admin.snapshot.enabled=false, or restrict the ACL of / and the address.',
+    source: 'CVE-2025-58457; Commands.RestoreCommand',
+    *check(member, { release }) {
+      const address = adminAddress(member, release)
+      if (release.minor < 9 || address === null || hostKind(address) === 'loopback') return
+      const commands = ['restore', 'snapshot'].filter(
+        (name) => settingOf(member, `admin.${name}.enabled`)?.value.toLowerCase() !== 'false',
+      )
+      if (commands.length === 0) return
+      yield {
+        key: 'admin.restore.enabled',
+        message: `AdminServer clients can run ${commands.join(' and ')} unless the ACL of / is restricted`,
+        evidence: { address, commands },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X18',
+    code: 'config.admin-off',
+    level: 'MEDIUM',
+    summary: 'The AdminServer is configured but does not start.',
+    cause: 'Since 3.10, the AdminServer starts only with admin.enableServer=true. The server logs nothing about it.',
+    evidence: 'The AdminServer settings that have no effect.',
+    remedy: 'Set admin.enableServer=true, or admin.enableServer=false if nothing uses the AdminServer.',
+    source: 'AdminServerFactory',
+    *check(member, { release }) {
+      if (!isAdminOptIn(release) || settingOf(member, 'admin.enableServer') !== undefined) return
+      const keys = adminSettings(member)
+      if (keys.length === 0) return
+      yield {
+        key: 'admin.enableServer',
+        message: `the AdminServer is off despite ${keys.join(' and ')}: ${release.name} requires admin.enableServer=true`,
+        evidence: { keys },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X04',
+    code: 'config.four-letter-words-wide',
+    level: 'MEDIUM',
+    summary: 'The whitelist allows four-letter commands that are expensive or change server state.',
+    cause: 'The whitelist is *, or includes wchc, wchp, cons, dump, stat, crst, srst, stmk or envi.',
+    evidence: 'The commands.',
+    remedy: 'Limit 4lw.commands.whitelist to srvr, mntr, ruok, isro, conf.',
+    source: 'FourLetterCommands',
+    *check(member) {
+      const setting = settingOf(member, '4lw.commands.whitelist')
+      const words = setting?.value.split(',').map((word) => word.trim()) ?? []
+      const risky = words.filter((word) => RISKY.has(word))
+      if (risky.length === 0) return
+      const isExpensive = risky.some((word) => EXPENSIVE.has(word))
+      yield {
+        setting,
+        level: isExpensive ? undefined : 'LOW',
+        message: `the whitelist includes ${risky.join(', ')}${isExpensive ? ': any client can stall the server by listing all watches' : ''}`,
+        evidence: { words: risky },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X05',
+    code: 'config.four-letter-words-narrow',
+    level: 'LOW',
+    summary: 'The server does not report its metrics.',
+    cause: 'The whitelist lacks mntr and the AdminServer is disabled, as it is by default since 3.10.',
+    evidence: 'The missing command.',
+    remedy: 'Add mntr to 4lw.commands.whitelist.',
+    source: 'FourLetterCommands',
+    *check(member, { release }) {
+      const setting = settingOf(member, '4lw.commands.whitelist')
+      if (!isSince(release, '3.4.10 3.5.3') || (setting === undefined && release.minor === 4)) return
+      const words = setting?.value.split(',').map((word) => word.trim()) ?? []
+      if (words.includes('*') || words.includes('mntr') || adminAddress(member, release) !== null) return
+      const isOffByDefault = isAdminOptIn(release) && settingOf(member, 'admin.enableServer') === undefined
+      yield {
+        setting,
+        key: '4lw.commands.whitelist',
+        message: `the whitelist does not include mntr${isOffByDefault ? `, and the AdminServer of ${release.name} is off by default` : ''}`,
+        remedy: isOffByDefault ? 'Add mntr to 4lw.commands.whitelist, or set admin.enableServer=true.' : undefined,
+        evidence: { missing: ['mntr'] },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-X06',
+    code: 'config.metrics-exposed',
+    level: 'LOW',
+    summary: 'Metrics are exposed on all addresses.',
+    cause: 'The Prometheus endpoint listens on every address.',
+    evidence: 'The endpoint address.',
+    remedy: 'Set metricsProvider.httpHost (3.8 and later) to an address that only monitoring reaches.',
+    source: 'PrometheusMetricsProvider',
+    *check(member, { release }) {
+      if (
+        release.minor < 6 ||
+        settingOf(member, 'metricsProvider.className')?.value.endsWith('PrometheusMetricsProvider') !== true
+      )
+        return
+      const setting = settingOf(member, 'metricsProvider.httpHost')
+      const host = release.minor < 8 ? '0.0.0.0' : (setting?.value ?? '0.0.0.0')
+      if (hostKind(host) === 'wildcard')
+        yield { setting, key: 'metricsProvider.httpHost', message: 'the Prometheus endpoint listens on every address' }
+    },
+  }),
+]

@@ -1,0 +1,229 @@
+/* Lint rules about lines that the parser rejects, ignores or overrides. */
+
+import { didYouMean } from '../../support/did-you-mean.ts'
+import { quoted } from '../../support/shell-words.ts'
+import { integerProperty } from '../java/values.ts'
+import { isFlagKnown } from '../jvm-env.ts'
+import { aliasOf, isKnownKey, KEYS, keySpec } from '../keys/table.ts'
+import { displaySettingValue, type Member, type Setting, settingOf, settingsOf } from '../member.ts'
+import { DEFAULT_PROMETHEUS_PORT, NO_PROMETHEUS_PORT } from '../prometheus.ts'
+import { flagRemedy } from './flag-remedy.ts'
+import { filesRule, memberRule, type Rule } from './rule.ts'
+
+/** Returns a remedy for causes that are not obvious from the server's error message. */
+function remedyFor(member: Member, serverError: string): string | undefined {
+  const settings = [...member.settings.values(), ...(member.dynamic?.settings ?? [])]
+  const servers = settings.filter(({ key }) => key.startsWith('server.'))
+  const padded = servers.find(({ value, padded }) => padded && serverError.includes(value.split(/[:;]/).at(-1)!))
+  if (padded !== undefined) {
+    const fix = padded.file === '-' ? 'Remove it.' : `Remove it with: zkops config fmt ${quoted(padded.file)}`
+    return `${padded.key} on line ${padded.line} has trailing whitespace. ${fix}`
+  }
+  if (serverError === NO_PROMETHEUS_PORT) {
+    return `Set metricsProvider.httpPort=${DEFAULT_PROMETHEUS_PORT}, which was the default up to 3.9.`
+  }
+  if (/multiAddress/i.test(serverError)) return flagRemedy(member, '-Dzookeeper.multiAddress.enabled=true')
+  if (!/Name or service not known|name resolution/.test(serverError)) return undefined
+  return 'The name does not resolve on this machine. Correct it, or run lint where it resolves.'
+}
+
+/** Limits the spelling suggestions. A file with more unknown keys than this is not a configuration. */
+const MAX_SUGGESTIONS = 100
+
+const NAMES = KEYS.map(({ name }) => name)
+
+export const PARSING_RULES: readonly Rule[] = [
+  filesRule({
+    id: 'L-S01',
+    code: 'config.rejected',
+    level: 'ERROR',
+    summary: 'A server of this release does not start with this file.',
+    cause: 'The configuration parser rejects a value, a line or a combination of settings.',
+    evidence: "The server's error message. --json shows the verdict of every release line.",
+    remedy: 'Fix the reported error and run lint again: a server reports only the first error.',
+    source: 'QuorumPeerConfig.parse',
+    *check({ release, verdicts }) {
+      for (const [member, { accepted, serverError }] of verdicts) {
+        if (accepted) continue
+        if (serverError?.endsWith('(Is a directory)') && member.settings.size === 0) {
+          yield {
+            member,
+            message: `no configuration in ${member.file}: found no zoo.cfg, zookeeper.properties or zookeeper.conf`,
+            remedy: 'Pass the configuration file, or a directory that contains it.',
+            evidence: { serverError, zookeeper: release.name, noConfiguration: true },
+          }
+          continue
+        }
+        const message = `ZooKeeper ${release.name} rejects this file: ${serverError}`
+        yield {
+          member,
+          message,
+          remedy: remedyFor(member, serverError ?? ''),
+          evidence: { serverError, zookeeper: release.name },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S02',
+    code: 'config.unknown-key',
+    level: 'MEDIUM',
+    summary: 'No server reads this key.',
+    cause:
+      'The key is misspelled, has the wrong case (keys are case-sensitive), or belongs to other software. The server still starts, and the key becomes an unused system property.',
+    evidence: 'The key, and the nearest one that exists.',
+    remedy: 'Correct or remove the key.',
+    source: 'QuorumPeerConfig.parseProperties',
+    *check(member) {
+      let remainingSuggestions = MAX_SUGGESTIONS
+      for (const setting of member.settings.values()) {
+        const { key } = setting
+        if (keySpec(key) !== undefined || aliasOf(key) !== undefined || key.startsWith('zookeeper.')) continue
+        if (/^(server\.|group|weight)/.test(key)) continue
+        if (/^servers?\.?\d+$/i.test(key)) {
+          const id = key.replace(/\D/g, '')
+          const message = `${key} is not read as a member: expected server.${id}`
+          yield {
+            setting,
+            message,
+            level: 'HIGH',
+            remedy: `Rename the key to server.${id}.`,
+            evidence: { didYouMean: `server.${id}` },
+          }
+          continue
+        }
+        // Providers define their own keys, but TLS keys are still checked for typos.
+        if (isKnownKey(key) && !key.startsWith('ssl.')) continue
+        const suggestion = remainingSuggestions-- > 0 ? didYouMean(key, NAMES) : undefined
+        if (suggestion === undefined && isKnownKey(key)) continue
+        const hint = suggestion === undefined ? '' : `; did you mean ${suggestion}?`
+        const remedy = suggestion === undefined ? undefined : `Rename the key to ${suggestion}, or remove the line.`
+        yield {
+          setting,
+          message: `no server reads ${key}${hint}`,
+          remedy,
+          evidence: { didYouMean: suggestion ?? null },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S03',
+    code: 'config.ineffective-key',
+    level: 'HIGH',
+    summary: 'The key has no effect in a configuration file.',
+    cause:
+      'The documented name is not read by any server, or the key works only as a JVM flag. In the file, it becomes the unused system property zookeeper.<key>.',
+    evidence: 'The key and its replacement.',
+    remedy: 'Replace the key with the setting or JVM flag that the finding names.',
+    source: 'QuorumPeerConfig.parseProperties; the classes that read the properties',
+    *check(member) {
+      for (const setting of member.settings.values()) {
+        const { key } = setting
+        const value = displaySettingValue(key, setting.value)
+        const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
+        if (intended !== undefined) {
+          const write =
+            intended.place === 'flag' ? `-D${intended.name}=${value} as a JVM flag` : `${intended.name}=${value}`
+          yield {
+            setting,
+            message: `${key} has no effect here: no server reads it`,
+            remedy: `Use ${write} instead.`,
+            evidence: { write, didYouMean: intended.name },
+          }
+        } else if (key.startsWith('zookeeper.')) {
+          yield {
+            setting,
+            message: `${key} has no effect here: the server adds the "zookeeper." prefix again`,
+            remedy: `Use ${key.slice(10)} instead, if that key exists.`,
+          }
+        } else if (keySpec(key)?.place === 'flag' && key !== 'jute.maxbuffer') {
+          const flag = `-D${key}=${value}`
+          yield {
+            setting,
+            message: `${key} has no effect here: it works only as a JVM flag`,
+            remedy: flagRemedy(member, flag),
+            evidence: { write: flag },
+          }
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S04',
+    code: 'config.jute-maxbuffer-in-file',
+    level: 'HIGH',
+    summary: 'jute.maxbuffer in a configuration file has no effect.',
+    cause: 'The server reads the property jute.maxbuffer, but a key in the file becomes zookeeper.jute.maxbuffer.',
+    evidence: 'The ignored value.',
+    remedy:
+      'Pass -Djute.maxbuffer=BYTES to the JVM of every member and of every client that needs it, and remove the line.',
+    source: 'BinaryInputArchive',
+    *check(member) {
+      const setting = member.settings.get('jute.maxbuffer')
+      if (setting === undefined) return
+      const limit = settingOf(member, 'jute.maxbuffer')?.value ?? 1_048_575
+      const caveat = isFlagKnown(member.jvm, '-Djute.maxbuffer=') ? '' : ' unless a JVM flag sets it'
+      const bytes = integerProperty(setting.value)
+      yield {
+        setting,
+        message: `jute.maxbuffer=${setting.value} has no effect here; records stay limited to ${limit} bytes${caveat}`,
+        remedy:
+          bytes === undefined
+            ? undefined
+            : `Remove the setting, and use the same limit on all members and clients. ${flagRemedy(member, `-Djute.maxbuffer=${bytes}`)}`,
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S05',
+    code: 'config.duplicate-key',
+    level: 'MEDIUM',
+    summary: 'A key is set twice with different values.',
+    cause: 'A line was added instead of edited. The last value applies, and the server logs no warning.',
+    evidence: 'Both lines.',
+    remedy: 'Remove the unwanted line.',
+    source: 'java.util.Properties',
+    *check(member) {
+      const lists = [settingsOf(member.file, member.properties), member.dynamic?.settings ?? []]
+      for (const settings of lists) {
+        const seen = new Map<string, Setting>()
+        for (const setting of settings) {
+          const first = seen.get(setting.key)
+          if (first !== undefined && first.value !== setting.value) {
+            const values = [first, setting].map(({ key, value }) => displaySettingValue(key, value))
+            const message = `${setting.key} is set to ${values[0]} on line ${first.line} and to ${values[1]} on line ${setting.line}; the last value applies`
+            yield {
+              setting,
+              message,
+              evidence: { lines: [first.line, setting.line], values },
+            }
+          }
+          seen.set(setting.key, setting)
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S06',
+    code: 'config.flag-overridden',
+    level: 'MEDIUM',
+    summary: 'A JVM flag conflicts with the configuration file.',
+    cause: 'The parser sets the system property after the JVM has started, so the file overrides the flag.',
+    evidence: 'Both values.',
+    remedy: 'Remove either the flag or the line in the file.',
+    source: 'QuorumPeerConfig.parseProperties, System.setProperty',
+    *check(member) {
+      for (const setting of member.settings.values()) {
+        const flag = member.flags.get(`zookeeper.${setting.key}`)
+        if (flag === undefined || flag.value === setting.value) continue
+        const [inFile, inFlag] = [
+          displaySettingValue(setting.key, setting.value),
+          displaySettingValue(setting.key, flag.value),
+        ]
+        const message = `${setting.key}=${inFile} in the file overrides ${inFlag} in ${flag.file}`
+        yield { setting, message, evidence: { file: inFile, flag: inFlag } }
+      }
+    },
+  }),
+]

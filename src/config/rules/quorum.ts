@@ -1,0 +1,177 @@
+/* Lint rules about reconfiguration and the other optional features of a quorum. */
+
+import { isQuorum, votersOf } from '../ensemble.ts'
+import { effectiveOf, isOn, settingOf } from '../member.ts'
+import { isSince } from '../release.ts'
+import { isEnsembleMember, isMembershipUnknown } from '../topology.ts'
+import { findMismatches } from './differing.ts'
+import { ensembleRule, filesRule, memberRule, type Rule } from './rule.ts'
+
+/** Limits the size of the ensemble, because the rule simulates every failure. */
+const MAX_VOTERS = 255
+
+export const QUORUM_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-E07',
+    code: 'config.standalone-enabled',
+    level: 'MEDIUM',
+    summary: 'standaloneEnabled is not false.',
+    cause:
+      'By default, a single server runs standalone: it cannot grow into an ensemble at run time, and an ensemble cannot shrink below two members.',
+    evidence: 'The value.',
+    remedy: 'Set standaloneEnabled=false. This requires initLimit, syncLimit, a server entry and myid.',
+    source: 'dynamic reconfiguration guide',
+    *check(member, { release }) {
+      if (release.minor < 5 || effectiveOf(member, 'standaloneEnabled', release)?.toLowerCase() === 'false') return
+      const voters = votersOf(member.ensemble).length
+      const isSingle = voters < 2 && !isMembershipUnknown(member)
+      yield {
+        setting: member.settings.get('standaloneEnabled'),
+        key: 'standaloneEnabled',
+        level: isSingle || voters === 2 ? undefined : 'LOW',
+        message: `standaloneEnabled is not false: ${isSingle ? 'a single server cannot grow into an ensemble' : 'reconfig cannot shrink the ensemble to one voter'}`,
+        remedy: isSingle
+          ? 'If the server is to stay single, change nothing and pass --ignore config.standalone-enabled. To grow it, set standaloneEnabled=false, initLimit, syncLimit, a server entry and myid, and then add two voters.'
+          : undefined,
+      }
+    },
+  }),
+  ensembleRule({
+    id: 'L-E08',
+    code: 'config.reconfig-differs',
+    level: 'MEDIUM',
+    summary: 'reconfigEnabled differs between members.',
+    cause: "The leader's value applies, so an election can enable or disable reconfiguration.",
+    evidence: 'The value on each member.',
+    remedy: 'Use the same value on every member.',
+    source: 'PrepRequestProcessor',
+    check: ({ members, release }) => (release.minor < 5 ? [] : findMismatches(members, 'reconfigEnabled', release)),
+  }),
+  memberRule({
+    id: 'L-E09',
+    code: 'config.reconfig-disabled',
+    level: 'INFO',
+    summary: 'The membership cannot be changed at run time.',
+    cause: 'reconfigEnabled is not true.',
+    evidence: 'The value; whether the dynamic file was written by a reconfiguration.',
+    remedy:
+      'Use "zkops reconfig enable" to set reconfigEnabled and a superuser, or change the membership with rolling restarts.',
+    source: 'QuorumPeerConfig; ZOOKEEPER-2014',
+    *check(member, { release }) {
+      if (release.minor < 5 || !isEnsembleMember(member) || isOn(member, 'reconfigEnabled', release)) return
+      const used = /\.dynamic\.[0-9a-f]+$/.test(member.settings.get('dynamicConfigFile')?.value ?? '')
+      const message = used
+        ? 'the dynamic file was written by a reconfiguration, but reconfigEnabled is off'
+        : 'reconfigEnabled is off: membership changes require file edits and restarts'
+      yield {
+        setting: member.settings.get('reconfigEnabled'),
+        key: 'reconfigEnabled',
+        message,
+        level: used ? 'MEDIUM' : 'INFO',
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E10',
+    code: 'config.open-reconfig',
+    level: 'HIGH',
+    summary: 'Any client can change the membership.',
+    cause: 'reconfigEnabled=true together with skipACL=yes.',
+    evidence: 'Both lines.',
+    remedy: 'Remove skipACL.',
+    source: 'PrepRequestProcessor, ZooKeeperServer.skipACL',
+    *check(member, { release }) {
+      const skip = settingOf(member, 'skipACL')
+      if (release.minor >= 5 && isOn(member, 'reconfigEnabled', release) && skip?.value === 'yes') {
+        yield { setting: skip, message: 'with skipACL=yes, any client that can connect can change the membership' }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E11',
+    code: 'config.groups-and-reconfig',
+    level: 'LOW',
+    summary: 'Groups prevent adding and removing individual members.',
+    cause: 'With groups and weights the server refuses incremental reconfiguration (BadArguments).',
+    evidence: 'The groups.',
+    remedy: 'Specify the complete new membership, or use majority quorums.',
+    source: 'PrepRequestProcessor.pRequest2Txn',
+    *check(member, { release }) {
+      if (release.minor >= 5 && member.ensemble.groups.size > 0 && isOn(member, 'reconfigEnabled', release)) {
+        yield {
+          message:
+            'with groups, the membership can only be replaced as a whole: incremental reconfiguration is rejected',
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E12',
+    code: 'config.blocking-group',
+    level: 'MEDIUM',
+    summary: 'Losing one group or one server breaks the quorum.',
+    cause: 'The weights or the number of groups leave no fault tolerance.',
+    evidence: 'The groups and servers that the quorum depends on.',
+    remedy: 'Use three or more groups of similar weight, each with more than one server.',
+    source: 'QuorumHierarchical.containsQuorum',
+    *check(member) {
+      const { groups } = member.ensemble
+      const all = new Set([...groups.values()].flat())
+      if (groups.size === 0 || all.size > MAX_VOTERS) return
+      const without = (lost: readonly bigint[]) => new Set([...all].filter((id) => !lost.includes(id)))
+      const blockingGroups = [...groups]
+        .filter(([, ids]) => !isQuorum(member.ensemble, without(ids)))
+        .map(([id]) => `group.${id}`)
+      const blockingServers = [...all]
+        .filter((id) => !isQuorum(member.ensemble, without([id])))
+        .map((id) => `server.${id}`)
+      const blocking = [...blockingGroups, ...blockingServers]
+      if (blocking.length > 0)
+        yield { message: `there is no quorum without ${blocking.join(', or without ')}`, evidence: { blocking } }
+    },
+  }),
+  filesRule({
+    id: 'L-E13',
+    code: 'config.oracle',
+    level: 'HIGH',
+    summary: 'The oracle can allow two servers to lead at the same time.',
+    cause: 'Both servers read the same oracle, or the ensemble does not have exactly two voters.',
+    evidence: 'The path and the number of voters.',
+    remedy: 'Use oraclePath with exactly two voters, and an oracle that authorizes only one of them.',
+    source: 'QuorumOracleMaj',
+    *check({ members, release }) {
+      if (!isSince(release, '3.8.0')) return
+      const users = members.filter(({ settings }) => settings.has('oraclePath'))
+      for (const member of users) {
+        const setting = member.settings.get('oraclePath')!
+        const voters = votersOf(member.ensemble).length
+        if (voters !== 2)
+          yield { member, setting, message: `oraclePath requires two voters, not ${voters}`, evidence: { voters } }
+        const other = users.find((one) => one !== member && one.settings.get('oraclePath')!.value === setting.value)
+        if (other !== undefined)
+          yield {
+            member,
+            setting,
+            message: `${other.file} names the same oracle ${setting.value}: if the file is shared, both may lead at once`,
+            evidence: { other: other.file },
+          }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E14',
+    code: 'config.multi-address-old',
+    level: 'MEDIUM',
+    summary: 'multiAddress.enabled requires 3.6 on every member.',
+    cause: 'The setting changes the protocol between servers.',
+    evidence: 'The location of the setting.',
+    remedy: 'Keep it off until all members run 3.6 or later, then enable it in a second rolling restart.',
+    source: 'QuorumCnxManager; ZOOKEEPER-3188',
+    *check(member, { release }) {
+      const setting = settingOf(member, 'multiAddress.enabled') ?? member.flags.get('zookeeper.multiAddress.enabled')
+      const on = setting?.value.toLowerCase() === 'true'
+      if (on && release.minor < 6)
+        yield { setting, message: 'multiAddress.enabled=true before all members run 3.6', evidence: { old: [] } }
+    },
+  }),
+]

@@ -1,0 +1,217 @@
+/* Lint rules about the ids and hosts of the server list. */
+
+import { groupBy } from '../../support/group.ts'
+import { canonicalServer, type Ensemble, votersOf } from '../ensemble.ts'
+import { ipv4, ipv6 } from '../java/inet.ts'
+import { isOn, type Member, memberId } from '../member.ts'
+import { advertisedHosts, hostKind, isEnsembleMember } from '../topology.ts'
+import { ensembleRule, filesRule, majority, memberRule, minorities, type Rule } from './rule.ts'
+
+/** myid is in dataDir, so it usually disappears with the data. */
+export const MISSING_MYID =
+  'Check that the disk of dataDir is mounted. If the data is lost, see: zkops help replace-a-dead-disk. Otherwise write the id of this host, and no other, to dataDir/myid.'
+
+/** Replaces the wildcard in a member's own entry with the host that the other members use for it. */
+function withOwnHost(member: Member, hosts: ReadonlyMap<bigint, string>): Ensemble {
+  const servers = new Map(member.ensemble.servers)
+  for (const [id, server] of servers) {
+    const host = hosts.get(id)
+    if (host === undefined || (memberId(member) ?? id) !== id) continue
+    const addresses = server.addresses.map((one) => (hostKind(one.host) === 'wildcard' ? { ...one, host } : one))
+    servers.set(id, { ...server, addresses })
+  }
+  return { ...member.ensemble, servers }
+}
+
+/** Client addresses are omitted, because they may differ between the members' files. */
+function linesOf({ servers, groups, weights }: Ensemble): readonly string[] {
+  return [
+    ...[...servers.values()].map((server) => `server.${server.id}=${canonicalServer({ ...server, client: null })}`),
+    ...[...groups].map(([id, ids]) => `group.${id}=${ids.map(String).sort().join(':')}`),
+    ...[...weights].map(([id, weight]) => `weight.${id}=${weight}`),
+  ].sort()
+}
+
+/** The maximum number of differences that are listed individually. */
+const MAX_DIFFERENCES = 20
+
+function differencesOf(majorityList: Ensemble, own: Ensemble): readonly string[] {
+  const [majorityEntries, ownEntries] = [new Set(linesOf(majorityList)), new Set(linesOf(own))]
+  const all = [
+    ...[...majorityEntries].filter((line) => !ownEntries.has(line)).map((line) => `missing here: ${line}`),
+    ...[...ownEntries].filter((line) => !majorityEntries.has(line)).map((line) => `only here: ${line}`),
+  ]
+  return all.length <= MAX_DIFFERENCES
+    ? all
+    : [...all.slice(0, MAX_DIFFERENCES), `and ${all.length - MAX_DIFFERENCES} more`]
+}
+
+/** True if the two memberships can form quorums that have no member in common. */
+function disjoint(a: Ensemble, b: Ensemble): boolean {
+  const [x, y] = [votersOf(a), votersOf(b)].map((voters) => new Set(voters.map(({ id }) => id)))
+  if (x!.size === 0 || y!.size === 0) return false
+  const shared = [...x!].filter((id) => y!.has(id)).length
+  const needed = (size: number) => Math.max(0, Math.floor(size / 2) + 1 - (size - shared))
+  return needed(x!.size) + needed(y!.size) <= shared
+}
+
+export const SERVER_LIST_RULES: readonly Rule[] = [
+  filesRule({
+    id: 'L-S07',
+    code: 'config.myid',
+    level: 'ERROR',
+    summary: 'The myid file is missing or invalid.',
+    cause:
+      'The file is missing, contains more than a number, has an id that is not in the server list, or was copied from another member.',
+    evidence: 'The content of the file and the ids in the server list.',
+    remedy:
+      'Write only the id of this host to dataDir/myid. Never reuse the current or former id of another server: the two would displace each other in elections.',
+    source: 'QuorumPeerConfig.setupMyId, QuorumPeer.start',
+    *check({ members }) {
+      for (const member of members) {
+        if (!isEnsembleMember(member)) continue
+        const { myid, ensemble } = member
+        const ids = [...ensemble.servers.keys()].map(String)
+        if (myid.state === 'missing') {
+          if (myid.unchecked) continue
+          yield { member, key: 'myid', message: 'the myid file is missing', evidence: { ids }, remedy: MISSING_MYID }
+        } else if (myid.state === 'bad') {
+          yield {
+            member,
+            key: 'myid',
+            message: `invalid myid ${JSON.stringify(myid.text)}: expected only a number`,
+            evidence: { text: myid.text, ids },
+          }
+        } else if (!ensemble.servers.has(myid.id)) {
+          yield {
+            member,
+            key: 'myid',
+            message: `the id ${myid.id} is not in the server list`,
+            evidence: { id: String(myid.id), ids },
+          }
+        }
+      }
+      const byId = groupBy(members.filter(isEnsembleMember), (member) => memberId(member)?.toString())
+      for (const [id, [first, ...others]] of byId) {
+        for (const member of others) {
+          yield {
+            member,
+            key: 'myid',
+            message: `the id ${id} is already used by ${first!.file}`,
+            evidence: { id, files: [first!.file, member.file] },
+          }
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S08',
+    code: 'config.id-range',
+    level: 'MEDIUM',
+    summary: 'The id of a member is outside 1 to 255.',
+    cause:
+      'The high byte of a session id is the id of the server that issued it, so larger ids collide. With TTL znodes, the maximum id is 254.',
+    evidence: 'The id.',
+    remedy: 'Use an id from 1 to 255 (254 with extendedTypesEnabled).',
+    source: 'SessionTrackerImpl, EphemeralType',
+    *check(member, { release }) {
+      const last = isOn(member, 'extendedTypesEnabled', release) ? 254n : 255n
+      for (const { id, setting } of member.ensemble.servers.values()) {
+        if (id < 1n || id > last)
+          yield {
+            setting,
+            // The session ids of server 0 do not collide with those of any other server.
+            level: id === 0n ? 'LOW' : undefined,
+            message: `the id ${id} is outside 1 to ${last}`,
+            evidence: { id: String(id), last: Number(last) },
+          }
+      }
+    },
+  }),
+  ensembleRule({
+    id: 'L-S09',
+    code: 'config.server-lists-differ',
+    level: 'HIGH',
+    summary: 'Members have different server lists.',
+    cause:
+      'A rolling change is unfinished or missed a member. Members that disagree on the quorum can elect two leaders.',
+    evidence: 'The differences, and whether disjoint quorums are possible.',
+    remedy: 'Make the lists identical, one member at a time, and wait until all members are in sync after each.',
+    source: 'zkops help quorum; zkops help preflight',
+    *check({ members }) {
+      const hosts = advertisedHosts(members)
+      // A dynamic file that could not be read is reported by another finding.
+      const known = members.filter(({ dynamic }) => dynamic?.settings.length !== 0)
+      const lists = groupBy(known, (member) => linesOf(withOwnHost(member, hosts)).join('\n'))
+      const majorityList = lists.get(majority(lists))?.[0]
+      for (const [, member] of minorities(lists)) {
+        const split = disjoint(majorityList!.ensemble, member.ensemble)
+        const differences = differencesOf(withOwnHost(majorityList!, hosts), withOwnHost(member, hosts))
+        const message = `the server list differs from that of ${majorityList!.file}: ${differences.join('; ')}`
+        const riskNote = split ? '; two leaders at once are possible' : ''
+        yield {
+          member,
+          message: `${message}${riskNote}`,
+          level: split ? 'ERROR' : 'HIGH',
+          evidence: { differences, disjointQuorums: split },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-S10',
+    code: 'config.wildcard-host',
+    level: 'HIGH',
+    summary: 'A server entry has a host that other machines cannot reach.',
+    cause:
+      'The entry has a wildcard, loopback or localhost address. That address is advertised to the other members, and reconfiguration propagates it to all of them.',
+    evidence: 'The host.',
+    remedy: 'Use the address that other members connect to. To listen on all addresses, set quorumListenOnAllIPs=true.',
+    source: 'QuorumCnxManager; ZOOKEEPER-2164',
+    *check(member) {
+      const servers = [...member.ensemble.servers.values()]
+      const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host))
+      // If all members are on loopback, this is a test setup and not a mistake.
+      const local = hosts.every((host) => hostKind(host) === 'loopback')
+      if (servers.length < 2 || local) return
+      for (const { id, addresses, setting } of servers) {
+        for (const { host } of addresses) {
+          const kind = hostKind(host)
+          if (kind !== 'other')
+            yield {
+              setting,
+              message: `server.${id} has the ${kind} address ${host === '' ? 'of an empty host' : host}`,
+              evidence: { id: String(id), host },
+            }
+        }
+      }
+    },
+  }),
+  ensembleRule({
+    id: 'L-S11',
+    code: 'config.mixed-addresses',
+    level: 'MEDIUM',
+    summary: 'Some members identify a server by host name and others by IP address.',
+    cause:
+      "The files were written at different times or by different tools. A member compares the leader's addresses literally, and restarts if they differ.",
+    evidence: 'Both forms.',
+    remedy: 'Use the same form on every member. Prefer host names if DNS is reliable.',
+    source: 'QuorumPeer.processReconfig; ZOOKEEPER-4708',
+    *check({ members }) {
+      const forms = new Map<bigint, { kind: string; host: string; member: Member }>()
+      for (const member of members) {
+        for (const { id, addresses, setting } of member.ensemble.servers.values()) {
+          const host = addresses[0]?.host ?? ''
+          if (hostKind(host) === 'wildcard') continue
+          const kind = ipv4(host) === undefined && ipv6(host) === undefined ? 'name' : 'address'
+          const first = forms.get(id)
+          if (first === undefined) forms.set(id, { kind, host, member })
+          else if (first.kind !== kind) {
+            const message = `server.${id} is ${host} here and ${first.host} in ${first.member.file}`
+            yield { member, setting, message, evidence: { id: String(id), hosts: [first.host, host] } }
+          }
+        }
+      }
+    },
+  }),
+]

@@ -1,0 +1,131 @@
+/* Lint rules about where logs and snapshots are kept, and for how long. */
+
+import { effectiveOf, numberOf } from '../member.ts'
+import { HOUR_MS, purgeIntervalOf } from '../purge-interval.ts'
+import type { DirectoryFacts } from './facts.ts'
+import { type Level, memberRule, type Rule } from './rule.ts'
+
+type Device = Pick<DirectoryFacts, 'device' | 'disks'>
+
+/** Whether the logs share no disk with the data. Returns null if the disks of either directory are unknown. */
+export function isDedicated(data: Device, log: Device): boolean | null {
+  if (log.device !== null && log.device === data.device) return false
+  if (data.disks.length === 0 || log.disks.length === 0) return null
+  return !log.disks.some((disk) => data.disks.includes(disk))
+}
+
+/** Sharing a disk costs little unless the disk has to seek. */
+const levelOn = (log: DirectoryFacts | undefined): Level => (log?.rotational === true ? 'HIGH' : 'LOW')
+
+export const STORAGE_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-D01',
+    code: 'config.log-device',
+    level: 'LOW',
+    summary: 'Transaction logs are not on a dedicated device.',
+    cause:
+      'dataLogDir is unset, equal to dataDir, or on the same disk. Every write waits for an fsync of the log, which competes with snapshot I/O.',
+    evidence: 'Both directories; with --check-files their devices.',
+    remedy:
+      'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. While the server is stopped, move the existing version-2/log.* to version-2 in the new directory.',
+    source: 'deployment guide; configuration parameters',
+    *check(member, { facts }) {
+      const data = member.settings.get('dataDir')
+      const log = member.settings.get('dataLogDir')
+      if (data === undefined) return
+      if (log === undefined || log.value === data.value) {
+        yield {
+          setting: log ?? data,
+          key: 'dataLogDir',
+          level: levelOn(facts.directories.get(data.value)),
+          message: `transaction logs and snapshots share ${data.value}`,
+          evidence: { dataDir: data.value, dataLogDir: log?.value ?? null },
+        }
+        return
+      }
+      const [a, b] = [facts.directories.get(data.value), facts.directories.get(log.value)]
+      if (a === undefined || b === undefined || isDedicated(a, b) !== false) return
+      yield {
+        setting: log,
+        level: levelOn(b),
+        message: `${log.value} and ${data.value} are on the same ${a.device === b.device ? 'file system' : 'disk'}`,
+        evidence: { device: b.device, disks: b.disks, rotational: b.rotational },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-D02',
+    code: 'config.no-autopurge',
+    level: 'HIGH',
+    summary: 'Old snapshots and logs are never deleted.',
+    cause:
+      'autopurge.purgeInterval is not set, or not above 0. In 3.10, intervals above 596 hours overflow. The disk fills up.',
+    evidence: 'The value.',
+    remedy: 'Set autopurge.purgeInterval=1, or purge from a timer and ignore this finding.',
+    source: 'DatadirCleanupManager',
+    *check(member, { release }) {
+      const key = 'autopurge.purgeInterval'
+      const value = effectiveOf(member, key, release)!
+      const interval = release.minor >= 10 ? purgeIntervalOf(value) : undefined
+      const hours = interval === undefined ? numberOf(member, key, release) : interval.effectiveMs / HOUR_MS
+      if (hours === null || hours > 0) return
+      const overflows = interval !== undefined && interval.writtenMs > 0
+      const problem = overflows ? `${key}=${value} overflows in ${release.name}` : `${key} is ${hours}`
+      yield {
+        setting: member.settings.get(key),
+        key,
+        message: `${problem}: snapshots and logs are never deleted`,
+        evidence: { hours },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-D03',
+    code: 'config.retain-count',
+    level: 'LOW',
+    summary: 'Fewer than three retained snapshots are configured.',
+    cause: 'autopurge.snapRetainCount is below 3; the server keeps 3.',
+    evidence: 'The value.',
+    remedy: 'Set autopurge.snapRetainCount to 3 or more.',
+    source: 'QuorumPeerConfig',
+    *check(member, { release }) {
+      const count = numberOf(member, 'autopurge.snapRetainCount', release)
+      if (count !== null && count < 3)
+        yield {
+          setting: member.settings.get('autopurge.snapRetainCount'),
+          message: `autopurge.snapRetainCount=${count} is raised to 3`,
+          evidence: { count },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-D04',
+    code: 'config.log-directory-moved',
+    level: 'HIGH',
+    summary: 'Transaction logs are in a directory that the server no longer reads them from.',
+    cause:
+      'dataLogDir was set on a server that had its logs in dataDir. The server refuses to start, or starts from the last snapshot without the later transactions.',
+    evidence: 'The number of logs in dataDir.',
+    remedy: 'Stop the server, move version-2/log.* to dataLogDir/version-2, and start the server.',
+    source: 'FileTxnSnapLog.checkSnapDir; ZOOKEEPER-2967',
+    *check(member, { facts }) {
+      const data = member.settings.get('dataDir')
+      const log = member.settings.get('dataLogDir')
+      if (data === undefined || log === undefined || log.value === data.value) return
+      const { logs = 0 } = facts.directories.get(data.value) ?? {}
+      const snapshots = facts.directories.get(log.value)?.snapshots ?? 0
+      if (logs > 0)
+        yield {
+          setting: log,
+          message: `${logs} logs are in ${data.value}, but dataLogDir is ${log.value}`,
+          evidence: { logs },
+        }
+      if (snapshots > 0)
+        yield {
+          setting: log,
+          message: `${snapshots} snapshots are in ${log.value}, which is the log directory`,
+          evidence: { snapshots },
+        }
+    },
+  }),
+]

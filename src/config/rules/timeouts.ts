@@ -1,0 +1,195 @@
+/* Lint rules about tickTime and the timeouts. */
+
+import { numberOf, settingOf } from '../member.ts'
+import { domainsOf, isEnsembleMember } from '../topology.ts'
+import { findMismatches } from './differing.ts'
+import { ensembleRule, memberRule, type Rule } from './rule.ts'
+
+export const TIMEOUT_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-T01',
+    code: 'config.tick-time',
+    level: 'MEDIUM',
+    summary: 'tickTime is unusually short or long.',
+    cause: 'Below 500 ms, pauses look like failures. Above 6 s, failures are detected late.',
+    evidence: 'The value of tickTime.',
+    remedy: 'Set tickTime=2000.',
+    source: "Administrator's Guide: tickTime",
+    *check(member, { release }) {
+      const tick = numberOf(member, 'tickTime', release)
+      if (tick !== null && (tick < 500 || tick > 6000))
+        yield {
+          setting: member.settings.get('tickTime'),
+          key: 'tickTime',
+          message: `tickTime is ${tick} ms`,
+          evidence: { tickTimeMs: tick },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-T02',
+    code: 'config.init-too-short',
+    level: 'HIGH',
+    summary: 'initLimit is too short for followers to sync.',
+    cause:
+      'initLimit is less than three times the time to send, write and load a snapshot. A member that needs a snapshot never joins.',
+    evidence: 'Size of the newest snapshot and the estimate (1 Gb/s, 80 MB/s).',
+    remedy:
+      'Raise initLimit on every member. Set connectToLearnerMasterLimit so that an unreachable leader is still detected quickly.',
+    source: "Learner.syncWithLeader; Administrator's Guide: initLimit, connectToLearnerMasterLimit",
+    *check(member, { release, facts }) {
+      const bytes = facts.directories.get(member.settings.get('dataDir')?.value ?? '')?.snapshotBytes
+      const [tick, init] = [numberOf(member, 'tickTime', release), numberOf(member, 'initLimit', release)]
+      if (bytes == null || tick === null || init === null || !isEnsembleMember(member)) return
+      const syncMs = Math.round((bytes / 110e6 + bytes / 80e6 + bytes / 336 / 300e3) * 1000)
+      if (tick * init >= 3 * syncMs) return
+      yield {
+        setting: member.settings.get('initLimit'),
+        message: `initLimit allows ${tick * init} ms, and syncing a follower takes about ${syncMs} ms`,
+        evidence: { snapshotBytes: bytes, syncMs, limitMs: tick * init },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-T03',
+    code: 'config.init-below-sync',
+    level: 'LOW',
+    summary: 'initLimit is below syncLimit.',
+    cause: 'The initial sync of a follower needs more time than staying in sync.',
+    evidence: 'Both values.',
+    remedy: 'Use at least initLimit=10, syncLimit=5.',
+    source: "Administrator's Guide: initLimit, syncLimit",
+    *check(member, { release }) {
+      const [init, sync] = [numberOf(member, 'initLimit', release), numberOf(member, 'syncLimit', release)]
+      if (init !== null && sync !== null && init < sync)
+        yield {
+          setting: member.settings.get('initLimit'),
+          message: `initLimit=${init} is below syncLimit=${sync}`,
+          evidence: { initLimit: init, syncLimit: sync },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-T04',
+    code: 'config.sync-too-short',
+    level: 'HIGH',
+    summary: 'Followers are dropped after short pauses.',
+    cause: 'tickTime times syncLimit is less than 4 s. A garbage collection or a slow fsync can take that long.',
+    evidence: 'The product of tickTime and syncLimit.',
+    remedy: 'Raise syncLimit to 5 or more.',
+    source: "LearnerHandler; Administrator's Guide: tickTime, syncLimit",
+    *check(member, { release }) {
+      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      if (tick === null || sync === null || !isEnsembleMember(member) || tick * sync >= 4000) return
+      yield {
+        setting: member.settings.get('syncLimit'),
+        message: `a follower is dropped after ${tick * sync} ms`,
+        evidence: { limitMs: tick * sync },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-T05',
+    code: 'config.sync-too-long',
+    level: 'MEDIUM',
+    summary: 'A dead follower or leader is detected late.',
+    cause: 'tickTime times syncLimit is above 30 s.',
+    evidence: 'The product of tickTime and syncLimit.',
+    remedy: 'Lower syncLimit.',
+    source: "Administrator's Guide: tickTime, syncLimit",
+    *check(member, { release }) {
+      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      if (tick === null || sync === null || tick * sync <= 30_000) return
+      yield {
+        setting: member.settings.get('syncLimit'),
+        message: `detecting a dead leader takes up to ${tick * sync} ms`,
+        evidence: { limitMs: tick * sync },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-T07',
+    code: 'config.session-timeout-short',
+    level: 'LOW',
+    summary: 'Sessions can expire after one missed ping.',
+    cause:
+      'minSessionTimeout or maxSessionTimeout is below two ticks; expiry is rounded to ticks. Both are in milliseconds.',
+    evidence: 'Both values.',
+    remedy: 'Set minSessionTimeout to two ticks or more.',
+    source: 'SessionTrackerImpl',
+    *check(member, { release }) {
+      const [tick, min] = [numberOf(member, 'tickTime', release), numberOf(member, 'minSessionTimeout', release)]
+      const max = numberOf(member, 'maxSessionTimeout', release)
+      if (tick !== null && max !== null && max >= 0 && max < Math.min(2 * tick, 1000))
+        yield {
+          setting: member.settings.get('maxSessionTimeout'),
+          level: 'HIGH',
+          message: `maxSessionTimeout=${max} limits every session to ${max} ms, so clients reconnect constantly`,
+          evidence: { maxMs: max, tickMs: tick },
+          remedy: `Specify minSessionTimeout and maxSessionTimeout in milliseconds: ${max} seconds are ${max * 1000}.`,
+        }
+      else if (tick !== null && min !== null && min >= 0 && min < 2 * tick)
+        yield {
+          setting: member.settings.get('minSessionTimeout'),
+          message: `minSessionTimeout=${min} is below two ticks (${2 * tick})`,
+          evidence: { minMs: min, tickMs: tick },
+        }
+    },
+  }),
+  ensembleRule({
+    id: 'L-T08',
+    code: 'config.tick-differs',
+    level: 'MEDIUM',
+    summary: 'tickTime differs between members.',
+    cause: 'Session and election timeouts then depend on which member leads.',
+    evidence: 'The value on each member.',
+    remedy: 'Use the same value on every member.',
+    source: "Administrator's Guide: tickTime",
+    check: ({ members, release }) => findMismatches(members, 'tickTime', release),
+  }),
+  memberRule({
+    id: 'L-T09',
+    code: 'config.init-without-connect-limit',
+    level: 'LOW',
+    summary: 'An unreachable leader is detected late.',
+    cause: 'initLimit is above 60 ticks and connectToLearnerMasterLimit is not set.',
+    evidence: 'The limit.',
+    remedy: 'Set connectToLearnerMasterLimit=10.',
+    source: 'Learner.connectToLeader',
+    *check(member, { release }) {
+      const init = numberOf(member, 'initLimit', release)
+      if (
+        release.minor < 6 ||
+        init === null ||
+        init <= 60 ||
+        (numberOf(member, 'connectToLearnerMasterLimit', release) ?? 0) > 0
+      )
+        return
+      yield {
+        setting: member.settings.get('initLimit'),
+        message: `connecting to an unreachable leader takes up to ${init} ticks`,
+        evidence: { initLimit: init },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-T10',
+    code: 'config.epoch-wait',
+    level: 'LOW',
+    summary: 'A new leader in a remote domain can wait a long time for a quorum.',
+    cause: 'Voters are in several failure domains, and leader.maxTimeToWaitForEpoch is not set.',
+    evidence: 'The domains.',
+    remedy: 'Set leader.maxTimeToWaitForEpoch=2000.',
+    source: 'Leader.getEpochToPropose',
+    *check(member, { release, facts }) {
+      const domains = new Set(domainsOf(member, facts).values())
+      if (release.minor < 6 || domains.size < 2 || settingOf(member, 'leader.maxTimeToWaitForEpoch') !== undefined)
+        return
+      yield {
+        key: 'leader.maxTimeToWaitForEpoch',
+        message: `voters are in ${domains.size} domains, and a new leader waits up to initLimit for them`,
+        evidence: { domains: [...domains] },
+      }
+    },
+  }),
+]

@@ -1,0 +1,148 @@
+/* Lint rules about how transaction logs are synced, extended and rolled. */
+
+import { numberOf, settingOf } from '../member.ts'
+import { memberRule, type Rule } from './rule.ts'
+
+export const TRANSACTION_LOG_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-D05',
+    code: 'config.force-sync',
+    level: 'ERROR',
+    summary: 'Writes are acknowledged before they are on disk.',
+    cause: 'forceSync=no. A power failure loses acknowledged writes, and members may diverge.',
+    evidence: 'The line.',
+    remedy: 'Remove forceSync=no. If the disk is too slow, use a faster one.',
+    source: 'FileTxnLog',
+    *check(member) {
+      const setting = settingOf(member, 'forceSync')
+      if (setting?.value === 'no') yield { setting, message: 'forceSync=no: acknowledged writes can be lost' }
+    },
+  }),
+  memberRule({
+    id: 'L-D06',
+    code: 'config.fsync-threshold',
+    level: 'LOW',
+    summary: 'Slow disks go unnoticed.',
+    cause: 'fsync.warningthresholdms is above one second, or above half of tickTime times syncLimit.',
+    evidence: 'The threshold.',
+    remedy: 'Set fsync.warningthresholdms to 1000 or less.',
+    source: 'FileTxnLog',
+    *check(member, { release }) {
+      const threshold = numberOf(member, 'fsync.warningthresholdms', release)
+      const setting = settingOf(member, 'fsync.warningthresholdms')
+      if (threshold === null || setting === undefined) return
+      const [tick, sync] = [numberOf(member, 'tickTime', release), numberOf(member, 'syncLimit', release)]
+      const half = tick === null || sync === null ? Number.POSITIVE_INFINITY : (tick * sync) / 2
+      if (threshold > 1000 || threshold >= half)
+        yield {
+          setting,
+          message: `only fsyncs of ${threshold} ms or more are logged`,
+          evidence: { thresholdMs: threshold },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-D07',
+    code: 'config.small-log-limit',
+    level: 'MEDIUM',
+    summary: 'Logs are rolled so early that each may hold one transaction.',
+    cause: 'txnLogSizeLimitInKb is below twice preAllocSize, and preallocated space counts towards the limit.',
+    evidence: 'Both values.',
+    remedy: 'Set txnLogSizeLimitInKb to a multiple of preAllocSize, at least twice its value.',
+    source: 'FileTxnLog; configuration parameters',
+    *check(member, { release }) {
+      const limit = numberOf(member, 'txnLogSizeLimitInKb', release)
+      const step = numberOf(member, 'preAllocSize', release)
+      if (release.minor < 6 || limit === null || step === null || limit <= 0 || limit >= 2 * step) return
+      yield {
+        setting: settingOf(member, 'txnLogSizeLimitInKb'),
+        message: `txnLogSizeLimitInKb=${limit} is less than twice preAllocSize=${step}`,
+        evidence: { limitKb: limit, preAllocKb: step },
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-D08',
+    code: 'config.pre-allocation',
+    level: 'LOW',
+    summary: 'The preallocation size of transaction logs is too small or too large.',
+    cause:
+      'preAllocSize is below 1 MB (every few writes the file is extended), or more than a log can hold before it is rolled.',
+    evidence: 'The size.',
+    remedy: 'Set preAllocSize to the default of 65536.',
+    source: 'FilePadding',
+    *check(member, { release }) {
+      const setting = settingOf(member, 'preAllocSize')
+      const [step, count] = [numberOf(member, 'preAllocSize', release), numberOf(member, 'snapCount', release)]
+      if (setting === undefined || step === null || step <= 0) return
+      const expectedKb = count ?? 100_000
+      if (step < 1024)
+        yield { setting, message: `preAllocSize=${step} KB: logs are extended too often`, evidence: { kb: step } }
+      else if (step > Math.max(65_536, expectedKb))
+        yield {
+          setting,
+          message: `preAllocSize=${step} KB is more than a log of ${count} transactions of 1 KB`,
+          evidence: { kb: step, expectedKb },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-D09',
+    code: 'config.snap-count',
+    level: 'MEDIUM',
+    summary: 'Snapshots are taken too often or too rarely.',
+    cause:
+      'snapCount is below 10,000 (snapshots keep the disk busy), or above a million on a slow disk (log replay slows down startup).',
+    evidence: 'The count.',
+    remedy: 'Set snapCount to 100000, unless measurements support another value.',
+    source: 'SyncRequestProcessor',
+    *check(member, { release, facts }) {
+      const setting = settingOf(member, 'snapCount')
+      const count = numberOf(member, 'snapCount', release)
+      if (setting === undefined || count === null) return
+      const slow = facts.directories.get(member.settings.get('dataLogDir')?.value ?? '')?.rotational === true
+      if (count < 10_000)
+        yield {
+          setting,
+          message: `snapCount=${count}: a snapshot every ${Math.floor(count / 2)} to ${count} writes`,
+          evidence: { count },
+        }
+      else if (count > 1_000_000 && slow)
+        yield {
+          setting,
+          message: `snapCount=${count} on a spinning disk: startup replays up to ${count} writes`,
+          evidence: { count },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-D10',
+    code: 'config.free-space',
+    level: 'HIGH',
+    summary: 'There is not enough free space for snapshots and logs.',
+    cause:
+      'The device is too small or too full. A server that cannot write exits, and a truncated file can prevent it from starting.',
+    evidence: 'Free and needed bytes.',
+    remedy: 'Free space, purge more often, or use a larger device.',
+    source: "Administrator's Guide: Ongoing Data Directory Cleanup; PurgeTxnLog, FilePadding",
+    *check(member, { release, facts }) {
+      const data = member.settings.get('dataDir')?.value
+      const log = member.settings.get('dataLogDir')?.value ?? data
+      const step = (numberOf(member, 'preAllocSize', release) ?? 65_536) * 1024
+      const retain = Math.max(3, numberOf(member, 'autopurge.snapRetainCount', release) ?? 3)
+      const needs = [
+        [data, ((facts.directories.get(data ?? '')?.snapshotBytes ?? 0) + 1) * (retain + 2)],
+        [log, (retain + 2) * step],
+      ] as const
+      for (const [directory, needed] of needs) {
+        const free = facts.directories.get(directory ?? '')?.freeBytes
+        if (free == null || free >= needed) continue
+        yield {
+          key: directory === log ? 'dataLogDir' : 'dataDir',
+          message: `${directory} has ${free} bytes free, but needs at least ${needed}`,
+          evidence: { freeBytes: free, neededBytes: needed },
+        }
+      }
+    },
+  }),
+]

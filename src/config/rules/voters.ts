@@ -1,0 +1,144 @@
+/* Lint rules about the number and placement of voters. */
+
+import { groupBy } from '../../support/group.ts'
+import { votersOf } from '../ensemble.ts'
+import type { Member } from '../member.ts'
+import { isSince } from '../release.ts'
+import { domainsOf, hostKind } from '../topology.ts'
+import { type Issue, memberRule, type Rule } from './rule.ts'
+
+/** A host is a failure domain too. Loopback addresses mark a test ensemble, and groups have their own quorum rule. */
+function* sharedHosts({ ensemble }: Member): Iterable<Omit<Issue, 'member'>> {
+  const voters = votersOf(ensemble)
+  if (voters.length < 3 || ensemble.groups.size > 0) return
+  for (const [host, inside] of groupBy(voters, ({ addresses }) => addresses[0]?.host.toLowerCase())) {
+    if (hostKind(host) !== 'other' || 2 * inside.length < voters.length) continue
+    yield {
+      setting: inside[1]!.setting,
+      message: `the host ${host} has ${inside.length} of ${voters.length} voters: losing it breaks the quorum`,
+      evidence: { domain: host, voters: inside.map(({ id }) => String(id)) },
+      remedy: 'Run each voter on its own host.',
+    }
+  }
+}
+
+export const VOTER_RULES: readonly Rule[] = [
+  memberRule({
+    id: 'L-E01',
+    code: 'config.two-voters',
+    level: 'HIGH',
+    summary: 'Two voters tolerate no failure.',
+    cause: 'The quorum requires both voters, so the ensemble is unavailable when either is down.',
+    evidence: 'The ids of the voters.',
+    remedy: 'Add a third voter. Two voters are less available than one.',
+    source: 'QuorumMaj',
+    *check(member, { release }) {
+      const voters = votersOf(member.ensemble)
+      const oracle = isSince(release, '3.8.0') && member.settings.has('oraclePath')
+      if (voters.length === 2 && !oracle && member.ensemble.groups.size === 0) {
+        yield {
+          message: 'two voters: when either is down there is no quorum',
+          evidence: { voters: voters.map(({ id }) => String(id)) },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E02',
+    code: 'config.even-voters',
+    level: 'MEDIUM',
+    summary: 'The number of voters is even.',
+    cause: 'The extra voter adds load but no fault tolerance: four voters tolerate one failure, the same as three.',
+    evidence: 'The number of voters.',
+    remedy: 'Remove a voter, add a voter, or make one an observer.',
+    source: 'QuorumMaj',
+    *check(member) {
+      const voters = votersOf(member.ensemble)
+      if (voters.length > 2 && voters.length % 2 === 0 && member.ensemble.groups.size === 0) {
+        const toleratedFailures = voters.length / 2 - 1
+        yield {
+          message: `${voters.length} voters tolerate ${toleratedFailures} ${toleratedFailures === 1 ? 'failure' : 'failures'}, the same as ${voters.length - 1} voters`,
+          evidence: { voters: voters.length, canLose: toleratedFailures },
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E03',
+    code: 'config.one-voter',
+    level: 'HIGH',
+    summary: 'An ensemble of one voter has no redundancy.',
+    cause: 'The server list has a single voter.',
+    evidence: 'The server entry.',
+    remedy: 'Use at least three voters in production.',
+    source: 'deployment guide',
+    *check(member) {
+      const voters = votersOf(member.ensemble)
+      if (voters.length === 1)
+        yield {
+          setting: voters[0]!.setting,
+          message: `server.${voters[0]!.id} is the only voter: the ensemble is unavailable when it is down`,
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-E04',
+    code: 'config.many-voters',
+    level: 'LOW',
+    summary: 'The ensemble has more than seven voters.',
+    cause: 'Every write must be sent to every voter.',
+    evidence: 'The number of voters.',
+    remedy: 'Make some of the voters observers.',
+    source: 'observers guide',
+    *check(member) {
+      const voters = votersOf(member.ensemble)
+      if (voters.length > 7)
+        yield {
+          message: `${voters.length} voters slow down every write; observers can also serve reads`,
+          evidence: { voters: voters.length },
+        }
+    },
+  }),
+  memberRule({
+    id: 'L-E05',
+    code: 'config.domain-majority',
+    level: 'HIGH',
+    summary: 'One failure domain contains a majority of the voters.',
+    cause: 'Members were placed without regard to host, rack, zone or site. Losing that domain breaks the quorum.',
+    evidence: 'The domain and its voters.',
+    remedy: 'Spread the voters over three domains.',
+    source: 'deployment guide',
+    *check(member, { facts }) {
+      yield* sharedHosts(member)
+      if (facts.zones.size === 0) return
+      const domains = domainsOf(member, facts)
+      for (const domain of new Set(domains.values())) {
+        const inside = [...domains].filter(([, name]) => name === domain).map(([id]) => id)
+        if (new Set(domains.values()).size > 2 && 2 * inside.length >= domains.size) {
+          yield {
+            message: `${domain} contains ${inside.length} of ${domains.size} voters: losing it breaks the quorum`,
+            evidence: { domain, voters: inside.map(String) },
+          }
+        }
+      }
+    },
+  }),
+  memberRule({
+    id: 'L-E06',
+    code: 'config.two-domains',
+    level: 'HIGH',
+    summary: 'Voters are in exactly two failure domains.',
+    cause: 'One of the two always holds the majority, or both are needed.',
+    evidence: 'Both domains.',
+    remedy: 'Put one voter into a third domain, or observers into the second.',
+    source: 'observers guide',
+    *check(member, { facts }) {
+      const domains = new Set(domainsOf(member, facts).values())
+      if (domains.size === 2)
+        yield {
+          message: `all voters are in ${[...domains].join(' and ')}: losing one of these domains can break the quorum`,
+          evidence: { domains: [...domains] },
+        }
+    },
+  }),
+]
