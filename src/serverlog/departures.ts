@@ -40,13 +40,14 @@ export class Departures {
 
   accept(run: Run, match: Match): void {
     const { time, groups = {} } = match
-    const { broken, dropped, reconfigured, outsider, learner, observer, subject } = groups
+    const { broken, dropped, droppedId, reconfigured, outsider, learner, observer, subject } = groups
     if (broken !== undefined) {
       this.lastBroken = this.add(run, match, Number(broken), Math.abs(time - this.droppedAt) <= SAME_EXIT_MS)
     } else if (dropped !== undefined) {
       const [follower] = [...this.followers].find(([, address]) => address === dropped) ?? []
       const timeout = this.timeouts.find((one) => one.subject === undefined && !(time - one.time > SAME_EXIT_MS))
-      if (timeout !== undefined) Object.assign(timeout, { subject: detachedCopy(addressText(dropped)), peer: follower })
+      const peer = droppedId === undefined ? follower : Number(droppedId)
+      if (timeout !== undefined) Object.assign(timeout, { subject: detachedCopy(addressText(dropped)), peer })
       if (follower !== undefined) return void this.add(run, match, follower, true)
       this.droppedAt = time
       const { lastBroken } = this

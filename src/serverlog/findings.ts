@@ -64,7 +64,7 @@ export const SERVER_LOG_FINDINGS = {
     evidence:
       'At least three elections in a row that do not end in serving, or eight elections at most a minute apart.',
     remedy:
-      'Check that members reach the quorum port of each other and have the same server list. Raise initLimit if the snapshot is large.',
+      'Check that members reach the quorum port of each other and have the same server list, and that large packets pass (MTU). Raise initLimit only if the snapshot is large.',
     source: 'QuorumPeer.run, Learner.connectToLeader, Leader.getEpochToPropose',
   },
   'diagnose.fatal-error': {
@@ -266,7 +266,7 @@ export const SERVER_LOG_FINDINGS = {
     cause: 'The member is empty or far behind, and the snapshot is large or the network is slow.',
     evidence: '"Getting a snapshot from leader", without a later role.',
     remedy:
-      'Wait: a restart begins the transfer again. If the leader drops the member and the transfer repeats, raise initLimit.',
+      'Wait: a restart begins the transfer again. If the leader drops the member and the transfer repeats, check the link for packet loss and a wrong MTU, and then raise initLimit.',
     source: 'Learner.syncWithLeader',
   },
   'diagnose.thread-limit': {

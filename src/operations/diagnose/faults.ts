@@ -12,6 +12,7 @@ import {
   occurrences,
   type Problem,
   type Recovery,
+  recoveredAt,
   recoveryOfAll,
   restartAfter,
   secondsText,
@@ -27,8 +28,11 @@ import { ELECTION_MS } from './waits.ts'
 interface Fault {
   /** Completes a sentence that starts with the members. `worst` is the event with the largest value. */
   readonly describe: (worst: MemberEvent, all: readonly MemberEvent[]) => string
-  /** The evidence that the fault ended: serving after a restart, a snapshot sync or the last occurrence, or none. */
-  readonly endsWith?: 'restart' | 'resync' | 'serving'
+  /**
+   * The evidence that the fault ended, if any: serving after a restart, a snapshot sync or the last occurrence. A fault
+   * that the process may survive also ends with lasting service, which for `rejoin` must be in a new role.
+   */
+  readonly endsWith?: 'restart' | 'service' | 'rejoin' | 'resync' | 'serving'
   /** The severity to use if the logs do not show that the fault ended. */
   readonly severity?: Severity
   /** The minimum value that triggers a finding. */
@@ -42,12 +46,12 @@ const BRIEF_LAG = { transactions: 1000, refusals: 2 }
 const durationText = (ms: number): string => (ms > 0 ? ` for up to ${secondsText(ms)}` : '')
 
 const FAULTS: Readonly<Partial<Record<EventKind, Fault>>> = {
-  'disk-full': { describe: () => 'could not write to a full disk', endsWith: 'restart', severity: 'error' },
-  'out-of-memory': { describe: () => 'ran out of memory', endsWith: 'restart', severity: 'error' },
-  'open-files': { describe: () => 'ran out of file descriptors', endsWith: 'restart', severity: 'error' },
+  'disk-full': { describe: () => 'could not write to a full disk', endsWith: 'service', severity: 'error' },
+  'out-of-memory': { describe: () => 'ran out of memory', endsWith: 'rejoin', severity: 'error' },
+  'open-files': { describe: () => 'ran out of file descriptors', endsWith: 'service', severity: 'error' },
   'fatal-error': {
     describe: ({ text }) => `lost a thread or crashed: ${rootCauseText(text)}`,
-    endsWith: 'restart',
+    endsWith: 'rejoin',
     severity: 'error',
   },
   'port-in-use': {
@@ -59,7 +63,7 @@ const FAULTS: Readonly<Partial<Record<EventKind, Fault>>> = {
   'foreign-protocol': { describe: (_, all) => probeText(all) },
   'data-error': {
     describe: ({ code }) => DATA_ERRORS[code!] ?? `failed because ${START_FAILURES[code!]}`,
-    endsWith: 'restart',
+    endsWith: 'rejoin',
   },
   'digest-mismatch': {
     describe: () => 'found that the data tree does not match the digests in the transactions',
@@ -178,7 +182,7 @@ function otherSide(events: readonly MemberEvent[], suspect: Member | undefined, 
 
 function recurs({ kind }: MemberEvent): boolean {
   const { severity, endsWith } = FAULTS[kind]!
-  return severity === undefined && endsWith !== 'restart'
+  return severity === undefined && (endsWith ?? 'serving') === 'serving'
 }
 
 function leaderAt(members: readonly Member[], { time, member }: MemberEvent): Member | undefined {
@@ -201,12 +205,28 @@ function recoveryAfter(event: MemberEvent): Recovery | undefined {
   if (recurs(event) && (statesAfter(event)[0]?.time ?? 0) - event.until > QUIET_MS && wasServing(event))
     return undefined
   if (endsWith === 'restart') return restartAfter(event)
+  if (endsWith === 'service' || endsWith === 'rejoin') return restartAfter(event) ?? survival(event, endsWith)
   if (endsWith === 'resync') {
     const sync = event.member.events.find(({ kind, order }) => kind === 'syncing' && order > event.order)
     return sync && servingAfter(sync)
   }
   // A member that restarted and served has opened its ports, however briefly it kept its role.
   return endsWith && (servingAfter(event) ?? (event.kind === 'bind-failed' ? restartAfter(event) : undefined))
+}
+
+/** A member rejoins even on a full disk, so only service that lasts shows that the fault is over. */
+function survival(event: MemberEvent, endsWith: 'service' | 'rejoin'): Recovery | undefined {
+  // A skipped snapshot stays damaged, and the start that skips it joins anyway.
+  if (event.kind === 'data-error' && event.code !== 'data.not-writable') return undefined
+  const { member, kind, order, until } = event
+  const later = statesAfter(event)
+  const relapse = member.events.find((one) => one.kind === kind && one.order > order)
+  const end = relapse?.time ?? member.lastTime
+  const lasts = (from: number, next: MemberEvent | undefined): boolean =>
+    Math.min(next?.time ?? end, end) - from > QUIET_MS
+  if (endsWith === 'service' && wasServing(event) && lasts(until, later[0])) return recoveredAt('last logged', until)
+  const rejoined = later.find((state, i) => i > 0 && state.kind === 'serving' && lasts(state.time, later[i + 1]))
+  return rejoined && recoveredAt('serving again', rejoined.time)
 }
 
 function wasServing({ member, order }: MemberEvent): boolean {

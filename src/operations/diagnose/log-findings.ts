@@ -42,6 +42,8 @@ const CATALOGUE: FindingCatalogue = {
   ...SERVER_LOG_FINDINGS,
   ...CLIENT_LOG_FINDINGS,
 }
+const AFTER_FULL_DISK =
+  'The failed write may have left a torn record, after which a start drops the rest of that log. Check the files with zkops data doctor.'
 const SHORT_LOG = ['log.empty', 'log.header-short']
 
 export function logFindings(
@@ -146,7 +148,10 @@ function findingOf(problem: Problem, cause: Problem | undefined, isRecurring: bo
     recovered: recovery !== undefined,
     ...(alternatives.length === 0 ? {} : { alternatives }),
     ...(cause === undefined ? {} : { consequenceOf: cause.code }),
-    remedy: problem.remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy,
+    remedy:
+      code === 'data.disk-full' && recovery
+        ? AFTER_FULL_DISK
+        : (problem.remedy ?? shown.advice?.remedy ?? CATALOGUE[code]!.remedy),
     ...(next === undefined ? {} : { next }),
     ...(next === undefined || next.startsWith('zkops explain')
       ? {}

@@ -1,8 +1,17 @@
 /* The state of the ensemble at the time of the health check, which is used to reassess the problems in the logs. */
 import type { MemberState } from '../../net/observe/model.ts'
+import type { MemberEvent } from '../../serverlog/members.ts'
 import type { CollectedMember } from './collect/result.ts'
 import type { LogFinding } from './log-findings.ts'
-import { atTime, lastTime, type Problem } from './problem.ts'
+import {
+  asSecondInstance,
+  atTime,
+  isSecondInstance,
+  lastOfEachMember,
+  lastTime,
+  type Problem,
+  statesAfter,
+} from './problem.ts'
 import { QUIET_MS } from './recency.ts'
 import type { MemberCondition, Present, PresentMember } from './result.ts'
 
@@ -35,6 +44,8 @@ interface LiveMemberState extends PresentMember {
   /** The member has no process, so nothing that it logged earlier explains why it does not answer. */
   readonly isStopped: boolean
   readonly reportsServing: boolean
+  /** The codes of what keeps the server from using its disks and files. Undefined unless they were examined. */
+  readonly obstacles: readonly string[] | undefined
 }
 
 type Ids = readonly (number | null)[]
@@ -69,7 +80,8 @@ export function presentOf({ at, hasQuorum, members }: Observation, hosts: readon
     const hasNoProcess = condition === 'down' && (collected?.process === 'absent' || member.failure === 'refused')
     const isStopped = hasNoProcess || condition === 'suspended' || condition === 'dark'
     const reportsServing = conditionOf({ ...member, isClientPortClosed: false }, collected) === 'serving'
-    return { id: member.id, host: member.host, condition, isStopped, reportsServing }
+    const obstacles = collected?.disks.length ? collected.access?.map(({ code }) => code) : undefined
+    return { id: member.id, host: member.host, condition, isStopped, reportsServing, obstacles }
   })
   return { at, hasQuorum, members: described, endsLogs: hosts.length > 0 }
 }
@@ -127,21 +139,49 @@ export function unavailableMembers(present: Present | undefined): readonly Prese
   return present?.members.filter(({ condition }) => condition !== 'serving' && condition !== 'unknown') ?? []
 }
 
-/** Marks an outage as recovered if all members that it concerns are serving. */
-export function withLiveRecovery(problem: Problem, present: LiveState | undefined): Problem {
-  const { code, events, recovery, stopsStart, shown, peer = shown.peer, variant, severity } = problem
-  const isOutage = stopsStart === true || events[0]!.kind === 'exited' || OUTAGE.test(code)
+/** Whether the hosts of all these members were examined, and do not show the fault. */
+function isRuledOut({ code, shown }: Problem, present: LiveState, ids: Ids): boolean {
+  const members = present.members.filter((member) => mayBe(member, ids, present))
+  // The free space says nothing about a quota.
+  const isVisible = members.length > 0 && !shown.text.includes('quota exceeded')
+  return isVisible && members.every(({ obstacles }) => obstacles?.includes(code) === false)
+}
+
+/** Whether a fault is over if its members are serving now. */
+function endsWithService(problem: Problem, present: LiveState, ids: Ids): boolean {
+  const { code, events, stopsStart, variant } = problem
   // Members whose election port is blocked keep serving until the next election.
-  if (present === undefined || recovery !== undefined || !isOutage || variant === 'blocked') return problem
+  if (variant === 'blocked') return false
+  if (stopsStart || events[0]!.kind === 'exited' || OUTAGE.test(code)) return true
+  if (code === 'data.not-writable') return isRuledOut(problem, present, ids)
+  // A new role replaces the threads that died.
+  if (/out-of-memory|fatal-error/.test(code)) return lastOfEachMember(events).every(hasRejoined)
+  // The server needed a file descriptor to answer.
+  return code === 'diagnose.open-files'
+}
+
+function hasRejoined(event: MemberEvent): boolean {
+  return statesAfter(event).some(({ kind }) => kind === 'looking')
+}
+
+/** Marks a fault as recovered if the present state of all members that it concerns rules it out. */
+export function withLiveRecovery(problem: Problem, present: LiveState | undefined): Problem {
+  const { code, events, recovery, shown, peer = shown.peer, severity } = problem
+  if (present === undefined || recovery !== undefined) return problem
   const concerned = [...new Set(events.map(({ member }) => member.id)), ...(peer === undefined ? [] : [peer])]
   // The logs are collected after the check, so they can show a later crash. Much later times are in another zone.
   const afterCheckMs = lastTime(events) - Date.parse(present.at)
   const isLater = present.endsLogs && !OUTAGE.test(code) && afterCheckMs > 0 && afterCheckMs < QUIET_MS
-  if (isLater || !areServing(present, concerned)) return problem
+  if (isLater) return problem
+  const when = atTime(Date.parse(present.at))
+  if (code === 'data.disk-full' && isRuledOut(problem, present, concerned))
+    return { ...problem, severity: 'warning', recovery: { text: `the disk had space${when}`, time: Number.NaN } }
+  if (!areServing(present, concerned) || !endsWithService(problem, present, concerned)) return problem
+  if (present.endsLogs && isSecondInstance(shown)) return asSecondInstance(problem)
   // With INFO lines, the waits of an ordinary start or restart would not have been reported at all.
   const isOrdinary =
     /peer-un|no-leader/.test(code) && (severity !== 'error' || events.every(({ member }) => member.states.length === 0))
-  const text = `the health check found ${concerned.length > 1 ? 'these members' : 'it'} serving${atTime(Date.parse(present.at))}`
+  const text = `the health check found ${concerned.length > 1 ? 'these members' : 'it'} serving${when}`
   return {
     ...problem,
     severity: isOrdinary || severity === 'info' ? 'info' : 'warning',

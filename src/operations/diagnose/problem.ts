@@ -103,18 +103,41 @@ export function nextLastingService(event: MemberEvent): MemberEvent | undefined 
   return statesAfter(event).find((state, i, later) => state.kind === 'serving' && keepsRole(state, later[i + 1]))
 }
 
+/** Whether the last start in a log failed on a port. If the member serves anyway, an earlier process of it has the port. */
+export function isSecondInstance(event: MemberEvent): boolean {
+  const lastStart = event.member.states.findLast(({ kind }) => kind === 'start')
+  return event.kind === 'start-failed' && event.code === 'diagnose.port-in-use' && lastStart?.run === event.run
+}
+
+export function asSecondInstance(problem: Problem): Problem {
+  return {
+    ...problem,
+    variant: 'second-instance',
+    severity: 'warning',
+    message: `a second process of ${problem.shown.member.name} failed to start, because the first one is serving on the port`,
+    remedy: 'Leave the serving process alone. Find the user, script or supervisor that launches the second one.',
+    stopsStart: false,
+    recurs: true,
+  }
+}
+
 /** Describes when the member next finished loading its data. */
 export function restartAfter(event: MemberEvent): Recovery | undefined {
   const later = statesAfter(event)
   const since = later.findIndex(({ kind }) => kind === 'start')
-  const run = since === -1 ? (event.kind === 'start-failed' ? later : []) : later.slice(since)
+  // Without a new start, it is the process with the port that goes on logging.
+  const mayContinue = event.kind === 'start-failed' && !isSecondInstance(event)
+  const run = since !== -1 ? later.slice(since) : mayContinue ? later : []
   const serving = run.find(({ kind }) => kind === 'serving')
   if (serving !== undefined) return recoveredAt('restarted and serving', serving.time)
   if (event.kind !== 'start-failed') return undefined
   const last = run.at(-1)
   // A standalone server of 3.4 logs nothing when it is ready.
   const isSilent = last?.kind === 'start' && last.run.isStandalone && last.run.version?.startsWith('3.4.')
-  const started = isSilent ? last : run.find(({ kind }) => !kind.startsWith('start') && kind !== 'exited')
+  // A new process loads its data before it logs LOOKING, but a running one does so afterwards.
+  const hasLoaded = ({ kind }: MemberEvent): boolean =>
+    kind === 'looking' ? since !== -1 : !/^start|exited/.test(kind)
+  const started = isSilent ? last : run.find(hasLoaded)
   return started && recoveredAt('started without an error', started.time)
 }
 

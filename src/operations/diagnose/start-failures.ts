@@ -3,7 +3,7 @@ import { isSince, nearestRelease } from '../../config/release.ts'
 import { phraseOf } from '../../serverlog/advice/advice.ts'
 import type { History, MemberEvent } from '../../serverlog/members.ts'
 import { groupBy } from '../../support/group.ts'
-import { type Problem, restartAfter, statesAfter } from './problem.ts'
+import { asSecondInstance, isSecondInstance, type Problem, restartAfter, statesAfter } from './problem.ts'
 import { incidentsOf } from './recency.ts'
 import { rootCauseText } from './unexplained.ts'
 
@@ -55,16 +55,8 @@ export function startFailures({ members }: History): readonly Problem[] {
         const hasLaterFailure = later.some(({ kind }) => kind === 'start-failed')
         const advicePhrase = adviceText(shown)
         const reason = advicePhrase === undefined ? `: ${reasonOf(code, shown)}` : ` because it ${advicePhrase}`
-        const suffix =
-          recovery !== undefined
-            ? ''
-            : hasLaterFailure
-              ? '; a later start failed for another reason'
-              : later.length > 0
-                ? '; the log ends during the next start'
-                : ''
-        const message = `${name} failed to start${reason}${suffix}`
-        return {
+        const message = `${name} failed to start${reason}${recovery === undefined ? sequelText(later) : ''}`
+        const problem: Problem = {
           code,
           severity: recovery === undefined && !hasLaterFailure ? 'error' : 'warning',
           message,
@@ -74,8 +66,16 @@ export function startFailures({ members }: History): readonly Problem[] {
           stopsStart: true,
           remedy: code === 'data.no-snapshot' && shown.member.role === 'quorum' ? RESYNC : undefined,
         }
+        const isServing = later.some(({ kind }) => kind === 'serving')
+        return isServing && isSecondInstance(shown) ? asSecondInstance(problem) : problem
       }),
   )
+}
+
+function sequelText(later: readonly MemberEvent[]): string {
+  if (later.some(({ kind }) => kind === 'start-failed')) return '; a later start failed for another reason'
+  if (later.some(({ kind }) => kind === 'start')) return '; the log ends during the next start'
+  return later.length > 0 ? '; the process is running, and tries again in every election' : ''
 }
 
 /** Releases that delete an empty newest log fail on an empty one only if it is older, which is rare. */

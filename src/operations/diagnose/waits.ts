@@ -21,7 +21,7 @@ export function waitsOf({ states }: Member): readonly Wait[] {
   for (const [i, event] of states.entries()) {
     if (event.kind === 'looking') {
       if (open === undefined)
-        waits.push((open = { rounds: [], hasServed: i > 0 && states[i - 1]!.kind !== 'start', end: undefined }))
+        waits.push((open = { rounds: [], hasServed: states[i - 1]?.kind !== 'start', end: undefined }))
       open.rounds.push(event)
     } else if (open !== undefined && (event.kind === 'serving' || /^start|exited/.test(event.kind))) {
       if (event.kind === 'serving' && !keepsRole(event, states[i + 1])) continue

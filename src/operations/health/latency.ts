@@ -5,8 +5,9 @@
  */
 import { memberKey } from '../../ensemble/overview.ts'
 import type { Metrics, ObservedMember } from '../../net/observe/model.ts'
-import { type Issue, type Limits, metric, rounded, severityOf } from './rule.ts'
-import type { HealthView } from './view.ts'
+import { isUnresponsive } from './gaps.ts'
+import { type Issue, type Limits, metric, namesOf, rounded, severityOf } from './rule.ts'
+import { type HealthView, votersAmong } from './view.ts'
 
 export interface Timer {
   /** The names of the server's summary metrics, without the `sum_` or `cnt_` prefix. */
@@ -21,6 +22,7 @@ export const READS: Timer = { names: ['readlatency'], enough: 100, ceiling: 'max
 export const WRITES: Timer = { names: ['updatelatency'], enough: 100, ceiling: 'max_latency' }
 export const REQUESTS: Timer = { ...READS, names: [...READS.names, ...WRITES.names] }
 export const FSYNCS: Timer = { names: ['fsynctime'], enough: 1, ceiling: 'max_fsynctime' }
+export const FSYNC_LIMITS: Limits = { warn: 20, critical: 100 }
 
 export const countersOf = ({ names }: Timer): string[] => names.flatMap((name) => [`sum_${name}`, `cnt_${name}`])
 
@@ -103,4 +105,19 @@ export function percentileNote(member: ObservedMember, name: string, what: strin
     evidence: { value, warn: limits.warn, critical: limits.critical },
     remedy: 'No action is needed unless clients are affected now. To measure that, run: zkops health canary',
   }
+}
+
+const LINKS = 'the links between the members for packet loss ("ss -ti" shows retransmissions)'
+
+/** The remedy for slow requests. It blames or clears the disks only if the fsync times of the voters were measured. */
+export function slowWriteRemedy(view: HealthView): string {
+  const voters = votersAmong(view).filter((member) => !isUnresponsive(member))
+  const kinds = voters.map((member) => latencyOf(member, view, FSYNCS, FSYNC_LIMITS).kind)
+  const slow = voters.filter((_, i) => kinds[i] === 'slow')
+  if (slow.length > 0) return `Check the transaction log device of ${namesOf(slow)}, where fsyncs are slow.`
+  const isFast = (member: ObservedMember, i: number): boolean =>
+    kinds[i] === 'fast' || (metric(member, 'max_fsynctime') ?? Infinity) < lowestLimit(FSYNC_LIMITS)
+  const seesAll = !view.expected.singleMember && !view.moreVoters && view.unseenVoters === 0
+  const others = `${view.isEnsemble ? `${LINKS}, ` : ''}JVM pauses and the load from clients`
+  return seesAll && voters.every(isFast) ? `The disks are fast. Check ${others}.` : `Check the fsync times, ${others}.`
 }

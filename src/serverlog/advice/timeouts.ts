@@ -16,7 +16,7 @@ export const TIMEOUT_ADVICE: readonly Advice[] = [
         when: /registerWithLeader|syncWithLeader/,
         phrase: 'timed out while joining the leader (initLimit)',
         remedy:
-          'Read the log of the leader at that time: it may have waited for a quorum, or stalled. If it was sending a large snapshot, raise initLimit.',
+          'Read the log of the leader at that time: it may have waited for a quorum, or stalled. Test the link with large packets ("ping -M do -s 1472 HOST"): votes pass where a wrong MTU blocks a sync. Raise initLimit only if the snapshot is large.',
       },
       {
         variant: 'leader-silent',

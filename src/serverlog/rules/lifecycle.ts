@@ -44,7 +44,8 @@ export const LIFECYCLE_RULES: readonly Rule[] = [
   { literal: 'Received connection request', kind: 'fact', pattern: /request (?:from )?\/?(?<caller>\S+):\d+/ },
   { literal: 'New election. My id', kind: 'fact', pattern: /My id = +(?<id>\d+)/ },
   { literal: 'Connection broken for id', kind: 'fact', pattern: /(?:for id (?<broken>\d{1,9}), )?my id = (?<id>\d+)/ },
-  { literal: 'GOODBYE ', kind: 'fact', pattern: /GOODBYE (?<dropped>\S+)/ },
+  // From 3.10 on, this includes the id, or 0 if the connection has not sent one.
+  { literal: 'GOODBYE ', kind: 'fact', pattern: /GOODBYE (?:sid:(?:(?<droppedId>[1-9]\d{0,8})|\S+) )?(?<dropped>\S+)/ },
   { literal: 'Restarting Leader Election', kind: 'fact', pattern: /(?<reconfigured>)/ },
   { literal: 'Follower sid: ', kind: 'fact', pattern: /sid: (?<outsider>\d{1,9}) not in the current config/ },
   // A leader logs this for each member that joins, in a thread that is named after the address of the connection.

@@ -6,7 +6,7 @@ import { type JuteWriter, juteWriter } from '../../../src/formats/jute/writer.ts
 export interface RawClient {
   readonly socket: Socket
   /** Resolves to false if the server closes the connection instead of replying. */
-  create(path: string, size?: number): Promise<boolean>
+  create(path: string, size?: number, isEphemeral?: boolean): Promise<boolean>
   sasl(token: string): Promise<boolean>
   close(): Promise<void>
 }
@@ -55,7 +55,7 @@ export async function openSession(port: number, { timeoutMs = 30_000, lastZxid =
     })
   return {
     socket,
-    create: (path, size = 8) =>
+    create: (path, size = 8, isEphemeral = false) =>
       request(CREATE, (writer) => {
         writer.buffer(Buffer.from(path))
         writer.buffer(Buffer.alloc(size, 'x'))
@@ -63,7 +63,7 @@ export async function openSession(port: number, { timeoutMs = 30_000, lastZxid =
         writer.int(31)
         writer.buffer(Buffer.from('world'))
         writer.buffer(Buffer.from('anyone'))
-        writer.int(0)
+        writer.int(Number(isEphemeral))
       }),
     sasl: (token) => request(SASL, (writer) => writer.buffer(Buffer.from(token))),
     async close() {

@@ -191,6 +191,21 @@ export const RUNTIME_FAULTS: readonly Incident[] = [
     },
   },
   {
+    name: 'oversized-close',
+    code: 'log.length',
+    members: 3,
+    since: 6,
+    async provoke(cluster) {
+      await cluster.start()
+      const [leader] = await cluster.byRole()
+      const client = await openSession(cluster.port(leader))
+      // The transaction that closes a session lists the paths of all its ephemeral znodes.
+      for (let n = 0; n < 25; n++) await client.create(`/${'e'.repeat(100_000)}-${n}`, 0, true)
+      await client.close()
+      await cluster.logged(leader, /Unable to load database on disk/, 3)
+    },
+  },
+  {
     name: 'oversized-proposal',
     code: 'diagnose.oversized-packet',
     members: 3,

@@ -51,7 +51,7 @@ test.each([
   ],
   [['Oops', `${HANDSHAKE}no cipher suites in common`], 'tls', /ssl\.ciphersuites/],
   [['Oops', `${HANDSHAKE}Received fatal alert: bad_certificate`], 'tls', /rejected by the other side/],
-  [[...FOLLOWING, frame('server.quorum.Learner.syncWithLeader')], 'sync-timeout', /joining.*raise initLimit/],
+  [[...FOLLOWING, frame('server.quorum.Learner.syncWithLeader')], 'sync-timeout', /joining.*MTU.*Raise initLimit/],
   [[...FOLLOWING, frame('server.quorum.Follower.followLeader')], 'sync-timeout', /for the leader.*Raise syncLimit/],
   [
     ['Oops', 'java.lang.InterruptedException: Timeout while waiting for epoch from quorum'],

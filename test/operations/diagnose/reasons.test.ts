@@ -5,7 +5,7 @@ import { createStyle } from '../../../src/render/common/style.ts'
 import { diagnoseText } from '../../../src/render/diagnose/text.ts'
 import { codeOfServerMessage } from '../../../src/serverlog/lookup.ts'
 import { bundle, checked } from '../../helpers/builders/bundle.ts'
-import { diagnoseFiles, record } from '../../helpers/fixtures/server-logs.ts'
+import { diagnoseFiles, record, recording } from '../../helpers/fixtures/server-logs.ts'
 import { liveRecording } from '../../helpers/incidents/replay.ts'
 
 const DAY = 86_400
@@ -125,4 +125,9 @@ test('slow fsyncs are the cause among the errors of the health check, once for a
     'error health.fsync-mean: servers 1, 2 and 3: mock',
     'error health.update-latency: servers 1, 2 and 3: mock',
   ])
+})
+
+test('a cut-off leader is named in logs that begin after its election', async () => {
+  const { findings } = await diagnose(...Object.values(recording('3.8.6', 'cut-off-leader')))
+  expect(findings[0]).toMatchObject({ code: 'diagnose.isolated', member: '3' })
 })

@@ -67,7 +67,8 @@ export const CANARY_FINDINGS = {
     summary: 'A canary step exceeded its latency threshold.',
     cause: 'A slow disk, a slow network between members, an overloaded server, or a JVM pause.',
     evidence: 'The step, its percentile (with --performance), and the threshold.',
-    remedy: 'Slow creates and deletes suggest a slow disk. To see where requests wait, run: zkops ensemble pipeline',
+    remedy:
+      'Slow creates and deletes suggest a slow disk, or packet loss between members. To see where requests wait, run: zkops ensemble pipeline',
     source: 'thresholds in the inventory (canary-create, canary-create-p99, …), --warn, --critical',
   },
 } satisfies FindingCatalogue

@@ -1,5 +1,5 @@
 import type { ObservedMember } from '../../../net/observe/model.ts'
-import { countersOf, hasRecentRun, latencyOf, REQUESTS, slowIssue } from '../latency.ts'
+import { countersOf, hasRecentRun, latencyOf, REQUESTS, slowIssue, slowWriteRemedy } from '../latency.ts'
 import { memberRule, metric, rounded, severityOf } from '../rule.ts'
 import type { HealthView } from '../view.ts'
 
@@ -7,10 +7,10 @@ export const avgLatency = memberRule(
   {
     code: 'health.avg-latency',
     summary: 'The average request latency is high.',
-    cause: 'A slow transaction log device, an overloaded leader, or JVM pauses.',
+    cause: 'A slow transaction log device, packet loss between members, an overloaded leader, or JVM pauses.',
     evidence:
       'The average since the previous run or during the check. Servers before 3.6, and those that allow only srvr, report only the average since their last role change, from which a lower bound for the recent requests is derived.',
-    remedy: 'Check fsync times first, then JVM pauses, then the clients that send the requests.',
+    remedy: 'Check the fsync times, the links between the members, JVM pauses and the load from clients.',
     source: 'readlatency and updatelatency (3.6 and later), else avg_latency',
     limits: { warn: 50, critical: 200, unit: 'ms' },
     storedMetrics: [...countersOf(REQUESTS), 'avg_latency', 'packets_received'],
@@ -18,7 +18,7 @@ export const avgLatency = memberRule(
   function* (member, view, limits) {
     const latency = latencyOf(member, view, REQUESTS, limits)
     const issue = slowIssue(latency, 'a request', limits)
-    if (issue !== undefined) return yield issue
+    if (issue !== undefined) return yield { ...issue, remedy: slowWriteRemedy(view) }
     const overall = metric(member, 'avg_latency')
     const hasFewRequests = (metric(member, 'packets_received') ?? Infinity) < REQUESTS.enough
     if (latency.kind !== 'unreported' || overall === null || hasFewRequests) return

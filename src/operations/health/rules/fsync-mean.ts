@@ -1,4 +1,4 @@
-import { countersOf, FSYNCS, latencyOf, slowIssue } from '../latency.ts'
+import { countersOf, FSYNC_LIMITS, FSYNCS, latencyOf, slowIssue } from '../latency.ts'
 import { memberRule } from '../rule.ts'
 
 export const fsyncMean = memberRule(
@@ -9,7 +9,7 @@ export const fsyncMean = memberRule(
     evidence: 'The mean fsync time since the previous run or during the check.',
     remedy: 'Put the transaction logs on a dedicated device (dataLogDir).',
     source: 'the change in the sum and count of fsynctime (3.6 and later)',
-    limits: { warn: 20, critical: 100, unit: 'ms' },
+    limits: { ...FSYNC_LIMITS, unit: 'ms' },
     storedMetrics: countersOf(FSYNCS),
   },
   function* (member, view, limits) {

@@ -8,7 +8,8 @@ export const learnersStuck = rule(
     summary: 'The leader has learners that are not synced.',
     cause: 'A member is loading a snapshot from the leader, possibly repeatedly because initLimit is too short.',
     evidence: 'The number of learners and of synced learners.',
-    remedy: 'If this lasts longer than initLimit, raise initLimit on all members before any other restart.',
+    remedy:
+      'If this lasts longer than initLimit, check the link to the leader for packet loss and a wrong MTU. If the tree is large, raise initLimit first.',
     source: 'learners, synced_followers and synced_observers of the leader',
   },
   function* (view) {
