@@ -99,11 +99,7 @@ function membershipDifferences(member: Member, { name, membership }: RunningValu
     const text = (line: ServerLine | undefined) =>
       line === undefined ? null : canonicalServer(withClient ? line : { ...line, client: null })
     if (text(file) === text(live)) return []
-    const a: Side = {
-      value: file?.setting.value ?? null,
-      file: file?.setting.file ?? null,
-      line: file?.setting.line ?? null,
-    }
+    const a = sideOf({ value: file?.setting.value ?? null, setting: file?.setting })
     return [{ key: `server.${id}`, a, b: { value: live?.setting.value ?? null, file: name, line: null } }]
   })
 }

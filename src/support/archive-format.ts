@@ -1,5 +1,5 @@
-import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { attempt } from './attempt.ts'
+import { readStart, statOf } from './file-status.ts'
 
 export type ArchiveFormat = 'tar' | 'tar.gz' | 'zip'
 
@@ -20,17 +20,7 @@ export function archiveFormat(file: string): ArchiveFormat | undefined {
 
 /** Reads the first bytes of a file. Undefined for an unreadable file, and for a pipe, which can be read only once. */
 export function readHead(file: string): Buffer | undefined {
-  let descriptor: number | undefined
-  try {
-    if (!statSync(file).isFile()) return undefined
-    descriptor = openSync(file, 'r')
-    const head = Buffer.alloc(HEAD_BYTES)
-    return head.subarray(0, readSync(descriptor, head, 0, HEAD_BYTES, 0))
-  } catch {
-    return undefined
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor)
-  }
+  return statOf(file)?.isFile() ? attempt(() => readStart(file, HEAD_BYTES)) : undefined
 }
 
 function isTar(head: Buffer): boolean {

@@ -1,5 +1,5 @@
-/* Queries about paths that may be missing or inaccessible. None of them throws. */
-import { accessSync, readdirSync, type Stats, statSync } from 'node:fs'
+/* Queries about paths that may be missing or inaccessible. Only `readStart` throws. */
+import { accessSync, closeSync, constants, openSync, readdirSync, readSync, type Stats, statSync } from 'node:fs'
 import { attempt } from './attempt.ts'
 
 /** Follows symbolic links. */
@@ -17,3 +17,14 @@ export function isAccessible(path: string, mode: number): boolean {
 
 /** Sorted. A directory that cannot be listed is treated as empty. */
 export const namesIn = (directory: string): string[] => attempt(() => readdirSync(directory).sort()) ?? []
+
+/** Reads up to `length` bytes from the start of a file, without waiting for a pipe. Throws a system error. */
+export function readStart(file: string, length: number): Buffer {
+  const descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK)
+  try {
+    const bytes = Buffer.alloc(length)
+    return bytes.subarray(0, readSync(descriptor, bytes))
+  } finally {
+    closeSync(descriptor)
+  }
+}

@@ -64,7 +64,7 @@ export interface FindingExplanation {
 export type FindingCatalogue = Readonly<Record<string, FindingExplanation>>
 
 /** The optional fields of a finding. Those that are undefined are omitted. */
-type FindingDetails = {
+export type FindingDetails = {
   readonly [Key in Exclude<keyof Finding, 'code' | 'severity' | 'message'>]?: Finding[Key] | undefined
 }
 

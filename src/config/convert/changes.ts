@@ -1,3 +1,4 @@
+import type { Member } from '../member.ts'
 import type { Renamed } from '../rewrite.ts'
 
 export interface ConfigChange {
@@ -13,6 +14,7 @@ export interface ConfigChange {
 
 /** The edits that a conversion has collected so far. */
 export interface Draft {
+  readonly member: Member
   /** Edits to zoo.cfg, by key. */
   readonly zooCfg: Map<string, string | Renamed | null>
   /** Flags for java.env. The map key is the text of the flag before its value. */

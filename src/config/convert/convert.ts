@@ -10,27 +10,23 @@ import type { Member } from '../member.ts'
 import { rewriteProperties } from '../rewrite.ts'
 import type { ConfigChange, Draft } from './changes.ts'
 import { convertKeys } from './keys.ts'
-import { convertMembers, type MembersInput } from './members.ts'
+import { type ConvertedMembers, convertMembers, type MembersInput } from './members.ts'
 
 export interface ConvertInput extends MembersInput {
   /** The contents of java.env, or null if there is no such file. */
   readonly env: string | null
 }
 
-export interface ConvertedMember {
+export interface ConvertedMember extends ConvertedMembers {
   readonly zooCfg: Uint8Array
-  /** Null if no dynamic file needs to be written. */
-  readonly dynamic: string | null
   readonly env: string | null
   readonly changes: readonly ConfigChange[]
-  /** Ids of servers whose client port was assumed to be the same as in this file. */
-  readonly assumed: readonly bigint[]
   readonly manualKeys: readonly string[]
 }
 
 export function convertMember(input: ConvertInput): ConvertedMember {
   const { member, release, env } = input
-  const draft: Draft = { zooCfg: new Map(), flags: new Map(), changes: [], manualKeys: [] }
+  const draft: Draft = { member, zooCfg: new Map(), flags: new Map(), changes: [], manualKeys: [] }
   convertKeys(member, release, draft)
   const { dynamic, assumed } = convertMembers(input, draft)
   const zooCfg = draft.zooCfg.size === 0 ? member.properties.bytes : rewriteProperties(member.properties, draft.zooCfg)

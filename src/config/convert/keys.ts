@@ -45,11 +45,11 @@ function convertKey(setting: Setting, member: Member, release: Release, draft: D
   const intended = key.startsWith('zookeeper.') ? keySpec(key.slice(10)) : aliasOf(key)
   const spec = keySpec(key)
   const renamed = release.minor > 5 && Object.hasOwn(RENAMED, key) ? RENAMED[key] : undefined
-  if (intended !== undefined) correctKeyName(setting, intended, member, draft)
-  else if (renamed !== undefined) rename(setting, renamed, `${key} was renamed in 3.6`, member, draft)
-  else if (spec?.place === 'flag') moveToFlags(setting, key, 'works only as a JVM flag', true, member, draft)
+  if (intended !== undefined) correctKeyName(setting, intended, draft)
+  else if (renamed !== undefined) rename(setting, renamed, `${key} was renamed in 3.6`, draft)
+  else if (spec?.place === 'flag') moveToFlags(setting, key, 'works only as a JVM flag', true, draft)
   else if (Object.hasOwn(PREFERRED_FLAGS, key) && isReadBy(spec!, release)) {
-    moveToFlags(setting, `zookeeper.${key}`, PREFERRED_FLAGS[key]!, false, member, draft)
+    moveToFlags(setting, `zookeeper.${key}`, PREFERRED_FLAGS[key]!, false, draft)
   } else if (spec !== undefined && spec.place !== 'member' && isRemoved(spec, release)) {
     drop(setting, `releases after ${spec.until} do not read this key`, draft)
   } else if (key === 'electionAlg' && release.minor > 5) {
@@ -64,21 +64,14 @@ function isRemoved(spec: KeySpec, release: Release): boolean {
 }
 
 /** Corrects a name that appears only in the documentation, or that has a superfluous prefix. */
-function correctKeyName(setting: Setting, intended: KeySpec, member: Member, draft: Draft): void {
+function correctKeyName(setting: Setting, intended: KeySpec, draft: Draft): void {
   const why = `no server reads ${setting.key}`
-  if (intended.place === 'flag') moveToFlags(setting, intended.name, why, true, member, draft)
-  else rename(setting, intended.name, why, member, draft, true)
+  if (intended.place === 'flag') moveToFlags(setting, intended.name, why, true, draft)
+  else rename(setting, intended.name, why, draft, true)
 }
 
-function rename(
-  { key, value }: Setting,
-  name: string,
-  why: string,
-  member: Member,
-  draft: Draft,
-  takesEffect = false,
-): void {
-  const existing = member.settings.has(name)
+function rename({ key, value }: Setting, name: string, why: string, draft: Draft, takesEffect = false): void {
+  const existing = draft.member.settings.has(name)
   draft.zooCfg.set(key, existing ? null : { key: name, value })
   const reason = existing ? `${why}; ${name} is already set` : why
   recordChange(draft, {
@@ -90,20 +83,13 @@ function rename(
   })
 }
 
-function moveToFlags(
-  { key, value }: Setting,
-  property: string,
-  why: string,
-  takesEffect: boolean,
-  member: Member,
-  draft: Draft,
-): void {
+function moveToFlags({ key, value }: Setting, property: string, why: string, takesEffect: boolean, draft: Draft): void {
   if (!/^[\w.,:/@%+=-]*$/.test(value)) {
     draft.manualKeys.push(key)
     return
   }
-  const existing = member.flags.get(property)
-  const envName = basename(existing?.file ?? member.jvm?.file ?? 'java.env')
+  const existing = draft.member.flags.get(property)
+  const envName = basename(existing?.file ?? draft.member.jvm?.file ?? 'java.env')
   draft.zooCfg.set(key, null)
   if (existing === undefined) draft.flags.set(`-D${property}=`, value)
   recordChange(draft, {

@@ -1,8 +1,9 @@
 /* Reads the file system and disks of a directory from /proc and /sys. Unavailable facts are null. */
 
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { fileSystemOf } from '../../support/free-space.ts'
+import { textOrEmptySync } from '../../support/text-or-empty.ts'
 import type { DirectoryFacts } from '../rules/facts.ts'
 import { backingDisks, isRotational } from './disks.ts'
 
@@ -13,15 +14,11 @@ export interface Mount {
 }
 
 export function readMounts(): readonly Mount[] {
-  try {
-    const lines = readFileSync('/proc/self/mounts', 'utf8').trim().split('\n')
-    return lines.map((line) => {
-      const [, point = '', kind = '', options = ''] = line.split(' ')
-      return { point: point.replaceAll('\\040', ' '), kind, options: options.split(',') }
-    })
-  } catch {
-    return []
-  }
+  const lines = textOrEmptySync('/proc/self/mounts').split('\n').filter(Boolean)
+  return lines.map((line) => {
+    const [, point = '', kind = '', options = ''] = line.split(' ')
+    return { point: point.replaceAll('\\040', ' '), kind, options: options.split(',') }
+  })
 }
 
 export type DeviceFacts = Pick<DirectoryFacts, 'disks' | 'freeBytes' | 'fileSystem' | 'mountOptions' | 'rotational'> & {

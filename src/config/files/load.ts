@@ -2,12 +2,13 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, relative } from 'node:path'
+import { attemptUnless } from '../../support/attempt.ts'
 import { statOf } from '../../support/file-status.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readBoundedInput } from '../../support/read-file.ts'
 import { readEnsemble } from '../ensemble.ts'
-import { lastEntries, parseProperties } from '../java/properties.ts'
+import { parseProperties } from '../java/properties.ts'
 import { JavaError, javaTrim, parseInt64 } from '../java/values.ts'
 import type { JvmEnv } from '../jvm-env.ts'
 import { type Member, type MyId, type Setting, settingsOf } from '../member.ts'
@@ -35,13 +36,9 @@ export function loadMember(
   const flags = new Map([...(jvm?.properties ?? [])].map(([name, { value }]) => [name, value]))
   const bytes = contents ?? readBytes(file)
   const properties = typeof bytes === 'string' ? EMPTY : parseProperties(bytes)
-  const entries = lastEntries(properties)
-  const trimmedValue = (key: string) => {
-    const value = entries.get(key)?.value
-    return value === undefined ? undefined : javaTrim(value)
-  }
-  const dataDir = trimmedValue('dataDir')
-  const dynamicFile = trimmedValue('dynamicConfigFile')
+  const values = new Map(properties.entries.map(({ key, value }) => [key, javaTrim(value)]))
+  const dataDir = values.get('dataDir')
+  const dynamicFile = values.get('dynamicConfigFile')
   const adjacent = contents === undefined ? adjacentFiles(file, dataDir, dynamicFile) : NO_ADJACENT_FILES
   const pathOverrides = new Map([...adjacent.pathOverrides, ...(relocated ?? [])])
   const findings = adjacent.findings.filter(({ evidence }) => !relocated?.has(String(evidence?.wanted)))
@@ -126,12 +123,8 @@ export function readMyId(dataDir: string | undefined, view: DiskView): MyId {
   const state = dataDir === undefined ? 'missing' : view.myid(dataDir)
   if (state === 'missing' || state === 'hidden' || state === 'directory') return { state: 'missing' }
   if (typeof state === 'string') return { state: 'bad', text: null }
-  try {
-    return { state: 'id', id: parseInt64(state.line ?? '') }
-  } catch (error) {
-    if (!(error instanceof JavaError)) throw error
-    return { state: 'bad', text: state.line }
-  }
+  const id = attemptUnless(JavaError, () => parseInt64(state.line ?? ''))
+  return id === undefined ? { state: 'bad', text: state.line } : { state: 'id', id }
 }
 
 /**

@@ -17,32 +17,23 @@ export interface MemberStore {
   readonly prefix: StorePrefix
   readonly role: StoreRole
   readonly location: Setting
-  readonly outcome:
-    | OpenedStore
-    | { readonly state: 'missing'; readonly why: string }
-    | { readonly state: 'password-file'; readonly why: string }
+  readonly outcome: OpenedStore | { readonly state: 'missing' | 'password-file'; readonly why: string }
 }
 
 export function storesOf(member: Member): readonly MemberStore[] {
-  return (['ssl.', 'ssl.quorum.'] as const).flatMap((prefix) =>
-    (['keyStore', 'trustStore'] as const).flatMap((role): MemberStore[] => {
-      const location = settingOf(member, `${prefix}${role}.location`)
-      return location === undefined
-        ? []
-        : [{ prefix, role, location, outcome: openConfiguredStore(member, prefix + role, location) }]
-    }),
-  )
+  const roles = ['keyStore', 'trustStore'] as const
+  return (['ssl.', 'ssl.quorum.'] as const).flatMap((prefix) => roles.flatMap((role) => storeAt(member, prefix, role)))
+}
+
+function storeAt(member: Member, prefix: StorePrefix, role: StoreRole, name: string = prefix + role): MemberStore[] {
+  const location = settingOf(member, `${name}.location`)
+  if (location === undefined) return []
+  return [{ prefix, role, location, outcome: openConfiguredStore(member, name, location) }]
 }
 
 /** Like `storesOf`, plus the 3.10 key store for outgoing quorum connections, whose certificate expires separately. */
 export function expiringStoresOf(member: Member): readonly MemberStore[] {
-  const name = 'ssl.quorum.client.keyStore'
-  const location = settingOf(member, `${name}.location`)
-  if (location === undefined) return storesOf(member)
-  return [
-    ...storesOf(member),
-    { prefix: 'ssl.quorum.', role: 'keyStore', location, outcome: openConfiguredStore(member, name, location) },
-  ]
+  return [...storesOf(member), ...storeAt(member, 'ssl.quorum.', 'keyStore', 'ssl.quorum.client.keyStore')]
 }
 
 function openConfiguredStore(member: Member, store: string, { value: file }: Setting): MemberStore['outcome'] {
@@ -60,11 +51,7 @@ function passwordOf(member: Member, store: string): string | undefined {
   const path = settingOf(member, `${store}.passwordPath`)?.value
   if (path === undefined) return settingOf(member, `${store}.password`)?.value ?? ''
   const bytes = readBytes(path, LIMITS.password)
-  return typeof bytes === 'string'
-    ? undefined
-    : Buffer.from(bytes)
-        .toString('utf8')
-        .replace(/\r?\n$/, '')
+  return typeof bytes === 'string' ? undefined : bytes.toString().replace(/\r?\n$/, '')
 }
 
 /** Returns the host in the member's own server entry. */

@@ -1,6 +1,7 @@
 /* Resolves host names with the system resolver and a timeout of two seconds. */
 
 import { systemErrorCode } from '../../support/errors.ts'
+import { withTimeout } from '../../support/with-timeout.ts'
 import type { Resolved } from '../java/inet.ts'
 
 const LOOKUP_TIMEOUT_MS = 2000
@@ -25,12 +26,7 @@ export async function lookUp(hosts: Iterable<string>): Promise<ReadonlyMap<strin
         resolve()
       })
     })
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<void>((resolve) => {
-    timer = setTimeout(resolve, LOOKUP_TIMEOUT_MS)
-  })
-  await Promise.race([Promise.all(uniqueHosts.map(lookUpHost)), timeout])
-  clearTimeout(timer)
+  await withTimeout(Promise.all(uniqueHosts.map(lookUpHost)), LOOKUP_TIMEOUT_MS)
   for (const host of uniqueHosts) {
     if (results.has(host)) continue
     abandoned = true

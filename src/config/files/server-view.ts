@@ -1,16 +1,14 @@
 /* Provides local file access and name resolution to the emulation of the server's parser. */
 
-import { closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs'
+import { constants, readFileSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemErrorCode } from '../../support/errors.ts'
-import { isAccessible } from '../../support/file-status.ts'
+import { isAccessible, readStart } from '../../support/file-status.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { LIMITS, type SizeLimit, tooLarge } from '../../support/limits.ts'
 import type { Resolved } from '../java/inet.ts'
 import { type PropertiesFile, parseProperties } from '../java/properties.ts'
 import type { Problem, ServerView } from '../verdict/verdict.ts'
-
-const MYID_BYTES = 64 * 1024
 
 export interface DiskViewOptions {
   readonly flags: ReadonlyMap<string, string>
@@ -58,7 +56,7 @@ export function diskView({ flags, pathOverrides, known }: DiskViewOptions): Disk
 }
 
 /** Returns the contents of a regular file, or the reason why it cannot be read. Throws `input.too-long`. */
-export function readBytes(path: string, limit: SizeLimit = LIMITS.configuration): Uint8Array | Problem {
+export function readBytes(path: string, limit: SizeLimit = LIMITS.configuration): Buffer | Problem {
   try {
     const stat = statSync(path)
     if (stat.isDirectory()) return 'directory'
@@ -71,19 +69,14 @@ export function readBytes(path: string, limit: SizeLimit = LIMITS.configuration)
 }
 
 function readFirstLine(path: string): { readonly line: string | null } | Problem {
-  let descriptor: number | undefined
   try {
     const stat = statSync(path)
     if (stat.isDirectory()) return 'directory'
     if (!stat.isFile()) return 'special'
-    descriptor = openSync(path, 'r')
-    const bytes = Buffer.alloc(Math.min(MYID_BYTES, stat.size))
-    const text = bytes.toString('utf8', 0, readSync(descriptor, bytes))
+    const text = readStart(path, Math.min(LIMITS.myid.bytes, stat.size)).toString()
     return { line: text === '' ? null : text.split(/\r\n|\r|\n/, 1)[0]! }
   } catch (error) {
     return problemOf(error)
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor)
   }
 }
 

@@ -46,12 +46,8 @@ function hashMapOrder<K>(keys: Iterable<K>, hashOf: (key: K) => number): K[] {
   const distinct = [...new Set(keys)]
   let size = 16
   while (distinct.length > size * 0.75) size *= 2
-  const table: Bin<K>[][] = emptyTable(size)
-  for (const key of distinct) {
-    const hash = spread(hashOf(key))
-    table[hash & (size - 1)]!.push({ hash, key })
-  }
-  return table.flat().map(({ key }) => key)
+  const binOf = (key: K): number => spread(hashOf(key)) & (size - 1)
+  return distinct.sort((a, b) => binOf(a) - binOf(b))
 }
 
 function emptyTable<K>(size: number): Bin<K>[][] {

@@ -37,8 +37,6 @@ const CR = 13
 const BLANK = 32
 const HASH = 35
 const BANG = 33
-const COLON = 58
-const EQUALS = 61
 const BACKSLASH = 92
 
 interface LogicalLine extends Pick<PropertyEntry, 'line' | 'start' | 'end'> {
@@ -160,29 +158,9 @@ function skipLine(text: string, from: number): number {
 /** Finds the end of the key and the start of the value in a logical line. */
 export function splitEntry(text: string): { keyEnd: number; valueStart: number } {
   let keyEnd = 0
-  let valueStart = text.length
-  let separated = false
-  let backslash = false
-  for (; keyEnd < text.length; keyEnd++) {
-    const code = text.charCodeAt(keyEnd)
-    if (!backslash && (code === EQUALS || code === COLON)) {
-      valueStart = keyEnd + 1
-      separated = true
-      break
-    }
-    if (!backslash && (code === BLANK || code === TAB || code === FORM_FEED)) {
-      valueStart = keyEnd + 1
-      break
-    }
-    backslash = code === BACKSLASH ? !backslash : false
-  }
-  for (; valueStart < text.length; valueStart++) {
-    const code = text.charCodeAt(valueStart)
-    if (code === BLANK || code === TAB || code === FORM_FEED) continue
-    if (separated || (code !== EQUALS && code !== COLON)) break
-    separated = true
-  }
-  return { keyEnd, valueStart }
+  while (keyEnd < text.length && !'=: \t\f'.includes(text[keyEnd]!)) keyEnd += text[keyEnd] === '\\' ? 2 : 1
+  keyEnd = Math.min(keyEnd, text.length)
+  return { keyEnd, valueStart: keyEnd + /^[ \t\f]*[=:]?[ \t\f]*/.exec(text.slice(keyEnd))![0].length }
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', f: '\f' }
@@ -190,24 +168,12 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', r: '\r', n: '\n', f
 /** Undefined for a malformed \uxxxx. */
 function unescapeText(text: string): string | undefined {
   if (!text.includes('\\')) return text
-  let out = ''
-  for (let at = 0; at < text.length; at++) {
-    const char = text[at]!
-    if (char !== '\\') {
-      out += char
-      continue
-    }
-    const letter = text[++at] ?? ''
-    if (letter !== 'u') {
-      out += ESCAPES[letter] ?? letter
-      continue
-    }
-    const hex = text.slice(at + 1, at + 5)
-    if (!/^[0-9a-fA-F]{4}$/.test(hex)) return undefined
-    out += String.fromCharCode(Number.parseInt(hex, 16))
-    at += 4
-  }
-  return out
+  let isMalformed = false
+  const plain = text.replace(/\\(?:u([0-9a-fA-F]{4})|(.?))/gs, (_, hex: string | undefined, letter: string) => {
+    isMalformed ||= letter === 'u'
+    return hex === undefined ? (ESCAPES[letter] ?? letter) : String.fromCharCode(Number.parseInt(hex, 16))
+  })
+  return isMalformed ? undefined : plain
 }
 
 /** Formats a `key=value` line, without a line ending, that parses back unchanged. Only Latin-1 is left unescaped. */

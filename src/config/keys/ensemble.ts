@@ -38,14 +38,7 @@ const PARSER_KEYS = keySpecs('own', 'QuorumPeerConfig.parseProperties', [
   ['reconfigEnabled', 'boolean', 'false', '3.5.3', "Allows reconfiguration. The leader's value applies."],
   ['electionAlg', 'int', '3', '3.4.0', 'Only 3 (fast leader election) is supported since 3.6.', { min: 3, max: 3 }],
   ['quorumListenOnAllIPs', 'boolean', 'false', '3.4.0', 'Quorum and election ports listen on every address.'],
-  [
-    'observerMasterPort',
-    'port',
-    '0',
-    '3.6.0',
-    'Port on which followers serve observers; 0: off.',
-    { min: 0, max: 65_535 },
-  ],
+  ['observerMasterPort', 'port', '0', '3.6.0', 'Port on which followers serve observers; 0: off.'],
   ['syncEnabled', 'boolean', 'true', '3.4.6', 'Observers write logs and snapshots.'],
   [
     'multiAddress.enabled',

@@ -1,5 +1,5 @@
 /* The types and helpers of lint rules. The rules of one subject share a file, which is listed in index.ts. */
-import type { Finding, FindingExplanation } from '../../support/finding.ts'
+import type { Finding, FindingDetails, FindingExplanation } from '../../support/finding.ts'
 import type { Member, Setting } from '../member.ts'
 import type { Release } from '../release.ts'
 import type { Verdict } from '../verdict/verdict.ts'
@@ -12,6 +12,13 @@ import type { Facts } from './facts.ts'
  */
 const LEVELS = ['ERROR', 'HIGH', 'MEDIUM', 'LOW', 'INFO'] as const
 export type Level = (typeof LEVELS)[number]
+
+const SEVERITY = { ERROR: 'error', HIGH: 'warning', MEDIUM: 'warning', LOW: 'info', INFO: 'info' } as const
+
+/** The level determines the severity. */
+export function lintFinding(code: `config.${string}`, level: Level, message: string, details: FindingDetails): Finding {
+  return { code, severity: SEVERITY[level], level, message, ...details } as Finding
+}
 
 /** Sorts the worst findings first. Only notes can lack a level. */
 export function byLevel(a: Finding, b: Finding): number {

@@ -2,11 +2,13 @@
  * Predicts whether a server accepts a configuration file, and its error message if not, by following
  * QuorumPeerConfig.parse step by step. Other files and name lookups are accessed through ServerView.
  */
+
+import { attemptUnless } from '../../support/attempt.ts'
 import { getOrInsert } from '../../support/group.ts'
 import { propertiesOrder } from '../java/hash-order.ts'
 import { anySocketAddress, inetAddress, type Resolved, type SocketAddress, socketAddress } from '../java/inet.ts'
 import { lastEntries, type PropertiesFile } from '../java/properties.ts'
-import { configError, illegalArgument, isTrue, JavaError, javaPath, javaTrim } from '../java/values.ts'
+import { configError, illegalArgument, isTrue, JavaError, javaPath, javaTrim, parseInt64 } from '../java/values.ts'
 import { lacksPrometheusPort, NO_PROMETHEUS_PORT } from '../prometheus.ts'
 import type { Release } from '../release.ts'
 import { checkOwnClientAddress, readMyId } from './identity.ts'
@@ -124,10 +126,7 @@ function dynamicPairs(path: string, view: ServerView): Pairs {
 export function versionOfName(path: string): string | null {
   const text = path.slice(path.lastIndexOf('.') + 1)
   if (!path.includes('.') || !/^[+-]?[0-9a-fA-F]+$/.test(text)) return null
-  const size = BigInt(`0x${text.replace(/^[+-]/, '')}`)
-  const value = text.startsWith('-') ? -size : size
-  if (BigInt.asIntN(64, value) !== value) return null
-  return BigInt.asUintN(64, value).toString(16)
+  return attemptUnless(JavaError, () => BigInt.asUintN(64, parseInt64(text, 16)).toString(16)) ?? null
 }
 
 function readStaticPart(
@@ -144,7 +143,7 @@ function readStaticPart(
     const value = javaTrim(rawValue)
     const kind = consumedAs(key, release)
     if (kind !== undefined) {
-      if (kind === 'path' && release.minor > 4) checkRelativePath(value)
+      if (kind === 'directory' && release.minor > 4) checkRelativePath(value)
       values.set(key, readStatic(key, value, kind, release))
     } else if (key.startsWith('server.') || isGrouping(key)) {
       if (old !== undefined) old.line(key, value, { release, lookup: view.lookup })

@@ -6,6 +6,7 @@ import { deviceFacts, type Mount, nearestExisting, readMounts } from '../../conf
 import { isWorldReadable } from '../../config/files/read-by-others.ts'
 import { type Member, settingOf } from '../../config/member.ts'
 import type { DirectoryFacts } from '../../config/rules/facts.ts'
+import { lintFinding } from '../../config/rules/rule.ts'
 import { zxidFromName } from '../../datadir/names.ts'
 import type { Finding } from '../../support/finding.ts'
 import { isSecretName } from '../../support/secrets.ts'
@@ -86,6 +87,6 @@ function permissionFindings(member: Member): readonly Finding[] {
   return [...secretFiles].flatMap(([file, key]): readonly Finding[] => {
     if (!isWorldReadable(file)) return []
     const message = `${file} is world-readable`
-    return [{ code: 'config.world-readable', severity: 'warning', level: 'MEDIUM', message, file, key }]
+    return [lintFinding('config.world-readable', 'MEDIUM', message, { file, key })]
   })
 }

@@ -2,6 +2,7 @@
 
 import { lookUp } from '../../config/files/names.ts'
 import type { Member } from '../../config/member.ts'
+import { lintFinding } from '../../config/rules/rule.ts'
 import { hostKind } from '../../config/topology.ts'
 import type { Finding } from '../../support/finding.ts'
 
@@ -35,18 +36,18 @@ function* findingsOf(
       const result = found.get(host)
       if (typeof result === 'string') {
         const message = `server.${id}: ${result}`
-        yield { code: 'config.unresolvable', severity: 'warning', level: 'HIGH', message, ...location }
+        yield lintFinding('config.unresolvable', 'HIGH', message, location)
       }
       const [address = host] = addresses.get(host) ?? []
       if (hostKind(host) === 'other' && hostKind(address) === 'loopback' && ensemble.servers.size > 1) {
         const message = `server.${id}: ${host} resolves to ${address} on this machine`
-        yield { code: 'config.resolves-to-loopback', severity: 'warning', level: 'MEDIUM', message, ...location }
+        yield lintFinding('config.resolves-to-loopback', 'MEDIUM', message, location)
       }
       const other = taken.get(`${address}:${quorumPort}`)
       taken.set(`${address}:${quorumPort}`, id)
       if (other === undefined || other === id) continue
       const message = `server.${other} and server.${id} both resolve to ${address}:${quorumPort}`
-      yield { code: 'config.same-address', severity: 'error', level: 'ERROR', message, ...location }
+      yield lintFinding('config.same-address', 'ERROR', message, location)
     }
   }
 }

@@ -13,7 +13,7 @@ import { javaTrim } from '../../config/java/values.ts'
 import { redactConfigLines } from '../../config/shown-lines.ts'
 import { outputRefusal } from '../../datadir/output-refusal.ts'
 import { replaceFile } from '../../io/replace-file.ts'
-import { type Change, LOSES_NOTHING, makePlan } from '../../support/change.ts'
+import { type Change, LOSES_NOTHING, makePlan, reversibleStep } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import { sha256 } from '../../support/sha256.ts'
 
@@ -32,12 +32,7 @@ export function planFmt(paths: readonly string[]): { readonly change: Change; re
   const plan = makePlan({
     kind: 'config fmt',
     base: { files: Object.fromEntries(drafts.map(({ file, properties }) => [file, sha256(properties.bytes)])) },
-    steps: drafts.map(({ file, keep }) => ({
-      action: 'rewrite',
-      target: file,
-      detail: `the old file is kept as ${keep}`,
-      reversible: true,
-    })),
+    steps: drafts.map(({ file, keep }) => reversibleStep('rewrite', file, `the old file is kept as ${keep}`)),
     loses: LOSES_NOTHING,
     undo: undo || 'Nothing is changed.',
   })

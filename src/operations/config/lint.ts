@@ -27,11 +27,11 @@ import {
 import type { Facts } from '../../config/rules/facts.ts'
 import { NO_FACTS, zonesOf } from '../../config/rules/facts.ts'
 import { RULES } from '../../config/rules/index.ts'
-import type { Issue, Level, Rule } from '../../config/rules/rule.ts'
+import { type Issue, lintFinding, type Rule } from '../../config/rules/rule.ts'
 import { predictVerdict, type Verdict } from '../../config/verdict/verdict.ts'
 import type { MemberSelection } from '../../input/open.ts'
 import { ZkopsError } from '../../support/errors.ts'
-import type { Finding, FindingCatalogue, Severity } from '../../support/finding.ts'
+import type { Finding, FindingCatalogue } from '../../support/finding.ts'
 import { mergeConsequences } from './consequences.ts'
 import { ensemblesOf, separationFindings } from './ensembles.ts'
 import type { LiveQuery } from './live.ts'
@@ -223,37 +223,25 @@ function withRemedy(finding: Finding): Finding {
   return { remedy: (OTHER_FINDINGS as FindingCatalogue)[finding.code]?.remedy, ...finding } as Finding
 }
 
-const SEVERITY: Readonly<Record<Level, Severity>> = {
-  ERROR: 'error',
-  HIGH: 'warning',
-  MEDIUM: 'warning',
-  LOW: 'info',
-  INFO: 'info',
-}
-
 function findingOf(
   rule: Rule,
   { member, message, setting, file, key, evidence, remedy, level = rule.level }: Issue,
 ): Finding {
   const id = member.myid.state === 'id' ? String(member.myid.id) : undefined
-  return {
-    code: rule.code,
-    severity: SEVERITY[level],
-    level,
-    message,
+  return lintFinding(rule.code, level, message, {
     file: setting?.file ?? file ?? member.file,
     key: setting?.key ?? key,
     member: id,
     evidence: { rule: rule.id, ...(setting === undefined ? {} : { line: setting.line }), ...evidence },
     remedy: remedy ?? rule.explanation.remedy,
-  } as Finding
+  })
 }
 
 /** The server's user may be able to read the file, so no verdict follows. */
 function unreadableConfig(file: string): Finding {
   const message = `not checked: ${file} cannot be opened: permission denied`
   const remedy = "Run lint as the server's user, or as root."
-  return { code: 'config.not-checked', severity: 'error', level: 'ERROR', message, file, remedy }
+  return lintFinding('config.not-checked', 'ERROR', message, { file, remedy })
 }
 
 /** Without --check-files, only the write access that reconfigEnabled needs depends on the user. */

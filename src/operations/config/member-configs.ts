@@ -5,6 +5,7 @@ import { readEnsemble } from '../../config/ensemble.ts'
 import { flagSettings, type LoadedMember, readMyId } from '../../config/files/load.ts'
 import type { InventoryServer } from '../../config/inventory/inventory.ts'
 import type { Member } from '../../config/member.ts'
+import { lintFinding } from '../../config/rules/rule.ts'
 import { factsScript, regeneratedFrom } from '../../ensemble/config-source.ts'
 import type { Target } from '../../ensemble/inventory/target.ts'
 import { memberHost } from '../../ensemble/member-host.ts'
@@ -36,17 +37,7 @@ export async function memberConfigs(
     const { id, host } = servers[i]!
     const message = `server ${id} was not checked: ${error.message}`
     const remedy = error.hint ?? 'Check exec in zkops.yaml.'
-    return [
-      {
-        code: 'config.not-checked',
-        severity: 'warning',
-        level: 'MEDIUM',
-        message,
-        file: host,
-        member: String(id),
-        remedy,
-      },
-    ]
+    return [lintFinding('config.not-checked', 'MEDIUM', message, { file: host, member: String(id), remedy })]
   })
   return { read, findings, servers, zookeeper }
 }
@@ -64,7 +55,7 @@ async function memberConfig(server: InventoryServer, signal: AbortSignal): Promi
   if (source === undefined) return loaded
   const [message, remedy] = `the file ${source}.`.split(/\. (?=Edit )/) as [string, string]
   const { file } = loaded.member
-  const note: Finding = { code: 'config.generated', severity: 'info', level: 'INFO', message, file, remedy }
+  const note: Finding = lintFinding('config.generated', 'INFO', message, { file, remedy })
   return { ...loaded, member: { ...loaded.member, isGenerated: true }, findings: [...loaded.findings, note] }
 }
 

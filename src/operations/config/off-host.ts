@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { type LoadedMember, loadMember } from '../../config/files/load.ts'
 import { parseProperties } from '../../config/java/properties.ts'
 import type { Member } from '../../config/member.ts'
+import { lintFinding } from '../../config/rules/rule.ts'
 import { isEnsembleMember } from '../../config/topology.ts'
 import type { Finding } from '../../support/finding.ts'
 import { groupBy } from '../../support/group.ts'
@@ -33,15 +34,10 @@ export function offHost(loaded: LoadedMember, dataDir: string): LoadedMember {
   const dynamicState = view.properties(dynamicFile)
   const noDynamic = isDenied(dynamicState) || (dynamicState === 'missing' && !existsSync(dirname(dynamicFile)))
   const noMyid = member.myid.state === 'missing' || isDenied(view.myid(dataDir))
-  const note = (key: string, path: string): Finding => ({
-    code: 'config.not-checked',
-    severity: 'info',
-    level: 'INFO',
-    message: `${key} not checked: ${path} ${isDenied(key === 'myid' ? view.myid(path) : dynamicState) ? 'cannot be opened: permission denied' : 'is not available on this machine'}`,
-    file: member.file,
-    key,
-    evidence: { path },
-  })
+  const note = (key: string, path: string): Finding => {
+    const message = `${key} not checked: ${path} ${isDenied(key === 'myid' ? view.myid(path) : dynamicState) ? 'cannot be opened: permission denied' : 'is not available on this machine'}`
+    return lintFinding('config.not-checked', 'INFO', message, { file: member.file, key, evidence: { path } })
+  }
   return {
     ...loaded,
     member: { ...member, writable: true, myid: noMyid ? { state: 'missing', unchecked: true } : member.myid },
