@@ -1,5 +1,5 @@
 import { printable, type Style } from '../render/common/style.ts'
-import { didYouMean } from '../support/did-you-mean.ts'
+import { suggestionFor } from '../support/did-you-mean.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
 import type { Count } from '../support/json-types.ts'
 import { ExitCode, exitCodeOf } from './exit-codes.ts'
@@ -155,6 +155,5 @@ function missingText(message: string): string {
 function flagSuggestion(error: OclifError): string | undefined {
   const unknown = error.flags?.[0]
   const known = Object.keys(error.parse?.input?.flags ?? {}).map((name) => `--${name}`)
-  const nearest = unknown === undefined ? undefined : didYouMean(unknown.split('=', 1)[0]!, known)
-  return nearest === undefined ? undefined : `Did you mean ${nearest}?`
+  return unknown === undefined ? undefined : suggestionFor(unknown.split('=', 1)[0]!, known)
 }

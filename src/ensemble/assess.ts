@@ -17,7 +17,7 @@ import {
   stateOf,
 } from '../net/observe/model.ts'
 import { withMissingContainers } from '../net/observe/platform-state.ts'
-import { clientEndpoint } from '../net/observe/source.ts'
+import { clientEndpoint, trySession } from '../net/observe/source.ts'
 import { groupBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import { accessOf } from './access.ts'
@@ -119,16 +119,6 @@ function quorumRules({ membership, members }: Overview, { servers }: Target): Me
   return membershipOf(lines, 'file')
 }
 
-async function openSession(
-  { address }: ObservedMember,
-  options: ObserveOptions,
-): Promise<number | 'timeout' | 'rejected'> {
-  const at = clientEndpoint({ address, tls: options.tls })
-  if (at === null) return 'rejected'
-  const { probeSession } = await import('../net/client/session-probe.ts')
-  return probeSession({ host: address.host, ...at }, options)
-}
-
 /** Guessed client ports may all belong to one server. If all report the same role, session ids identify them. */
 async function dropAliases(
   members: readonly ObservedMember[],
@@ -138,7 +128,7 @@ async function dropAliases(
   return Promise.all(
     members.map(async (member): Promise<ObservedMember> => {
       const { address, answer } = member
-      const id = address.guessed && answer?.id === null && !isKeeper(member) ? await openSession(member, options) : null
+      const id = address.guessed && answer?.id === null && !isKeeper(member) ? await trySession(address, options) : null
       if (typeof id !== 'number' || address.id === null || id === address.id % 256) return member
       const message = `${addressKey(address)} answers as server ${id}`
       return { address, answer: null, failures: [{ source: 'client', code: 'server.other', message }] }
@@ -163,7 +153,7 @@ async function identifyDuplicates(
       if (answer?.id !== null || address.id === null || address.id > 255 || isKeeper(member)) return member
       if (!['leading', 'following', 'observing'].includes(answer.state)) return member
       if (!(await Promise.all(members.map((other) => isSameServer(member, other)))).includes(true)) return member
-      const id = await openSession(member, options)
+      const id = await trySession(address, options)
       return typeof id === 'number' ? { ...member, answer: { ...answer, id } } : member
     }),
   )
@@ -209,7 +199,7 @@ async function confirmQuorum(
   options: ObserveOptions,
 ): Promise<QuorumCheck> {
   if (sessionTimeoutOf(witness) !== undefined) return { members, confirmed: false }
-  const session = await openSession(witness, options)
+  const session = await trySession(witness.address, options)
   if (typeof session === 'number') return { members, confirmed: true }
   if (session === 'timeout' && witness.answer?.via !== 'admin') {
     const message = `${addressKey(witness.address)} did not accept a session within ${options.timeoutMs} ms`

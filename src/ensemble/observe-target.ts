@@ -2,7 +2,14 @@
 
 import { observeEnsemble } from '../net/observe/ensemble.ts'
 import { isSharedLoopback } from '../net/observe/loopback.ts'
-import { addressKey, GUESSED_ADMIN_PORT, type MemberAddress, type ObserveOptions } from '../net/observe/model.ts'
+import {
+  addressKey,
+  GUESSED_ADMIN_PORT,
+  type MemberAddress,
+  type ObserveOptions,
+  seedAddress,
+} from '../net/observe/model.ts'
+import { distinctBy } from '../support/group.ts'
 import { hostPort } from '../support/host-port.ts'
 import { type Access, accessOf } from './access.ts'
 import { type FoundTarget, findTarget, type LiveOptions, type Target } from './inventory/target.ts'
@@ -24,15 +31,11 @@ export async function observeTarget(options: LiveOptions, signal: AbortSignal): 
   return observeFound(await findTarget(options), { signal })
 }
 
-export interface FoundOptions
-  extends Pick<ObserveOptions, 'thorough' | 'login' | 'ownLists' | 'keeper' | 'writeHazard'> {
+export interface FoundOptions extends Omit<ObserveOptions, keyof Access | 'discover'> {
   /** Query only this server, if its address is known in advance. */
   readonly server?: number | undefined
-  readonly knownMembers?: ObserveOptions['knownMembers']
-  readonly query?: ObserveOptions['query']
   /** The members from an earlier sample. Only these are queried. */
   readonly known?: Pick<Overview, 'members' | 'membership'> | undefined
-  readonly observers?: ObserveOptions['observers']
   /** The target's credentials, if the caller has already loaded them. */
   readonly access?: Access
   readonly signal: AbortSignal
@@ -71,15 +74,7 @@ export const nameOfTarget = async (options: LiveOptions): Promise<string> =>
 export function memberAddressesOf(target: Target): readonly MemberAddress[] {
   const secure = target.tls !== null
   if (target.servers.length === 0) {
-    const unique = new Map(target.connect.map((address) => [hostPort(address), address]))
-    return [...unique.values()].map(({ host, port }) => ({
-      id: null,
-      host,
-      role: null,
-      clientPort: secure ? null : port,
-      securePort: secure ? port : null,
-      admin: { host, port: GUESSED_ADMIN_PORT },
-    }))
+    return distinctBy(target.connect, hostPort).map(({ host, port }) => seedAddress(host, port, secure))
   }
   const addresses = target.servers.map(({ clientHost, ports }) => ({ host: clientHost, port: ports.client }))
   // If all inventory entries are on one host, a duplicate address is a mistake, which health.wrong-id reports.

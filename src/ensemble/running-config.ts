@@ -65,7 +65,8 @@ export async function runningConfig(options: LiveOptions, signal: AbortSignal): 
   const found = await findTarget(options)
   const access = { ...(await accessOf(found.target)), signal }
   const { name, overview, findings } = await observeFound(found, { observers: true, access, signal })
-  const [up, down] = [overview.members.filter(isUp), overview.members.filter((member) => !isUp(member))]
+  const up = overview.members.filter(({ answer }) => answer !== null)
+  const down = overview.members.filter(({ answer }) => answer === null)
   if (up.length === 0)
     throw noAnswerError(name, { ...overview, members: await markTlsProblems(down, access) }, found.target.flags)
   return {
@@ -79,10 +80,6 @@ export async function runningConfig(options: LiveOptions, signal: AbortSignal): 
     flags: found.target.flags,
     findings,
   }
-}
-
-function isUp({ answer }: ObservedMember): boolean {
-  return answer !== null
 }
 
 /** The first source to respond wins. If that had no settings, a slower AdminServer gets a timeout of its own. */

@@ -1,12 +1,12 @@
 /* Builds the SASL mechanism that a JAAS file describes. */
-import { closeSync, constants, openSync, readSync } from 'node:fs'
+import { constants } from 'node:fs'
 import { resolve } from 'node:path'
 import { readJaasLogin, resolveFrom } from '../config/client/files.ts'
 import type { TargetSasl } from '../config/inventory/credentials.ts'
 import { digestMd5 } from '../net/client/sasl/digest-md5.ts'
 import type { SaslMechanism } from '../net/client/sasl-mechanism.ts'
 import { fileError, ZkopsError } from '../support/errors.ts'
-import { isAccessible } from '../support/file-status.ts'
+import { isAccessible, readStart } from '../support/file-status.ts'
 
 /** The KDC gets less time than the connection, so that a KDC timeout is not reported as a server timeout. */
 const KDC_SHARE = 0.7
@@ -34,19 +34,13 @@ export async function saslMechanism(
 /** The Kerberos library reports a missing or invalid keytab only as missing credentials. */
 function checkKeytab(file: string, jaas: string): void {
   const hint = `Correct keyTab in ${jaas}, or run zkops as a user who may read the keytab.`
-  const header = Buffer.alloc(2)
-  let descriptor: number | undefined
   try {
-    descriptor = openSync(file, constants.O_RDONLY | constants.O_NONBLOCK)
-    readSync(descriptor, header)
+    if (['0501', '0502'].includes(readStart(file, 2).toString('hex'))) return
   } catch (error) {
     const cause = fileError(error, file)
     if (!(cause instanceof ZkopsError)) throw cause
     throw new ZkopsError(cause.code, `cannot read the keytab: ${cause.message}`, { file, hint })
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor)
   }
-  if (![0x0501, 0x0502].includes(header.readUInt16BE())) {
-    throw new ZkopsError('input.malformed', `${file} is not a Kerberos keytab`, { file, hint })
-  }
+
+  throw new ZkopsError('input.malformed', `${file} is not a Kerberos keytab`, { file, hint })
 }

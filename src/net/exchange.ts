@@ -6,7 +6,7 @@
 import type { Duplex } from 'node:stream'
 import type { SecureVersion } from 'node:tls'
 import { interrupted, systemErrorCode, ZkopsError } from '../support/errors.ts'
-import { hostPort, unbracketed } from '../support/host-port.ts'
+import { type HostPort, hostPort, unbracketed } from '../support/host-port.ts'
 import { onAbort } from '../support/on-abort.ts'
 import { cannotConnect } from './connect-failure.ts'
 import { lookupOnce } from './lookup.ts'
@@ -30,9 +30,7 @@ export interface TlsMaterial {
   readonly ciphers?: string | undefined
 }
 
-export interface Endpoint {
-  readonly host: string
-  readonly port: number
+export interface Endpoint extends HostPort {
   /** Null or absent for plaintext. */
   readonly tls?: TlsMaterial | null | undefined
 }

@@ -24,9 +24,8 @@ export async function acceptsPlaintext(endpoint: Endpoint, options: ExchangeOpti
       resolve(accepts)
     }
     const abort = () => {
-      clearTimeout(timer)
-      socket.destroy()
       reject(interrupted())
+      end(null)
     }
     if (signal?.aborted) return abort()
     signal?.addEventListener('abort', abort)

@@ -130,11 +130,7 @@ export function checkPlan(plan: QuorumPlan): Verdict {
   }
   const worst = (step: number, states: readonly StepState[]): Counterexample | null => {
     const found = states.flatMap((stepState) => checkState(step, stepState) ?? [])
-    for (const kind of KINDS) {
-      const example = found.find((one) => one.kind === kind)
-      if (example !== undefined) return example
-    }
-    return null
+    return found.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind))[0] ?? null
   }
   const outcomes = [outcomeAfter(0)]
   let counterexample = worst(0, [stableState('before', state, failures)])

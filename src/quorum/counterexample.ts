@@ -30,22 +30,16 @@ export function counterexampleText(example: Counterexample, names: Names): strin
 }
 
 function whenText(step: number, phase: Phase, unavailable: string): string {
-  switch (phase) {
-    case 'before':
-      return 'before step 1'
-    case 'after':
-      return `after step ${step}`
-    case 'deciding':
-      return `while step ${step} is being committed`
-    case 'changing':
-      return `in the middle of step ${step}`
-    case 'restarting':
-      return `while ${unavailable} restarts in step ${step}`
-    case 'reconnecting':
-      return `while ${unavailable} reconnects in step ${step}`
-    case 'returning':
-      return `in step ${step}, before the started members are in sync`
+  const texts: Readonly<Record<Phase, string>> = {
+    before: 'before step 1',
+    after: `after step ${step}`,
+    deciding: `while step ${step} is being committed`,
+    changing: `in the middle of step ${step}`,
+    restarting: `while ${unavailable} restarts in step ${step}`,
+    reconnecting: `while ${unavailable} reconnects in step ${step}`,
+    returning: `in step ${step}, before the started members are in sync`,
   }
+  return texts[phase]
 }
 
 /** Describes what a quorum requires. */

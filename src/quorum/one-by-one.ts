@@ -1,16 +1,12 @@
-import type { Role } from './quorum.ts'
-
-interface Servers {
-  readonly servers: ReadonlyMap<number, Role>
-}
+import type { Membership, Role } from './quorum.ts'
 
 /**
  * The intermediate memberships when one server changes at a time: voters join first, then roles change, then servers
  * leave. The last one is `to`.
  */
 export function oneByOne(
-  { servers: from }: Servers,
-  { servers: to }: Servers,
+  { servers: from }: Pick<Membership, 'servers'>,
+  { servers: to }: Pick<Membership, 'servers'>,
   { highestLeavesFirst = false } = {},
 ): ReadonlyMap<number, Role>[] {
   const ids = [...new Set([...from.keys(), ...to.keys()])].sort((a, b) => a - b)

@@ -53,6 +53,8 @@ export interface UpOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+export type WaitOptions = Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>
+
 const POLL_MS = 100
 const STOP_TIMEOUT_MS = 15_000
 
@@ -126,7 +128,7 @@ function freeName(taken: readonly string[]): string {
 /** Polls until all servers serve. Throws `server.start-failed` with the reason from the failing server's log. */
 export async function waitUntilServing(
   spec: SandboxSpec,
-  { timeoutMs, progress, signal }: Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>,
+  { timeoutMs, progress, signal }: WaitOptions,
 ): Promise<SandboxStatus> {
   const deadline = performance.now() + timeoutMs
   progress.start(`waiting for ${spec.servers.length} servers`, spec.servers.length)
@@ -183,11 +185,7 @@ export function processOf(spec: SandboxSpec, id: number): ProcessIdentity | unde
 }
 
 /** Starts the stopped servers in `ids`, and waits until all running servers serve. */
-export async function start(
-  spec: SandboxSpec,
-  ids: readonly number[],
-  options: Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>,
-): Promise<SandboxStatus> {
+export async function start(spec: SandboxSpec, ids: readonly number[], options: WaitOptions): Promise<SandboxStatus> {
   const java = findJava()
   const before = await observe(spec, options.signal)
   for (const server of selected(spec, ids)) {

@@ -7,8 +7,9 @@
  * 3. The server is started and polled until it serves. If that fails, it is removed again.
  */
 import { rm } from 'node:fs/promises'
+import type { Role } from '../config/verdict/server-line.ts'
 import { ZkopsError } from '../support/errors.ts'
-import { kill, serversToAwait, startInBackground, type UpOptions, waitUntilServing } from './ensemble.ts'
+import { kill, serversToAwait, startInBackground, type WaitOptions, waitUntilServing } from './ensemble.ts'
 import { currentSetting, serverFiles, writeServerFiles } from './files.ts'
 import { newServers } from './new-servers.ts'
 import { observe, type SandboxStatus } from './observe.ts'
@@ -16,11 +17,7 @@ import { isAtLeast } from './releases.ts'
 import { findSandbox, listSandboxes, type SandboxSpec, type ServerSpec, withLock, writeState } from './state.ts'
 
 /** Throws `usage` if the sandbox does not support dynamic reconfiguration, and `server.start-failed`. */
-export async function join(
-  { name }: SandboxSpec,
-  role: 'participant' | 'observer',
-  options: Pick<UpOptions, 'timeoutMs' | 'progress' | 'signal'>,
-): Promise<SandboxStatus> {
+export async function join({ name }: SandboxSpec, role: Role, options: WaitOptions): Promise<SandboxStatus> {
   const { spec, server } = await reserve(name, role)
   try {
     await writeServerFiles(spec, server, isAtLeast(spec.zookeeper, '3.6') ? ['db.autocreate=false'] : [])
@@ -34,7 +31,7 @@ export async function join(
   }
 }
 
-async function reserve(name: string, role: 'participant' | 'observer') {
+async function reserve(name: string, role: Role) {
   return withLock(async () => {
     const spec = await findSandbox(name)
     if (spec.servers.some((one) => one.role === 'standalone') || !isAtLeast(spec.zookeeper, '3.5')) {

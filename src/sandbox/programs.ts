@@ -64,7 +64,7 @@ export function runProgram(
   options: { readonly cwd?: string; readonly signal?: AbortSignal | undefined } = {},
 ): Promise<{ readonly exitCode: number; readonly output: string }> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { cwd: options.cwd, stdio: ['pipe', 'pipe', 'pipe'] })
+    const child = spawn(program, args, { cwd: options.cwd, stdio: ['ignore', 'pipe', 'pipe'] })
     const chunks: Buffer[] = []
     const kill = () => child.kill('SIGTERM')
     options.signal?.addEventListener('abort', kill)
@@ -75,7 +75,5 @@ export function runProgram(
       options.signal?.removeEventListener('abort', kill)
       resolve({ exitCode: code ?? 1, output: Buffer.concat(chunks).toString() })
     })
-    child.stdin.on('error', () => {})
-    child.stdin.end()
   })
 }

@@ -33,7 +33,6 @@ describe('cons', () => {
         queued: 2,
         received: 5,
         sent: 4,
-        avgLatencyMs: 1,
         maxLatencyMs: 3,
       },
       {
@@ -48,7 +47,6 @@ describe('cons', () => {
         queued: 0,
         received: 1,
         sent: 0,
-        avgLatencyMs: null,
         maxLatencyMs: null,
       },
     ])

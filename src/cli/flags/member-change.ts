@@ -1,7 +1,7 @@
 /* The flags with which an offline change acts on a member through its `exec`. */
 import * as Flags from '@oclif/core/flags'
 import { ZkopsError } from '../../support/errors.ts'
-import { duration, type FlagValues } from './common.ts'
+import { COMMA_SEPARATED, duration, type FlagValues } from './common.ts'
 import { LIVE, liveOptions } from './live.ts'
 
 const { connect: _connect, config: _config, ...TARGET } = LIVE
@@ -31,9 +31,7 @@ export const MEMBER_CHANGE = {
     summary: 'Risk to accept: downtime or unverified-executor.',
     options: ['downtime', 'unverified-executor'],
     helpValue: '<risk>',
-    multiple: true,
-    multipleNonGreedy: true,
-    delimiter: ',',
+    ...COMMA_SEPARATED,
     ...ON_MEMBER,
   }),
 }

@@ -21,14 +21,9 @@ export default class ConfigTemplates extends ChangeCommand {
 
   async run(): Promise<TemplatesResult | PlanResult | ChangeResult> {
     const { flags } = await this.parse(ConfigTemplates)
-    const { style } = this.stdoutTerminal
-    if (flags.eject === undefined) {
-      const result = listTemplates()
-      this.print(templatesText(result, style))
-      return result
-    }
+    if (flags.eject === undefined) return this.present(listTemplates(), templatesText)
     const { change, diffs } = planEject(flags.eject)
-    this.print(fmtText(diffs, style))
+    this.print(fmtText(diffs, this.stdoutTerminal.style))
     return this.change(change, flags)
   }
 }

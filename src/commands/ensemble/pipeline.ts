@@ -1,6 +1,6 @@
 import { ZkopsCommand } from '../../cli/base-command.ts'
 import { example } from '../../cli/example.ts'
-import { ExitCode, noMemberResponds } from '../../cli/exit-codes.ts'
+import { exitCodeOfMembers } from '../../cli/exit-codes.ts'
 import { defaultDuration, duration } from '../../cli/flags/common.ts'
 import { LIVE, liveOptions } from '../../cli/flags/live.ts'
 import { measurePipeline, type Pipeline } from '../../operations/ensemble/pipeline.ts'
@@ -24,12 +24,7 @@ export default class EnsemblePipeline extends ZkopsCommand {
   async run(): Promise<Pipeline> {
     const { flags } = await this.parse(EnsemblePipeline)
     const result = await measurePipeline({ ...liveOptions(flags), intervalMs: flags.interval }, this.signal)
-    const isUnreachable = noMemberResponds(result.members)
-    process.exitCode = isUnreachable
-      ? ExitCode.Unreachable
-      : result.findings.length > 0
-        ? ExitCode.Findings
-        : ExitCode.Ok
+    process.exitCode = exitCodeOfMembers(result)
     if (result.members.some(({ state }) => state === 'down')) this.exitAfterOutput()
     return this.present(result, pipelineText)
   }

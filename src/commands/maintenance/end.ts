@@ -19,7 +19,6 @@ export default class MaintenanceEnd extends ZkopsCommand {
   async run(): Promise<MaintenanceResult> {
     const { flags } = await this.parse(MaintenanceEnd)
     const result = await endMaintenance({ ...liveOptions(flags), shared: flags.shared, state: flags.state })
-    this.print(maintenanceText(result))
-    return result
+    return this.present(result, maintenanceText)
   }
 }

@@ -22,7 +22,6 @@ export default class SandboxDown extends ZkopsCommand {
   async run(): Promise<SandboxDownResult> {
     const { args, flags } = await this.parse(SandboxDown)
     const result = await sandboxDown(args.name, flags['keep-data'])
-    this.print(sandboxDownText(result))
-    return result
+    return this.present(result, sandboxDownText)
   }
 }

@@ -2,15 +2,12 @@
  * Starts and ends maintenance windows. A window is stored as the silence of the ensemble's health checks, so the two
  * cannot disagree. The result also includes the window that was active before.
  */
-import type { LiveOptions, Target } from '../inventory/target.ts'
+import type { Target } from '../inventory/target.ts'
 import { findTarget } from '../inventory/target.ts'
-import { findSilence, type Silence, silenceHealth, type WindowScope } from './silence.ts'
+import { findSilence, type Silence, type SilenceOptions, silenceHealth, type WindowScope } from './silence.ts'
 import { stateFileFor } from './state-owner.ts'
 
-export interface MaintenanceOptions extends LiveOptions {
-  readonly state: string | undefined
-  readonly shared?: boolean | undefined
-}
+export type MaintenanceOptions = Omit<SilenceOptions, 'forMs' | 'why' | 'end'>
 
 export interface MaintenanceResult {
   readonly ensemble: string
@@ -35,7 +32,7 @@ export const startMaintenance = (
 export const endMaintenance = (options: MaintenanceOptions): Promise<MaintenanceResult> =>
   change({ ...options, forMs: undefined, why: undefined, end: true })
 
-async function change(options: Parameters<typeof silenceHealth>[0]): Promise<MaintenanceResult> {
+async function change(options: SilenceOptions): Promise<MaintenanceResult> {
   const ended = await maintenanceOf((await findTarget(options)).target, options.state)
   const { ensemble, file, silence, scope } = await silenceHealth(options)
   return { ensemble, file, maintenance: silence, ended, scope }

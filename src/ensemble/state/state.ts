@@ -8,6 +8,7 @@
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { putFile } from '../../io/replace-file.ts'
+import { attempt } from '../../support/attempt.ts'
 import { systemErrorCode } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
 import { LIMITS } from '../../support/limits.ts'
@@ -122,13 +123,9 @@ function mapValues<T>(values: Readonly<Record<string, T>>, transform: (value: T)
 }
 
 function parseState(text: string): HealthState | undefined {
-  try {
-    const value = JSON.parse(text) as Partial<HealthState>
-    if (value.form == null) return undefined
-    return value.form !== FORMAT_VERSION || isValidState(value) ? (value as HealthState) : undefined
-  } catch {
-    return undefined
-  }
+  const value: Partial<HealthState> | undefined = attempt(() => JSON.parse(text))
+  if (value?.form == null) return undefined
+  return value.form !== FORMAT_VERSION || attempt(() => isValidState(value)) ? (value as HealthState) : undefined
 }
 
 function isValidState(state: Partial<HealthState>): boolean {

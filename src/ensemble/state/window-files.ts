@@ -2,7 +2,6 @@
  * The files of maintenance windows. A private window is stored next to one state file. A shared window is stored in a
  * host-wide directory and lists client addresses, so that a check finds it however it selects the ensemble.
  */
-import { createHash } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { normalizeHost } from '../../config/ensemble.ts'
@@ -12,6 +11,7 @@ import { hostPort } from '../../support/host-port.ts'
 import type { IsoTime } from '../../support/json-types.ts'
 import { LIMITS } from '../../support/limits.ts'
 import { readTextFile } from '../../support/read-file.ts'
+import { sha256 } from '../../support/sha256.ts'
 import type { Target } from '../inventory/target.ts'
 import { memberAddressesOf } from '../observe-target.ts'
 
@@ -34,7 +34,7 @@ export interface StoredWindow {
 const sharedDirectory = (): string => resolve(process.env.ZKOPS_MAINTENANCE_DIR || '/var/lib/zkops-maintenance')
 
 export function sharedFileOf(addresses: readonly string[]): string {
-  const name = createHash('sha256').update(addresses.join(',')).digest('hex').slice(0, 16)
+  const name = sha256(addresses.join(',')).slice(0, 16)
   return join(sharedDirectory(), `${name}.silence`)
 }
 

@@ -13,7 +13,7 @@
 import { groupBy } from '../../support/group.ts'
 import { id64From, linesOf, numberFrom } from './fields.ts'
 import type { ObservedMember } from './model.ts'
-import { type PortResponse, type QueryOptions, queryMember, type Unreported } from './query.ts'
+import { type PortResponse, type QueryOptions, queryMember, type Report } from './query.ts'
 
 export interface Connection {
   /** The address that the server sees. Behind a proxy or NAT, it is not the client's own. */
@@ -32,15 +32,12 @@ export interface Connection {
   readonly queued: number
   readonly received: number
   readonly sent: number
-  readonly avgLatencyMs: number | null
   readonly maxLatencyMs: number | null
 }
 
-export interface ConnectionsReport {
-  readonly via: 'admin' | '4lw' | null
+export interface ConnectionsReport extends Report {
   /** Excludes the connection of the query itself. */
   readonly connections: readonly Connection[]
-  readonly unreported: readonly Unreported[]
 }
 
 /** A server can handle at most tens of thousands of connections. */
@@ -129,7 +126,6 @@ function connectionOf(
     secure,
     session,
     timeoutMs: numberFrom(sessionField('to', 'session_timeout')),
-    avgLatencyMs: numberFrom(sessionField('avglat', 'avg_latency')),
     maxLatencyMs: numberFrom(sessionField('maxlat', 'max_latency')),
     lastZxid: id64From(sessionField('lzxid', 'last_zxid')),
     lastOperation: typeof lastOperation === 'string' && /^[\w-]{1,20}$/.test(lastOperation) ? lastOperation : null,

@@ -3,6 +3,7 @@
  * On the same release, different digests at the same zxid mean that the data differs.
  */
 
+import { id64From } from './fields.ts'
 import type { ObservedMember, ObserveOptions } from './model.ts'
 import { queryMember } from './query.ts'
 
@@ -19,16 +20,11 @@ function parseAdminDigests(list: unknown): Digests | null {
   if (!Array.isArray(list)) return null
   return new Map(
     list.flatMap((one: Record<string, unknown> | null): [bigint, bigint][] => {
-      const zxid = integer(one?.zxid)
-      const digest = integer(one?.digest)
+      const zxid = id64From(one?.zxid)
+      const digest = id64From(one?.digest)
       return zxid === null || digest === null ? [] : [[zxid, digest]]
     }),
   )
-}
-
-function integer(value: unknown): bigint | null {
-  const text = typeof value === 'number' || typeof value === 'string' ? String(value) : ''
-  return /^-?\d{1,20}$/.test(text) ? BigInt.asUintN(64, BigInt(text)) : null
 }
 
 /** Parses lines of the form `<zxid in hex>: <digest>`. Returns null for any other non-empty text. */

@@ -18,7 +18,7 @@
 
 import { id64From, linesOf } from './fields.ts'
 import type { ObservedMember } from './model.ts'
-import { type QueryOptions, queryMember, type Unreported } from './query.ts'
+import { type QueryOptions, queryMember, type Report } from './query.ts'
 
 export interface DumpedSession {
   /** When the session expires if idle. Only the leader's four-letter command reports it. Null if it is not in UTC. */
@@ -32,10 +32,8 @@ export interface Dump {
   readonly ephemerals: ReadonlyMap<bigint, readonly string[]>
 }
 
-export interface DumpReport {
-  readonly via: 'admin' | '4lw' | null
+export interface DumpReport extends Report {
   readonly dump: Dump | null
-  readonly unreported: readonly Unreported[]
 }
 
 export async function readDump(member: ObservedMember, options: QueryOptions): Promise<DumpReport> {

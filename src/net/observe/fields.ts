@@ -24,3 +24,11 @@ export function id64From(value: unknown): bigint | null {
   if (/^0x[0-9a-f]{1,16}$/i.test(value)) return BigInt(value)
   return /^-?\d{1,20}$/.test(value) ? BigInt.asUintN(64, BigInt(value)) : null
 }
+
+/** Splits each line that has the separator into a name and a trimmed value. */
+export function pairsIn(text: string, separator: string): (readonly [name: string, value: string])[] {
+  return text.split('\n').flatMap((line) => {
+    const at = line.indexOf(separator)
+    return at < 0 ? [] : [[line.slice(0, at), line.slice(at + separator.length).trim()] as const]
+  })
+}

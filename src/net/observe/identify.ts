@@ -15,7 +15,7 @@ import { fourLetterCommand } from '../admin/four-letter.ts'
 import { isLoginFailure } from '../client/sasl/errors.ts'
 import { resolveName } from '../reach.ts'
 import type { ConfigZnode } from './from-client.ts'
-import { entryClientAddress, type Membership, peersText } from './membership.ts'
+import { type ClientAddress, entryClientAddress, type Membership, peersText } from './membership.ts'
 import {
   idOf,
   isInQuorum,
@@ -151,11 +151,7 @@ function withIdsAndRoles(
   })
 }
 
-interface Line {
-  readonly id: number
-  readonly host: string
-  readonly port: number | null
-}
+type Line = ClientAddress & { readonly id: number }
 
 const linesOf = ({ servers }: Membership): readonly Line[] =>
   [...servers.values()].map((server) => ({ id: Number(server.id), ...entryClientAddress(server) }))

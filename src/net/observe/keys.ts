@@ -6,6 +6,8 @@
  *   Prometheus provider: zk_fsynctime{quantile="0.5"}   → p50_fsynctime, zk_fsynctime_count → cnt_fsynctime, _sum → sum_
  *   srvr      `Latency min/avg/max`, `Received` …       → min_latency, avg_latency, max_latency, packets_received …
  */
+
+import { pairsIn } from './fields.ts'
 import type { MemberResponse, Metrics } from './model.ts'
 
 const RENAMED: Readonly<Record<string, string>> = { followers: 'learners' }
@@ -62,23 +64,13 @@ const SUMMARIES = /(time|latency|_time_ms|_size)$/
 
 /** Parses lines of the form `zk_name<tab>value`. */
 export function mntrEntries(text: string): ReadonlyMap<string, string> {
-  return new Map(
-    text.split('\n').flatMap((line) => {
-      const tab = line.indexOf('\t')
-      return tab < 0 ? [] : [[line.slice(0, tab).replace(/^zk_/, ''), line.slice(tab + 1).trim()] as const]
-    }),
-  )
+  return new Map(pairsIn(text, '\t').map(([name, value]) => [name.replace(/^zk_/, ''), value]))
 }
 
 /** Undefined if the text is not a response to srvr. */
 export function srvrFields(text: string): ReadonlyMap<string, string> | undefined {
   if (!/^(Zookeeper|ClickHouse Keeper) version: /m.test(text)) return undefined
-  return new Map(
-    text.split('\n').flatMap((line) => {
-      const colon = line.indexOf(': ')
-      return colon < 0 ? [] : [[line.slice(0, colon).trim(), line.slice(colon + 2).trim()] as const]
-    }),
-  )
+  return new Map(pairsIn(text, ': ').map(([name, value]) => [name.trim(), value]))
 }
 
 const SRVR_NAMES: Readonly<Record<string, string>> = {

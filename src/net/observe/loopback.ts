@@ -3,12 +3,8 @@ import { hostKind } from '../../config/topology.ts'
 import { groupBy } from '../../support/group.ts'
 import { hasConfigZnode, readConfig } from './identify.ts'
 import { observeMember } from './member.ts'
+import type { ClientAddress } from './membership.ts'
 import { addressKey, type MemberAddress, type ObserveOptions } from './model.ts'
-
-interface ClientAddress {
-  readonly host: string
-  readonly port: number | null
-}
 
 /** `all` lists the client address of every member, including this one. */
 export function isSharedLoopback({ host, port }: ClientAddress, all: readonly ClientAddress[]): boolean {

@@ -70,12 +70,11 @@ async function querySources(
     admin: options.admin,
     deadline,
     signal,
-    onServerTime: onRelayedReply,
-  }
-  function onRelayedReply(ms: number): void {
-    context.deadline = performance.now() + options.timeoutMs
-    hedge.timer?.refresh()
-    onServerTime?.(ms)
+    onServerTime(ms: number): void {
+      context.deadline = performance.now() + options.timeoutMs
+      hedge.timer?.refresh()
+      onServerTime?.(ms)
+    },
   }
   const sources = address.admin === null ? SOURCES.slice(1) : SOURCES
   const failures: SourceFailure[] = []

@@ -9,6 +9,7 @@
 import { isIPv6 } from 'node:net'
 import { canonicalServer, type Ensemble, readEnsemble, type ServerLine } from '../../config/ensemble.ts'
 import type { Setting } from '../../config/member.ts'
+import { pairsIn } from './fields.ts'
 
 export interface Membership extends Ensemble {
   /** The zxid that created the configuration. Null if the source does not report it. */
@@ -45,12 +46,7 @@ export function membershipOfConf(text: string): Membership | null {
 
 /** Parses the settings that precede the membership block. */
 export function settingsOfConf(text: string): ReadonlyMap<string, string> {
-  return new Map(
-    text
-      .split('\n')
-      .filter((line) => /^\w+=/.test(line) && !line.startsWith('server.'))
-      .map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1).trim()] as const),
-  )
+  return new Map(pairsIn(text, '=').filter(([name]) => /^\w+$/.test(name)))
 }
 
 interface VotingViewServer {
@@ -97,8 +93,13 @@ export function peersText({ servers }: Membership): string {
     .join('\n')
 }
 
+export interface ClientAddress {
+  readonly host: string
+  readonly port: number | null
+}
+
 /** The client address in a `server.N` entry. A wildcard is replaced by the host that peers use. */
-export function entryClientAddress(server: ServerLine): { readonly host: string; readonly port: number | null } {
+export function entryClientAddress(server: ServerLine): ClientAddress {
   const host = server.addresses[0]?.host ?? ''
   const clientHost = server.client?.host ?? ''
   const wildcard = clientHost === '' || clientHost === '0.0.0.0' || /^\[?(::|0:0:0:0:0:0:0:0)\]?$/.test(clientHost)

@@ -38,6 +38,12 @@ export interface MemberAddress {
 /** The default AdminServer port. On a host with several servers, it can belong to any of them. */
 export const GUESSED_ADMIN_PORT = 8080
 
+/** An address of a connect string, about which nothing else is known. */
+export function seedAddress(host: string, port: number, isSecure: boolean): MemberAddress {
+  const ports = { clientPort: isSecure ? null : port, securePort: isSecure ? port : null }
+  return { id: null, host, role: null, ...ports, admin: { host, port: GUESSED_ADMIN_PORT } }
+}
+
 export const addressKey = ({ host, clientPort, securePort }: MemberAddress): string =>
   `${host}:${clientPort ?? securePort}`
 

@@ -10,7 +10,7 @@ import { isKeeper } from './keeper.ts'
 import { observeMember } from './member.ts'
 import type { Membership } from './membership.ts'
 import { idOf, type MissingData, type ObservedMember, type ObserveOptions, stateOf } from './model.ts'
-import { clientEndpoint } from './source.ts'
+import { trySession } from './source.ts'
 
 const MISSING_LEADER_DATA: MissingData = {
   what: 'its zxid, version and metrics',
@@ -89,8 +89,5 @@ async function byQuorumPort(
 async function hasQuorum({ address, answer }: ObservedMember, options: ObserveOptions): Promise<boolean> {
   // The first transaction gives a 3.4 server a log without a snapshot, on which 3.5 does not start.
   if (answer?.version?.startsWith('3.4.') && counterOf(answer.zxid ?? 0n) === 0n) return true
-  const at = clientEndpoint({ address, tls: options.tls })
-  if (at === null) return false
-  const { probeSession } = await import('../client/session-probe.ts')
-  return typeof (await probeSession({ host: address.host, ...at }, options)) === 'number'
+  return typeof (await trySession(address, options)) === 'number'
 }

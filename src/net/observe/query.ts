@@ -52,6 +52,12 @@ export interface QueryResult {
   readonly unreported: readonly Unreported[]
 }
 
+export interface Report extends Pick<QueryResult, 'unreported'> {
+  readonly via: 'admin' | '4lw' | null
+}
+
+const unanswered = (why: string): QueryResult => ({ answer: null, unreported: [{ why, setting: null }] })
+
 /** A longer response is requested with the four-letter command, whose output is parsed line by line. */
 const MAX_JSON_BYTES = 8 << 20
 const MAX_TEXT_BYTES = 32 << 20
@@ -69,13 +75,8 @@ export async function queryMember(
   member: ObservedMember,
   { timeoutMs, tls, admin, routes, signal }: QueryOptions,
 ): Promise<QueryResult> {
-  if (member.answer === null)
-    return {
-      answer: null,
-      unreported: [{ why: routeFailureOf(member) ?? 'the server does not respond', setting: null }],
-    }
-  if (isKeeper(member))
-    return { answer: null, unreported: [{ why: `this is not supported for ${KEEPER}`, setting: null }] }
+  if (member.answer === null) return unanswered(routeFailureOf(member) ?? 'the server does not respond')
+  if (isKeeper(member)) return unanswered(`this is not supported for ${KEEPER}`)
   const last: QueryContext = { tls, admin, routes, signal, deadline: performance.now() + timeoutMs }
   const first: QueryContext = { ...last, deadline: last.deadline - timeoutMs / 3 }
   if (query.preferFourLetter) {
@@ -106,7 +107,7 @@ interface Port {
 async function queryPorts(query: MemberQuery, member: ObservedMember, context: QueryContext): Promise<QueryResult> {
   const all = portsOf(member, context.tls)
   const queried = query.everyPort ? all : all.slice(0, 1)
-  if (queried.length === 0) return { answer: null, unreported: [{ why: 'the client port is unknown', setting: null }] }
+  if (queried.length === 0) return unanswered('the client port is unknown')
   const replies = await Promise.all(queried.map((port) => queryPort(query, member.address.host, port, context)))
   const ports = replies.flatMap((reply) => ('text' in reply ? [reply] : []))
   const unreported = replies.flatMap((reply) => ('why' in reply ? [reply] : []))

@@ -15,6 +15,7 @@ import {
   type MemberAddress,
   type ObservedMember,
   type ObserveOptions,
+  seedAddress,
 } from './model.ts'
 import { clientEndpoint } from './source.ts'
 
@@ -79,8 +80,7 @@ function rememberedAddresses(
     const [, host, digits] = /^(.+):(\d{1,5})$/.exec(entries.at(-1)![0]) ?? []
     const port = Number(digits)
     if (host === undefined || port > 65_535 || seedIds.has(id)) return []
-    const ports = { clientPort: secure ? null : port, securePort: secure ? port : null }
-    return [{ id: null, role: null, host, ...ports, admin: { host, port: GUESSED_ADMIN_PORT } }]
+    return [seedAddress(host, port, secure)]
   })
 }
 

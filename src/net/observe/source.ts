@@ -67,3 +67,14 @@ export function failureOf(source: Source, error: unknown): SourceFailure {
   }
   return { source, code: 'server.answer', message: `cannot parse the response: ${(error as Error).message}` }
 }
+
+/** Opens and closes a session on the member's client port. Returns as `probeSession` does. */
+export async function trySession(
+  address: MemberAddress,
+  options: ObserveOptions,
+): Promise<number | 'timeout' | 'rejected'> {
+  const at = clientEndpoint({ address, tls: options.tls })
+  if (at === null) return 'rejected'
+  const { probeSession } = await import('../client/session-probe.ts')
+  return probeSession({ host: address.host, ...at }, options)
+}

@@ -10,7 +10,7 @@
 
 import { id64From, linesOf, numberFrom } from './fields.ts'
 import type { ObservedMember } from './model.ts'
-import { type QueryOptions, queryMember, type Unreported } from './query.ts'
+import { type QueryOptions, queryMember, type Report } from './query.ts'
 
 export interface WatchSummary {
   readonly connections: number
@@ -18,10 +18,8 @@ export interface WatchSummary {
   readonly watches: number
 }
 
-export interface SummaryReport {
-  readonly via: 'admin' | '4lw' | null
+export interface SummaryReport extends Report {
   readonly summary: WatchSummary | null
-  readonly unreported: readonly Unreported[]
 }
 
 export async function readWatchSummary(member: ObservedMember, options: QueryOptions): Promise<SummaryReport> {
@@ -51,11 +49,7 @@ function summaryOfBody(body: Readonly<Record<string, unknown>>): WatchSummary | 
 export type OnWatch = (path: string, session: bigint) => void
 
 /** Calls `onWatch` once per watch. `via` is null if the member does not report them. */
-export async function readWatches(
-  member: ObservedMember,
-  options: QueryOptions,
-  onWatch: OnWatch,
-): Promise<Pick<SummaryReport, 'via' | 'unreported'>> {
+export async function readWatches(member: ObservedMember, options: QueryOptions, onWatch: OnWatch): Promise<Report> {
   const { answer, unreported } = await queryMember(
     { command: 'watches_by_path', fourLetterWord: 'wchp' },
     member,

@@ -3,8 +3,8 @@
  * code that does so. It only reads, and never runs while the member responds.
  */
 
-import { attempt } from '../../support/attempt.ts'
-import { isCode } from '../../support/errors.ts'
+import { attempt, attemptUnless } from '../../support/attempt.ts'
+import { ZkopsError } from '../../support/errors.ts'
 import { isRecord } from '../../support/is-record.ts'
 import { capture, type Limits, type Output } from '../remote/capture.ts'
 import type { Executor, MemberCommand } from '../remote/command.ts'
@@ -38,7 +38,7 @@ export async function askPlatform(
   execError: string | undefined,
   limits: Limits,
 ): Promise<PlatformState | undefined> {
-  const container = validContainerOf(executor)
+  const container = attemptUnless(ZkopsError, () => containerOf(executor))
   if (container === undefined) return undefined
   const key = JSON.stringify([container.command(container.name), container.options, execError === undefined])
   if (!replies.has(key)) {
@@ -49,15 +49,6 @@ export async function askPlatform(
   const reply = await replies.get(key)!
   limits.signal.throwIfAborted()
   return combine(reply, execError, container)
-}
-
-function validContainerOf(executor: Executor): Container | undefined {
-  try {
-    return containerOf(executor)
-  } catch (error) {
-    if (isCode(error, 'usage')) return undefined
-    throw error
-  }
 }
 
 /** The error of `exec` is kept unless the platform explains it. */

@@ -2,8 +2,9 @@
  * Keeps zkops's ssh from becoming the master of a shared connection. A master also carries the user's later sessions,
  * which would end with it. With ControlMaster=no, ssh still uses a master that already exists.
  */
-import { closeSync, openSync, readSync } from 'node:fs'
 import { basename, delimiter, join } from 'node:path'
+import { attempt } from '../../support/attempt.ts'
+import { readStart } from '../../support/file-status.ts'
 import type { MemberCommand } from './command.ts'
 
 /** The arguments to start the command with. An `exec` that configures sharing itself is left as it is. */
@@ -15,19 +16,9 @@ export function argumentsOf({ program, args }: Pick<MemberCommand, 'program' | '
 /** A wrapper script with the same name may not accept options. */
 function isBinary(program: string): boolean {
   const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
-  const start = Buffer.alloc(2)
   for (const directory of directories) {
-    try {
-      const fd = openSync(join(directory, program), 'r')
-      try {
-        readSync(fd, start)
-      } finally {
-        closeSync(fd)
-      }
-      return start.toString('latin1') !== '#!'
-    } catch {
-      // The program is not in this directory.
-    }
+    const start = attempt(() => readStart(join(directory, program), 2))
+    if (start !== undefined) return start.toString('latin1') !== '#!'
   }
   return false
 }

@@ -1,7 +1,8 @@
 /* The operations of `zkops sandbox`. They resolve the names and ids that the user typed, and delegate to sandbox/. */
 import { open } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { down, kill, pause, start, stop, type UpOptions, up } from '../../sandbox/ensemble.ts'
+import type { Role } from '../../config/verdict/server-line.ts'
+import { down, kill, pause, start, stop, type UpOptions, up, type WaitOptions } from '../../sandbox/ensemble.ts'
 import { installRelease } from '../../sandbox/install.ts'
 import { join } from '../../sandbox/join.ts'
 import { listInstallations, locate } from '../../sandbox/locate.ts'
@@ -60,11 +61,7 @@ export async function sandboxUp(options: SandboxUpOptions): Promise<SandboxStatu
 }
 
 /** Starts a server that syncs with the ensemble but is not a member yet. */
-export async function sandboxJoin(
-  name: string | undefined,
-  role: 'participant' | 'observer',
-  options: SandboxContext & { readonly timeoutMs: number },
-): Promise<SandboxStatus> {
+export async function sandboxJoin(name: string | undefined, role: Role, options: WaitOptions): Promise<SandboxStatus> {
   return join(await findSandbox(name), role, options)
 }
 

@@ -25,7 +25,6 @@ const connection = (port: number, more: Partial<Connection> = {}): Connection =>
   queued: 0,
   received: port,
   sent: 1,
-  avgLatencyMs: 0,
   maxLatencyMs: 3,
   ...more,
 })

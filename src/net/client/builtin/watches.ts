@@ -1,5 +1,6 @@
 /* The watches of a session, as in ZKWatchManager: the listeners of each event, and re-registration on reconnect. */
 import { type Request, setWatches, type WatchKind } from '../../../formats/wire/requests.ts'
+import { getOrInsert } from '../../../support/group.ts'
 import type { OnEvent, WatchEvent } from '../types.ts'
 
 /** Keeps each setWatches request far below jute.maxbuffer. */
@@ -21,9 +22,7 @@ export class Watches {
   }
 
   add(kind: WatchKind, path: string, onEvent: OnEvent): void {
-    const listeners = this.#once[kind].get(path)
-    if (listeners === undefined) this.#once[kind].set(path, [onEvent])
-    else listeners.push(onEvent)
+    getOrInsert(this.#once[kind], path, () => []).push(onEvent)
   }
 
   fire(event: WatchEvent): void {
