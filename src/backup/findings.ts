@@ -47,7 +47,7 @@ export const BACKUP_FINDINGS = {
     summary: 'The member writes no transaction logs.',
     cause: 'It is an observer with syncEnabled=false, so its files lack everything since its last snapshot sync.',
     evidence: 'The setting in its configuration.',
-    remedy: 'Back up a voting member, or set syncEnabled=true and restart the observer.',
+    remedy: 'Back up a voting member, or set syncEnabled=true on the observer with zkops roll config.',
     source,
   },
   'backup.unsaved': {

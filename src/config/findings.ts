@@ -42,7 +42,7 @@ export const OTHER_FINDINGS = {
     summary: 'The platform rewrites this file, so an edit on the member does not last.',
     cause: 'A start script builds the file from environment variables or a resource, or the file is a mount.',
     evidence: "The file's path and mount, and the start scripts of the image.",
-    remedy: 'Change the settings where the platform takes them from, and restart the members.',
+    remedy: 'Change the settings where the platform takes them from, and run zkops roll restart.',
     source: 'zkops help roll',
   },
   'config.separate-ensembles': {
@@ -77,7 +77,8 @@ export const OTHER_FINDINGS = {
     summary: 'The running configuration of a member differs from its files.',
     cause: 'The file was changed without a restart, or reconfig has changed the membership.',
     evidence: 'The key, the running value and the value in the file.',
-    remedy: 'If the file is correct, restart the member. Otherwise correct the file, because the next start uses it.',
+    remedy:
+      'If the file is correct, apply it with zkops roll restart. Otherwise correct the file, because the next start uses it.',
     source: 'four-letter command conf; /zookeeper/config',
   },
   'config.live-not-seen': {

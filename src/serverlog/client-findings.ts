@@ -35,7 +35,7 @@ export const CLIENT_LOG_FINDINGS = {
     cause: 'Since 3.5.3, only srvr is enabled by default. The server is running, and clients are not affected.',
     evidence: '"is not executed because it is not in the whitelist".',
     remedy:
-      'Add the command to 4lw.commands.whitelist in zoo.cfg and restart the server, or use srvr or the AdminServer (admin.enableServer=true).',
+      'Add the command to 4lw.commands.whitelist with zkops roll config, or use srvr or the AdminServer (admin.enableServer=true).',
     source: 'FourLetterCommands.isEnabled',
   },
   'client.refused': {

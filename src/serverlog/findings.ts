@@ -1,3 +1,4 @@
+import { ASK_DIAGNOSE } from '../support/advice.ts'
 import { type FindingCatalogue, findingFactory } from '../support/finding.ts'
 
 /** Findings derived from server logs. Startup failures use the codes of `data doctor`. */
@@ -96,7 +97,7 @@ export const SERVER_LOG_FINDINGS = {
     cause: 'Its network or a firewall blocks the election port, or it has outdated addresses for its peers.',
     evidence: 'A long election in which the member hears no peer, while other members are running.',
     remedy:
-      'Check the network, firewall and DNS of that member with zkops health network and an inventory that has exec. Only if all its paths are open, restart the member, and then the leader, which interrupts the service.',
+      'Check the network, firewall and DNS of that member with zkops health network and an inventory that has exec. If all its paths are open, run zkops roll restart.',
     source: 'FastLeaderElection.lookForLeader, QuorumCnxManager.connectOne',
   },
   'diagnose.jvm-pause': {
@@ -138,7 +139,7 @@ export const SERVER_LOG_FINDINGS = {
     evidence:
       '"my election bind port" with a loopback address, in an ensemble on several hosts whose members do not reach it.',
     remedy:
-      "Map the host name to the real address in that member's /etc/hosts, correct its server.N entry, or set quorumListenOnAllIPs=true. Then restart the member.",
+      "Map the host name to the real address in that member's /etc/hosts, correct its server.N entry, or set quorumListenOnAllIPs=true.",
     source: 'QuorumCnxManager.Listener',
   },
   'diagnose.no-leader': {
@@ -153,8 +154,7 @@ export const SERVER_LOG_FINDINGS = {
     summary: 'The server has no file descriptors left.',
     cause: 'The limit of the process is too low for the number of client connections.',
     evidence: '"Too many open files".',
-    remedy:
-      'Raise the limit (LimitNOFILE or ulimit -n), restart the server, and look for clients that leak connections.',
+    remedy: 'Raise the limit (LimitNOFILE or ulimit -n), and look for clients that leak connections.',
     source: 'accept(2), open(2): EMFILE',
   },
   'diagnose.out-of-memory': {
@@ -163,7 +163,7 @@ export const SERVER_LOG_FINDINGS = {
       'The tree, watches or queued requests outgrew the heap, or the JVM ran out of direct buffers, metaspace or native memory.',
     evidence: 'OutOfMemoryError.',
     remedy:
-      'For "Java heap space" or "GC overhead limit", raise -Xmx and restart the server. Run zkops snapshot du on its data directory to find the largest subtrees.',
+      'For "Java heap space" or "GC overhead limit", raise -Xmx. Run zkops snapshot du on its data directory to find the largest subtrees.',
     source: 'java.lang.OutOfMemoryError',
   },
   'diagnose.oversized-packet': {
@@ -199,7 +199,7 @@ export const SERVER_LOG_FINDINGS = {
       'An earlier server process is still running, another program has the port, or two members on one host have the same myid.',
     evidence: '"Address already in use".',
     remedy:
-      'Find the process with "ss -ltnp", and stop it or change the port. The AdminServer uses port 8080 by default.',
+      'Find the process with "ss -ltnp". If it is not an earlier server, free the port or change it. The AdminServer uses port 8080 by default.',
     source: 'ServerCnxnFactory.configure, QuorumCnxManager.Listener, JettyAdminServer.start',
   },
   'diagnose.routine': {
@@ -222,8 +222,7 @@ export const SERVER_LOG_FINDINGS = {
     cause:
       'A server.N entry was added or removed on only some members, or a member was not restarted after the change.',
     evidence: '"Invalid server id", ignored votes, or a peer that only some members dial.',
-    remedy:
-      'Compare the configurations with zkops config diff. Members with different lists count different majorities, so align the lists before you restart any member.',
+    remedy: `Members with different lists count different majorities, and one that has led its own would rejoin with a different tree. ${ASK_DIAGNOSE}`,
     source: 'QuorumCnxManager.connectOne, FastLeaderElection.lookForLeader',
   },
   'diagnose.session-expiry': {

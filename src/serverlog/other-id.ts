@@ -17,7 +17,7 @@ export function correctIds(events: readonly LogEvent[]): readonly LogEvent[] {
     const [id, ...others] = new Set(calls.map(({ peer }) => peer))
     if (binds.length === 0 || id === undefined || others.length > 0) continue
     const phrase = `has myid ${run.id}, although its host ${run.hostName} is server.${id} in the server list`
-    const remedy = `Write ${id} to the file myid in dataDir on ${run.hostName}, and restart that server. Its data can be kept.`
+    const remedy = `Write ${id} to the file myid in dataDir on ${run.hostName}. Its data can be kept.`
     const advice = { ...binds[0]!.advice!, variant: 'host-name', phrase, remedy }
     for (const event of binds) Object.assign(event, { code: 'data.other-id', advice })
     for (const event of calls) ownCalls.add(event)

@@ -112,7 +112,7 @@ groups:
           ensemble: {{name}}
         annotations:
           summary: A thread of member {{ $labels.member }} of {{name}} died; the server may accept connections without serving them.
-          description: Restart the member while the others are serving.
+          description: Run zkops diagnose --collect for the cause and the steps.
 
       - alert: ZooKeeperDigestsDiffer
         expr: >-

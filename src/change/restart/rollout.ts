@@ -62,7 +62,7 @@ export function stepProblem(view: RollView, rollout: Rollout, id: number): strin
 function problemOf(voters: readonly Voter[], leader: number | undefined, rollout: Rollout, id: number) {
   const next = nextList(rollout, id)
   if (leader !== undefined && leader !== id && !votesIn(next, leader)) {
-    return `server ${id} could not follow the leader, server ${leader}, which has no vote in the deployed list. Restart server ${leader} first, with its old zoo.cfg`
+    return `server ${id} could not follow the leader, server ${leader}, which has no vote in the deployed list. Restart server ${leader} first with zkops roll restart and its old zoo.cfg`
   }
   const others = voters.filter((voter) => voter.id !== id)
   const ids = new Set(others.map((voter) => BigInt(voter.id)))

@@ -23,7 +23,7 @@ export function* rollingOrder({ release, lacksClientAddresses, moved, changes }:
     yield `Review the settings that now take effect, and use the same values on all members: ${newlyEffectiveKeys.join(', ')}.`
   }
   yield 'Verify that all members are up and in sync. These files do not change which members vote, so old and new files can coexist during the rollout.'
-  yield "Update observers first, then followers, and the leader last, checking the roles again before each member. Stop the server, install its files, start it, and wait until srvr reports Mode: follower (or observer) with a zxid close to the leader's."
+  yield 'Install the files and run zkops roll restart, which takes observers first, then followers, and the leader last, and waits for each to rejoin.'
   yield 'If a member does not rejoin, restore its old files and start it again before you change another member.'
   if (changesServerEntries && release.minor > 4) {
     yield 'When all members run with the new files, verify that they list the same membership (zkops config lint on all files, conf on each member).'

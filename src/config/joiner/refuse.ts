@@ -82,7 +82,7 @@ function loopbackHost(present: readonly ServerLine[], joiners: readonly Joiner[]
 
 function oldRelease({ minor, name }: Release): Refusal | undefined {
   if (minor > 4) return undefined
-  const reason = `ZooKeeper ${name} has no dynamic reconfiguration: add the server entry to every member's zoo.cfg and restart the members one at a time`
+  const reason = `ZooKeeper ${name} has no dynamic reconfiguration: add the server entry to every member's zoo.cfg and run zkops roll restart`
   return refusal('no-reconfig', reason)
 }
 

@@ -1,5 +1,6 @@
 /* Lint rules about the files that a reconfiguration writes. */
 
+import { whileStopped } from '../../support/advice.ts'
 import { versionOfName } from '../verdict/verdict.ts'
 import { memberRule, type Rule } from './rule.ts'
 
@@ -33,8 +34,7 @@ export const DYNAMIC_FILE_RULES: readonly Rule[] = [
     cause:
       'A reconfiguration did not finish. While the file exists, electing a leader requires a quorum of both memberships.',
     evidence: 'The file <config>.dynamic.next.',
-    remedy:
-      'Check the active membership with "zkops reconfig show". If no reconfiguration is in progress, stop the server and remove the file.',
+    remedy: `Check with "zkops reconfig show" that no reconfiguration is in progress. ${whileStopped('remove the file')}`,
     source: 'QuorumPeerConfig.parse, QuorumPeer.getLastSeenQuorumVerifier',
     *check(member, { release }) {
       if (member.hasNextDynamicFile && member.dynamic !== null && release.minor >= 5) {

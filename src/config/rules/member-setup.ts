@@ -1,6 +1,7 @@
 /* Lint rules about a member's own ports, directories and role. */
 
 import { dirname, posix, win32 } from 'node:path'
+import { whileStopped } from '../../support/advice.ts'
 import { type Member, memberId, settingOf } from '../member.ts'
 import { advertisedHosts, hostKind, isMembershipUnknown, ownEntries } from '../topology.ts'
 import { filesRule, memberRule, type Rule } from './rule.ts'
@@ -172,7 +173,7 @@ export const MEMBER_SETUP_RULES: readonly Rule[] = [
     cause:
       'Temporary directories are emptied at boot or after some days. In /var/log, transaction logs are mistaken for text logs and deleted.',
     evidence: 'The path.',
-    remedy: 'Stop the server, move the data to a persistent directory such as /var/lib/zookeeper, and change the path.',
+    remedy: `Use a persistent directory such as /var/lib/zookeeper. ${whileStopped('move the data there')}`,
     source: 'conf/zoo_sample.cfg',
     *check(member) {
       for (const key of ['dataDir', 'dataLogDir']) {

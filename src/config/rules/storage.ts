@@ -27,7 +27,7 @@ export const STORAGE_RULES: readonly Rule[] = [
       'dataLogDir is unset, equal to dataDir, or on the same disk. Every write waits for an fsync of the log, which competes with snapshot I/O.',
     evidence: 'Both directories; with --check-files their devices.',
     remedy:
-      'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. While the server is stopped, move the existing version-2/log.* to version-2 in the new directory.',
+      'Put dataLogDir on a dedicated SSD; a partition of a shared device is not enough. Before the next start, move the existing logs with zkops data repair --remedy data.mixed.',
     source: 'deployment guide; configuration parameters',
     *check(member, { facts }) {
       const data = member.settings.get('dataDir')
@@ -106,7 +106,7 @@ export const STORAGE_RULES: readonly Rule[] = [
     cause:
       'dataLogDir was set on a server that had its logs in dataDir. The server refuses to start, or starts from the last snapshot without the later transactions.',
     evidence: 'The number of logs in dataDir.',
-    remedy: 'Stop the server, move version-2/log.* to dataLogDir/version-2, and start the server.',
+    remedy: 'Move the logs to dataLogDir with zkops data repair --remedy data.mixed.',
     source: 'FileTxnSnapLog.checkSnapDir; ZOOKEEPER-2967',
     *check(member, { facts }) {
       const data = member.settings.get('dataDir')

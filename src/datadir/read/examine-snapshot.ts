@@ -20,6 +20,7 @@ import { type ServerVerdict, serverVerdict } from '../../formats/snapshot/server
 import { textOf } from '../../formats/txnlog/filter.ts'
 import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Compression } from '../../io/decompress.ts'
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { Count, Int } from '../../support/json-types.ts'
@@ -227,7 +228,7 @@ function nameFindings({ file, namedForm, stray }: SnapshotFile, compression: Com
       severity: 'warning',
       message: `the file is ${actualFormat}, but its extension does not match: servers silently skip it`,
       file,
-      remedy: 'Rename the file. Use the extensions .gz and .snappy for compressed snapshots only.',
+      remedy: `The extensions .gz and .snappy are for compressed snapshots only. ${ASK_DOCTOR}`,
     })
   }
   if (stray) {
@@ -236,7 +237,7 @@ function nameFindings({ file, namedForm, stray }: SnapshotFile, compression: Com
       severity: 'warning',
       message: 'ZooKeeper 3.6 and later reads this copy as a separate snapshot',
       file,
-      remedy: 'Move the file out of version-2.',
+      remedy: ASK_DOCTOR,
     })
   }
   return findings
@@ -257,7 +258,7 @@ function serverFindings(file: string, verdict: 'valid' | 'damaged', { accepts, h
         severity: 'warning',
         message: 'a server loads this snapshot without a warning, despite the damage',
         file,
-        remedy: 'Move the snapshot out of version-2 before starting the server.',
+        remedy: ASK_DOCTOR,
       },
     ]
   }
@@ -268,8 +269,7 @@ function serverFindings(file: string, verdict: 'valid' | 'damaged', { accepts, h
       message: `${OUTCOME_MESSAGES[how!]}: ${why}`,
       file,
       evidence: { server: how },
-      remedy:
-        'Before starting the server, move the snapshot out of version-2 and check that the logs reach back to the next older one.',
+      remedy: `Do not start the server yet. ${ASK_DOCTOR}`,
     },
   ]
 }

@@ -2,6 +2,7 @@
 import { basename, dirname, resolve } from 'node:path'
 import { LOG_HEADER_BYTES, type LogHeader } from '../../formats/txnlog/header.ts'
 import { SERVERS } from '../../formats/txnlog/servers.ts'
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import type { LogFile } from '../log-files.ts'
@@ -19,7 +20,7 @@ export function nameFindings({ file, nameZxid, stray }: LogFile, firstZxid: bigi
       offset: LOG_HEADER_BYTES,
       zxid: firstZxid,
       evidence: { nameZxid, servers: SERVERS['name-mismatch'] },
-      remedy: `Stop the server and rename the file to ${makeLogName(firstZxid)}, if that name is free and the zxids are then continuous.`,
+      remedy: `Rename the file to ${makeLogName(firstZxid)} with zkops data repair, which checks that the zxids are then continuous.`,
     },
   ]
 }
@@ -43,8 +44,8 @@ export function strayFindings(logs: readonly LogFile[]): Finding[] {
         file,
         evidence: { onlyCopy: isOnlyCopy, servers },
         remedy: isOnlyCopy
-          ? `If the file belongs to this history, rename it to ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ' and decompress it' : ''}; otherwise move it out of version-2.`
-          : 'Move the file out of version-2.',
+          ? `Servers expect the name ${makeLogName(nameZxid ?? 0n)}${stray === 'compressed' ? ', and no compression' : ''}. ${ASK_DOCTOR}`
+          : ASK_DOCTOR,
       },
     ]
   })
@@ -57,7 +58,7 @@ export function logDirectoryFindings(directories: readonly string[]): Finding[] 
     message: 'a directory has the name of a log: servers refuse to start (FileNotFoundException)',
     file,
     evidence: { servers: SERVERS.directory },
-    remedy: 'Move the directory out of version-2.',
+    remedy: 'Quarantine the directory with zkops data repair.',
   }))
 }
 
@@ -94,7 +95,7 @@ export function headerFindings(logs: readonly LogWithHeader[]): Finding[] {
         offset: 8,
         evidence: { dbId, others: foreign ? majorityId : null, servers: SERVERS['header-field'] },
         remedy: foreign
-          ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, move it out of version-2.'
+          ? 'Before starting a server, check that the log belongs to this history (zkops log diff with another member). If it does not, run zkops data doctor.'
           : 'None needed if all logs have the same origin.',
       })
     }

@@ -64,7 +64,7 @@ export function overlap(before: bigint, zxid: bigint, stray: boolean): OrderFind
     severity: stray ? 'warning' : 'error',
     message: `the log starts at ${hex64(zxid)}, but the previous log ends at ${hex64(before)}: servers apply these records again`,
     evidence: { servers: stray ? SERVERS['stray-copy'] : SERVERS.replayed },
-    remedy: 'Check that both logs contain the same records. If they do not, move the wrong one out of version-2.',
+    remedy: 'Check that both logs contain the same records (zkops log diff). If they do not, run zkops data doctor.',
   }
 }
 

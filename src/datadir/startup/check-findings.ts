@@ -1,3 +1,4 @@
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
 
 /** The codes of the checks on limits, the loaded tree and the older files. */
@@ -7,7 +8,7 @@ export const CHECK_FINDINGS = {
     cause:
       'A snapshot that was written while the ACL changed, or damage. Since 3.8.4 and 3.9.2, a logged transaction on the znode also prevents the start.',
     evidence: 'The znode, its ACL id and the number of affected znodes.',
-    remedy: 'Start from an older snapshot with complete logs, resync the member, or restore a backup.',
+    remedy: ASK_DOCTOR,
     source: 'ReferenceCountedACLCache.convertLong, "Failed to fetch acls for"; ZOOKEEPER-4846',
   },
   'data.earlier-loss': {
@@ -16,7 +17,7 @@ export const CHECK_FINDINGS = {
       'An earlier start with an empty snapshot, snapshot.trust.empty, or a missing or damaged log. A deliberate restore has the same effect. On a member, the last transactions of an epoch may never have been committed.',
     evidence: 'The znodes that are missing or outdated, a snapshot whose digest contradicts the log, or reused zxids.',
     remedy:
-      'Copy both directories now, before a purge deletes the older files. Restore a backup or resync from a complete member. Otherwise recover the values from the older files with zkops log dump and zkops snapshot dump.',
+      'Copy both directories now, before a purge deletes the older files. Restore a backup, or resync the member with zkops data repair --remedy data.resync. Otherwise recover the values from the older files with zkops log dump and zkops snapshot dump.',
     source: 'ZooKeeperServer.loadData writes a snapshot of whatever it loaded',
   },
   'data.heap': {
@@ -60,8 +61,7 @@ export const CHECK_FINDINGS = {
     summary: 'A quota is set on the root znode, which stops servers before 3.9.7.',
     cause: 'A client created /zookeeper/quota/zookeeper_limits directly. The setquota command refuses the root.',
     evidence: 'The transaction that created the znode.',
-    remedy:
-      'Start the server with 3.9.7 or later and delete the znode, or truncate the logs before the transaction on every member that has it.',
+    remedy: 'Start the server with 3.9.7 or later and delete the znode. For other repairs, run zkops data doctor.',
     source: 'DataTree.createNode, PathTrie.addPath, "Invalid path"',
   },
 } satisfies FindingCatalogue

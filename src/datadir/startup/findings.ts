@@ -9,7 +9,7 @@ export const DATA_FINDINGS = {
     cause: 'A fuzzy snapshot that missed an ACL (ZOOKEEPER-4846), or corruption.',
     evidence: 'The transaction at which startup fails.',
     remedy:
-      'Quarantine the snapshot and start from an older one with complete logs, because the logged create transaction contains the ACL. Otherwise resync the member.',
+      'Run zkops data repair. An older snapshot with complete logs restores the ACL, which the logged create transaction contains.',
     source: 'ReferenceCountedACLCache, "Failed to fetch acls for"; 3.8.4, 3.9.2 and later',
   },
   'data.config': {
@@ -31,15 +31,14 @@ export const DATA_FINDINGS = {
     cause: 'Lost or foreign transactions, an edited snapshot, or closeSessionTxn being disabled.',
     evidence: 'The first transaction whose digest differs.',
     remedy:
-      'Back up the directory first: startup writes a snapshot with a matching digest, so later starts report nothing. Compare a member with the others (zkops data compare --trees), and resync it if it is the one that differs.',
+      'Back up the directory first: startup writes a snapshot with a matching digest, so later starts report nothing. Compare a member with the others (zkops data compare --trees), which shows the one that differs.',
     source: 'DataTree.compareDigest, "First digest mismatch on txn"',
   },
   'data.disk-full': {
     summary: 'The disk has no space for the transaction log, or for the snapshot that is written at startup.',
     cause: 'Unrelated files, logs that are never purged, or a disk quota.',
     evidence: 'The free space and the size of the tree, or "No space left on device" in the log.',
-    remedy:
-      'Free space outside version-2, then start the server. Delete data files only with zkops data purge; never delete individual logs.',
+    remedy: 'Free space outside version-2. Delete data files only with zkops data purge; never delete individual logs.',
     source: 'ZooKeeperServer.takeSnapshot terminates the process (exit code 10)',
   },
   'data.elsewhere': {
@@ -48,7 +47,7 @@ export const DATA_FINDINGS = {
       'Files were restored next to version-2, one version-2 was copied into another, or dataDir points to the parent directory.',
     evidence: 'The directory and the highest zxid in its file names.',
     remedy:
-      'Do not start the server: it would begin a new history. First move the files into version-2 of dataDir and dataLogDir.',
+      'Do not start the server: it would begin a new history. First move the files into place with zkops data repair.',
     source: 'FileTxnSnapLog reads version-2 in dataDir and dataLogDir',
   },
   'data.empty-start': {
@@ -85,7 +84,7 @@ export const DATA_FINDINGS = {
     cause: 'A log was deleted or purged, or an earlier start discarded the end of a log.',
     evidence: 'The first and last missing zxid.',
     remedy:
-      'Resync an ensemble member from one that is verified to be complete. Otherwise patch the logs from a copy that has the missing transactions.',
+      'Resync an ensemble member with zkops data repair --remedy data.resync. Otherwise patch the logs from a copy that has the missing transactions.',
     source:
       'FileTxnSnapLog.fastForwardFromEdits does not check for gaps; 3.9.4 and later check between replayed transactions',
   },
@@ -93,7 +92,7 @@ export const DATA_FINDINGS = {
     summary: 'A damaged snapshot leaves stale ephemeral state in memory, which deletes znodes at startup.',
     cause: 'The server falls back to an older snapshot without clearing the sessions and ephemerals of the failed one.',
     evidence: 'The number of znodes deleted from the older snapshot.',
-    remedy: 'Quarantine the damaged snapshot before starting the server.',
+    remedy: 'Quarantine the damaged snapshot with zkops data repair before starting the server.',
     source: 'DataTree.deserialize clears nodes only',
   },
   'data.missing': {
@@ -107,7 +106,7 @@ export const DATA_FINDINGS = {
     summary: 'Transaction logs or snapshots are in the wrong directory.',
     cause: 'dataLogDir was added or changed, or the two directories were swapped.',
     evidence: 'The directory.',
-    remedy: 'Move the logs to dataLogDir and the snapshots to dataDir without renaming them.',
+    remedy: 'Move the logs to dataLogDir and the snapshots to dataDir with zkops data repair.',
     source: 'FileTxnSnapLog.checkLogDir, checkSnapDir; ZOOKEEPER-2967',
   },
   'data.no-logs': {
@@ -116,7 +115,7 @@ export const DATA_FINDINGS = {
       'The logs were deleted, the dataLogDir disk is not mounted, or dataLogDir is unset or wrong. This is normal after a snapshot sync with no later writes, and after a repair that left a single snapshot.',
     evidence: 'The log directory and the zxid of the snapshot.',
     remedy:
-      'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. If they are lost, resync a member of an ensemble, or restore a backup of a standalone server. Starting without them loses every write after the snapshot.',
+      'Find the logs before starting the server: mount their disk, or set dataLogDir to their directory. If they are lost, resync a member of an ensemble with zkops data repair --remedy data.resync, or restore a backup of a standalone server. Starting without them loses every write after the snapshot.',
     source: 'FileTxnSnapLog.restore replays only the logs that it finds',
   },
   'data.no-snapshot': {
@@ -133,7 +132,7 @@ export const DATA_FINDINGS = {
     cause: 'All snapshots are damaged.',
     evidence: 'The reason for each snapshot.',
     remedy:
-      'If intact snapshots are unreadable, fix their permissions or raise jute.maxbuffer. Quarantine damaged ones; if the logs are complete, run zkops data seed to create a new one. Otherwise resync or restore.',
+      'If intact snapshots are unreadable, fix their permissions or raise jute.maxbuffer. Otherwise run zkops data repair, or restore a backup.',
     source: 'FileSnap.deserialize, "Not able to find valid snapshots"',
   },
   'data.not-writable': {
@@ -170,7 +169,7 @@ export const DATA_FINDINGS = {
     summary: 'Transactions are replayed again after later ones.',
     cause: 'A copy of a log, overlapping logs, or a renamed file.',
     evidence: 'The number of repeated records.',
-    remedy: 'Move the extra file out of version-2. Replaying old transactions can overwrite newer writes.',
+    remedy: 'Run zkops data doctor to find the extra file. Replaying old transactions can overwrite newer writes.',
     source: 'FileTxnSnapLog.fastForwardFromEdits, "(highestZxid) > … (next log)"',
   },
   'data.save-first': {
@@ -184,7 +183,7 @@ export const DATA_FINDINGS = {
     summary: 'A directory has the name of the snapshot that is written at startup.',
     cause: 'The directory was created manually or by a faulty copy.',
     evidence: 'The directory, whose name contains the last zxid reached at startup.',
-    remedy: 'Move the directory out of version-2. ZooKeeper never creates such a directory.',
+    remedy: 'Quarantine the directory with zkops data repair. ZooKeeper never creates such a directory.',
     source: 'ZooKeeperServer.takeSnapshot terminates the process (exit code 10)',
   },
   'data.snapshot-failed': {
@@ -230,7 +229,7 @@ export const DATA_FINDINGS = {
     cause: 'Digests were disabled, an older release wrote the log, or the log is from another ensemble or history.',
     evidence: 'The log and its first zxid.',
     remedy:
-      'If digests were not disabled, compare the log with another member (zkops log diff) and quarantine it if it is foreign. A server would replay it, and its higher zxids would win an election.',
+      'If digests were not disabled, compare the log with another member (zkops log diff). A server would replay a foreign log, and its higher zxids would win an election.',
     source: 'FileTxnLog.append writes digests since 3.6; DataTree.compareDigest skips transactions without one',
   },
   'data.unreadable': {

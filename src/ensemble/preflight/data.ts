@@ -23,7 +23,7 @@ export interface DataEvidence extends SurveyedServer {
 
 const KEYS = ['dataDir', 'dataLogDir'] as const
 const NOT_LISTED = 'cannot list the data directory'
-const MOVE_DATA = 'Restore the setting, or move the data while the server is stopped'
+const MOVE_DATA = 'Restore the setting that the running server uses'
 
 const dataNames = (directory: Directory | undefined): readonly string[] | undefined =>
   directory?.dataFiles?.map(({ name }) => name).filter((name) => /^(log|snapshot)\.[0-9a-f]/i.test(name))
@@ -99,7 +99,7 @@ export function judgeDataDirectory(evidence: DataEvidence, stop: StopVerdict): O
     return no(
       'empty-data',
       `the data directory of server ${id} is empty: it has lost the transactions it acknowledged`,
-      'Start the server manually with -Dzookeeper.db.autocreate=false, so that it does not vote until it is synced: zkops help replace-a-dead-disk',
+      'Check the mount of its data directory. If the files are lost, see: zkops help replace-a-dead-disk',
     )
   }
   const hasLogs = logsIn(versionDirs.logs, true).length > 0

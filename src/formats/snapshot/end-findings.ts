@@ -1,4 +1,6 @@
 /* Findings for the end of a snapshot: read errors, checksums, trailing bytes, the file name and the trailer blocks. */
+
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { decompressHint } from '../compression/other-compressors.ts'
@@ -15,8 +17,7 @@ export interface EndContext {
   readonly broken: string | null
 }
 
-const FALLBACK_REMEDY =
-  'Use an older snapshot and the logs that follow it, or resync the member. Do not start a server on this snapshot.'
+const FALLBACK_REMEDY = `Do not start a server on this snapshot. ${ASK_DOCTOR}`
 
 export function snapshotEndFindings(end: SnapshotEnd, context: EndContext): Finding[] {
   const { file, broken } = context
@@ -93,7 +94,8 @@ function problemFinding(problem: ReadProblem, end: SnapshotEnd, { file, lastPath
         message: 'a znode has a null path: servers refuse to start',
         ...at,
         evidence,
-        remedy: 'Quarantine the snapshot before starting the server, which does not fall back to an older one.',
+        remedy:
+          'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.',
       }
   }
 }
@@ -108,7 +110,8 @@ function nullAclFindings({ nullAcl, nullAclText }: SnapshotEnd, file: string): F
       message: `ACL ${where.ref} ${nullAcl === null ? 'has a null scheme or id' : 'is null'}: servers refuse to start`,
       file,
       offset: where.offset,
-      remedy: 'Quarantine the snapshot before starting the server, which does not fall back to an older one.',
+      remedy:
+        'Quarantine the snapshot with zkops data repair before starting the server, which does not fall back to an older one.',
     },
   ]
 }
@@ -174,7 +177,7 @@ function trailerFindings(end: SnapshotEnd, { file, nameZxid, broken }: EndContex
       message: `the file name says ${hex64(nameZxid)}, but the snapshot was taken at ${hex64(snapshotZxid)}: servers trust the name and skip the transactions in between`,
       file,
       zxid: snapshotZxid,
-      remedy: `Stop the server and rename the file to snapshot.${snapshotZxid.toString(16)}, unless that file exists.`,
+      remedy: `Rename the file to snapshot.${snapshotZxid.toString(16)} with zkops data repair.`,
     })
   }
   return findings

@@ -1,7 +1,8 @@
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import type { FindingCatalogue } from '../../support/finding.ts'
 
 const FALLBACK_REMEDY =
-  "If the ensemble is healthy, move the snapshot out of version-2, or resync the member with zkops data repair, whose --connect checks that the others have its writes. Otherwise move it out and start from an older snapshot, provided that the logs reach back to that one without a gap. Do not rely on the server's own fallback: ephemeral state from a partly loaded snapshot can leak into the next one."
+  "Quarantine the snapshot with zkops data repair, which checks that the logs reach back to an older one. Do not rely on the server's own fallback: ephemeral state from a partly loaded snapshot can leak into the next one."
 
 /** The findings reported while reading snapshots. */
 export const SNAPSHOT_FINDINGS = {
@@ -37,14 +38,16 @@ export const SNAPSHOT_FINDINGS = {
     summary: 'A znode has a null path.',
     cause: 'The file is damaged, or a program other than ZooKeeper wrote it.',
     evidence: 'A path of length -1.',
-    remedy: 'Move the snapshot out of version-2. A server refuses to start with it and does not try an older one.',
+    remedy:
+      'Quarantine the snapshot with zkops data repair. A server refuses to start with it and does not try an older one.',
     source: 'DataTree.deserialize (NullPointerException)',
   },
   'snapshot.acl-null': {
     summary: 'An ACL in the snapshot is null, or has a null scheme or id.',
     cause: 'A damaged count or length in an ACL.',
     evidence: 'The ACL id.',
-    remedy: 'Move the snapshot out of version-2. A server refuses to start with it and does not try an older one.',
+    remedy:
+      'Quarantine the snapshot with zkops data repair. A server refuses to start with it and does not try an older one.',
     source: 'ReferenceCountedACLCache.deserialize, "missing acls", NullPointerException',
   },
   'snapshot.compression': {
@@ -90,7 +93,7 @@ export const SNAPSHOT_FINDINGS = {
       'The ACL was created while a fuzzy snapshot was written; ACLs are written before znodes. If the snapshot is not fuzzy, it is damaged.',
     evidence: 'The first such znode, the number of znodes, and the ACL ids.',
     remedy:
-      'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it. Without those logs, use an older snapshot or resync. Since 3.8.5 and 3.9.4, replaying the creation of these znodes repairs them. Since 3.8.4 and 3.9.2, a server refuses to start if a replayed transaction touches one ("Failed to fetch acls for").',
+      'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it. Without those logs, run zkops data doctor. Since 3.8.5 and 3.9.4, replaying the creation of these znodes repairs them. Since 3.8.4 and 3.9.2, a server refuses to start if a replayed transaction touches one ("Failed to fetch acls for").',
     source: 'ReferenceCountedACLCache; ZOOKEEPER-4846',
   },
   'snapshot.ephemeral-without-session': {
@@ -139,21 +142,21 @@ export const SNAPSHOT_FINDINGS = {
     cause: 'The file was renamed or restored incorrectly.',
     evidence: 'The zxid of the digest, or the stored last zxid, is lower than the zxid in the name.',
     remedy:
-      'Stop the server and rename the file after the zxid at which it was taken. Servers trust the name and silently skip the transactions in between.',
+      'Rename the file with zkops data repair. Servers trust the name and silently skip the transactions in between.',
     source: 'FileSnap.deserialize: the zxid is that of the name',
   },
   'snapshot.name-form': {
     summary: 'The file extension does not match the compression of the snapshot.',
     cause: 'The file was compressed or decompressed manually.',
     evidence: 'The first bytes and the file extension.',
-    remedy: 'Rename the file. Servers trust the extension and silently skip the snapshot.',
+    remedy: `Servers trust the extension and silently skip the snapshot. ${ASK_DOCTOR}`,
     source: 'SnapStream.getStreamMode, SnapStream.isValidSnapshot',
   },
   'snapshot.stray-copy': {
     summary: 'A copy with a longer name would be read as a snapshot.',
     cause: 'A backup (.bak), or a .tmp file left by a crash.',
     evidence: 'The file name: 3.6 and later ignore everything after its second dot.',
-    remedy: 'Move the file out of version-2.',
+    remedy: ASK_DOCTOR,
     source: 'Util.getZxidFromName',
   },
   'snapshot.flags': {
@@ -177,8 +180,7 @@ export const SNAPSHOT_FINDINGS = {
     cause: 'See the other findings.',
     evidence:
       'skips: the check of the first or last bytes fails. fails: reading ends with an error, and the next older snapshot is tried. refuses: the server does not start.',
-    remedy:
-      'Before starting the server, move the snapshot out of version-2 and check that the logs reach back to the next older one.',
+    remedy: `Do not start the server yet. ${ASK_DOCTOR}`,
     source: 'FileSnap.findNValidSnapshots, FileSnap.deserialize in the newest release line',
   },
   'snapshot.damage-accepted': {
@@ -186,7 +188,7 @@ export const SNAPSHOT_FINDINGS = {
     cause:
       'Servers do not detect all damage, such as bytes after the last checksum, duplicate znodes or a truncated compressed file.',
     evidence: 'All checks that a server performs pass.',
-    remedy: 'Move the snapshot out of version-2 before starting the server, or let the member resync.',
+    remedy: `Do not start the server yet. ${ASK_DOCTOR}`,
     source: 'FileSnap.deserialize in the newest release line',
   },
 } satisfies FindingCatalogue

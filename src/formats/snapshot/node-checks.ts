@@ -2,6 +2,8 @@
  * Checks the references of znodes to parents, ACLs and sessions, and detects duplicates. Most znodes need only a few
  * words of the kernel's table. Problems are counted, and the first of each kind is kept.
  */
+
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import type { Finding } from '../../support/finding.ts'
 import { hex64 } from '../../support/hex.ts'
 import { textOf } from '../txnlog/filter.ts'
@@ -134,14 +136,14 @@ export class NodeChecks {
         'snapshot.orphan',
         'error',
         `${nodes(orphans.length, 'has', 'have')} no parent earlier in the file: servers do not load the snapshot`,
-        'Use an older snapshot and the logs that follow it, or resync the member.',
+        ASK_DOCTOR,
       ),
       ...toFindings(
         this.noSlash,
         'snapshot.root-replaced',
         'error',
         `${nodes(this.noSlash.count, 'has', 'have')} a path without a slash: a server treats such a znode as the root`,
-        'Use an older snapshot and the logs that follow it, or resync the member.',
+        ASK_DOCTOR,
       ),
       ...toFindings(
         this.duplicates,
@@ -156,8 +158,8 @@ export class NodeChecks {
         fuzzy ? 'warning' : 'error',
         `${nodes(this.noAcl.count, 'refers to an ACL', 'refer to ACLs')} that the snapshot does not define: 3.8.4+ and 3.9.2+ refuse to start if a transaction touches such a znode`,
         fuzzy
-          ? 'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it, or resync the member.'
-          : 'Use an older snapshot and the logs that follow it, or resync the member.',
+          ? 'Run zkops snapshot build to create a complete snapshot from this one and the logs that follow it.'
+          : ASK_DOCTOR,
       ),
       ...toFindings(
         this.noSession,
@@ -192,7 +194,7 @@ function rootQuota(file: string, where: NodeLocation): Finding {
     message: 'a quota is set on the root znode: servers before 3.9.7 refuse to start',
     file,
     ...where,
-    remedy: 'Use a snapshot from before the quota was set, or resync the member.',
+    remedy: `A snapshot from before the quota was set does not have this fault. ${ASK_DOCTOR}`,
   }
 }
 

@@ -26,7 +26,7 @@ export const DAMAGE: Readonly<Record<number, (rest: Rest) => Damage>> = {
       ? {
           code: 'log.junk-behind-end',
           message: `${rest.stale === null ? 'bytes that are not records' : `${rest.stale.count} records with earlier zxids`} follow the end of the log; a server never reads them`,
-          remedy: 'None needed. To remove them, truncate the file after the last record.',
+          remedy: 'None needed.',
         }
       : {
           code: 'log.zero-hole',

@@ -24,7 +24,7 @@ export const LOG_FINDINGS = {
     cause: 'A flipped bit on disk or in memory, an overwritten block, or a manual edit.',
     evidence: 'The Adler-32 of the payload differs from the stored checksum.',
     remedy:
-      'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise restore a backup and its logs, or truncate at the last good record after checking which zxids are dropped. All releases refuse to start, so nothing is lost yet. Never recompute the checksum (TxnLogToolkit -r): the server would apply the damaged record.',
+      'If the member belongs to a running ensemble, resync it with zkops data repair, whose --connect checks that the others have its writes. Otherwise restore a backup and its logs, or see in zkops data doctor what a truncation would drop. All releases refuse to start, so nothing is lost yet. Never recompute the checksum (TxnLogToolkit -r): the server would apply the damaged record.',
     source: 'FileTxnIterator.next, "CRC check failed"; ZOOKEEPER-2994',
   },
   'log.length': {
@@ -63,8 +63,7 @@ export const LOG_FINDINGS = {
     summary: 'The file does not begin with a log header.',
     cause: 'The file is not a log, or its first block was zeroed or overwritten.',
     evidence: 'The first four bytes, and whether valid records start at offset 16.',
-    remedy:
-      'If valid records start at offset 16, rewrite the 16 header bytes (ZKLG, version 2, dbid 0). Otherwise move the file out of version-2.',
+    remedy: 'Run zkops data repair, which rewrites the header if valid records start at offset 16.',
     source: 'FileTxnIterator.inStreamCreated, "invalid magic number"',
   },
   'log.header-short': {
@@ -72,7 +71,7 @@ export const LOG_FINDINGS = {
     cause: 'The disk filled up or the server crashed while the file was created.',
     evidence: 'The file size.',
     remedy:
-      'If this is the newest log, move it out of version-2; it cannot have contained any records. All releases refuse to start with it.',
+      'If this is the newest log, quarantine it with zkops data repair; it cannot have contained any records. All releases refuse to start with it.',
     source: 'FileHeader, EOFException',
   },
   'log.empty': {
@@ -80,7 +79,7 @@ export const LOG_FINDINGS = {
     cause: 'The disk filled up or the server crashed between creating the file and writing its header.',
     evidence: 'The size of 0, and whether this is the newest log.',
     remedy:
-      'If this is the newest log, move it out of version-2 (3.9.3 and later delete it automatically; older releases refuse to start). Otherwise its transactions are missing: do not delete it just to make the server start.',
+      'If this is the newest log, quarantine it with zkops data repair (3.9.3 and later delete it automatically; older releases refuse to start). Otherwise its transactions are missing: do not delete it just to make the server start.',
     source: 'ZOOKEEPER-2332, ZOOKEEPER-1621',
   },
   'log.junk-behind-end': {
@@ -112,7 +111,7 @@ export const LOG_FINDINGS = {
     cause: 'Mixed histories, overlapping logs, or a renamed file.',
     evidence: 'Both zxids.',
     remedy:
-      'Find the file that does not belong here and move it out of version-2. A server applies such records again in file order, which can undo newer writes.',
+      'Find the file that does not belong here with zkops data doctor. A server applies such records again in file order, which can undo newer writes.',
     source: 'FileTxnIterator, "(highestZxid) > (next log)"',
   },
   'log.overlap': {
@@ -120,7 +119,7 @@ export const LOG_FINDINGS = {
     cause: 'A copy, a restore over existing files, or two histories in one directory.',
     evidence: 'The last zxid of the previous log and the first zxid of this one.',
     remedy:
-      'Move the log that does not belong here out of version-2. The overlap is harmless only if both logs contain the same records.',
+      'Find the log that does not belong here with zkops data doctor. The overlap is harmless only if both logs contain the same records.',
     source: 'FileTxnIterator reads by name',
   },
   'log.name-mismatch': {
@@ -128,14 +127,14 @@ export const LOG_FINDINGS = {
     cause: 'The file was renamed or restored incorrectly.',
     evidence: 'The file name and the first zxid.',
     remedy:
-      'Stop the server and rename the file to log.<first zxid>, if that name is free and the zxids are then continuous. Servers order logs by name, so old writes can be replayed over newer ones.',
+      'Rename the file with zkops data repair, which checks that the zxids are then continuous. Servers order logs by name, so old writes can be replayed over newer ones.',
     source: 'FileTxnLog.getLogFiles, Util.getZxidFromName',
   },
   'log.stray-copy': {
     summary: 'A copy with a longer name would be read as a log.',
     cause: 'A backup (.bak) or the output of a tool (.fixed, .chopped) left in version-2.',
     evidence: 'The file name: 3.6 and later ignore everything after its second dot.',
-    remedy: 'Move the file out of version-2. 3.4 and 3.5 ignore it, which leaves a silent gap if it is the only copy.',
+    remedy: 'Run zkops data doctor. 3.4 and 3.5 ignore the file, which leaves a silent gap if it is the only copy.',
     source: 'Util.getZxidFromName',
   },
   'log.epoch-step': {
@@ -151,7 +150,7 @@ export const LOG_FINDINGS = {
     cause: 'The log has another origin, or a byte in its header changed.',
     evidence: 'The dbid in the header and the dbid of most other logs. Servers write 0 and ignore this field.',
     remedy:
-      'Compare the log with another member to check that it belongs to this history. If it does not, move it out of version-2, or a server will replay it.',
+      'Compare the log with another member to check that it belongs to this history. If it does not, run zkops data doctor before a server replays it.',
     source: 'FileHeader; FileTxnLog.dbId is never set',
   },
   'log.header-version': {
@@ -165,7 +164,7 @@ export const LOG_FINDINGS = {
     summary: 'A directory has the name of a log.',
     cause: 'An operator error or a restore.',
     evidence: 'The directory name.',
-    remedy: 'Move the directory out of version-2. All releases try to open it and refuse to start.',
+    remedy: 'Quarantine the directory with zkops data repair. All releases try to open it and refuse to start.',
     source: 'FileTxnLog.getLogFiles lists names only; FileNotFoundException',
   },
   'log.compression': {
@@ -188,7 +187,7 @@ export const LOG_FINDINGS = {
     cause: 'The snapshot was taken after the truncation point.',
     evidence: 'The zxid in the file name.',
     remedy:
-      'Move the snapshot out of version-2 before starting a server on the truncated logs. Otherwise the server loads it.',
+      'Do not start a server on the truncated logs together with this snapshot, which it would load. zkops snapshot build --at writes a complete directory.',
     source: 'FileTxnSnapLog.restore uses the newest snapshot',
   },
   'log.quarantined': {

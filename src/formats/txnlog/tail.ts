@@ -116,7 +116,7 @@ function emptyLog(file: string, isLast: boolean): Finding {
     file,
     offset: 0,
     remedy: isLast
-      ? 'Quarantine the file; it cannot have held a transaction. 3.9.3 and later delete it automatically; older servers refuse to start.'
+      ? 'Quarantine the file with zkops data repair; it cannot have held a transaction. 3.9.3 and later delete it automatically; older servers refuse to start.'
       : `Do not just delete the file: its transactions would still be missing. ${RESYNC}`,
   }
 }
@@ -129,7 +129,7 @@ function shortHeader(file: string, bytes: number): Finding {
     file,
     offset: 0,
     evidence: { bytes },
-    remedy: 'If this is the newest log, quarantine it: it cannot have held a transaction.',
+    remedy: 'If this is the newest log, quarantine it with zkops data repair: it cannot have held a transaction.',
   }
 }
 

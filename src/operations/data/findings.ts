@@ -31,7 +31,7 @@ export const DATA_FINDINGS = {
     summary: 'The data directory contains a copy of a log or snapshot.',
     cause: 'A backup next to the original, or the output of a tool.',
     evidence: 'The file name has more than two dot-separated parts.',
-    remedy: 'Move the copy out of version-2. ZooKeeper 3.6 and later read it as a separate data file.',
+    remedy: 'Run zkops data doctor. ZooKeeper 3.6 and later read the copy as a separate data file.',
     source: 'Util.getZxidFromName',
   },
 } satisfies FindingCatalogue
@@ -66,7 +66,7 @@ export const PURGE_FINDINGS = {
     summary: 'A file is kept because it does not have a name that a server generates.',
     cause: 'A copy next to the original.',
     evidence: 'The file name has more than two dot-separated parts.',
-    remedy: 'Move the file out of version-2 if it is not needed.',
+    remedy: 'No action is needed.',
     source: 'Util.getZxidFromName',
   },
 } satisfies FindingCatalogue
@@ -118,7 +118,7 @@ export const COMPARE_FINDINGS = {
     cause: 'A currentEpoch that is ahead of the data, a gap in the logs, or a divergent history.',
     evidence: "The member's currentEpoch and last zxid.",
     remedy:
-      'Start the member with the correct data first, as part of a quorum. Wipe and resync the other member only if its tree differs.',
+      'Start the member with the correct data first, as part of a quorum. If the tree of the other member differs, resync it with zkops data repair --remedy data.resync.',
     source: 'FastLeaderElection.totalOrderPredicate: currentEpoch, last zxid, id',
   },
   'compare.no-tree': {

@@ -22,6 +22,7 @@ import { payloadLimit } from '../../formats/txnlog/scan.ts'
 import type { Tail } from '../../formats/txnlog/tail.ts'
 import { openInput } from '../../input/open.ts'
 import { diskSize } from '../../io/disk-size.ts'
+import { ASK_DOCTOR } from '../../support/advice.ts'
 import { isKind } from '../../support/errors.ts'
 import { type Finding, hasError } from '../../support/finding.ts'
 import type { Count } from '../../support/json-types.ts'
@@ -197,7 +198,7 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
       severity: 'error',
       message: `a ${kindName} is in the wrong directory: servers refuse to start ("… directory has ${kindName === 'log' ? 'log' : 'snapshot'} files")`,
       file,
-      remedy: `Determine which history the file belongs to, then move it to ${expectedDirectory} or quarantine it.`,
+      remedy: `Servers expect such a file in ${expectedDirectory}. ${ASK_DOCTOR}`,
     })
   }
   if (stray) {
@@ -206,7 +207,7 @@ function locationFindings({ file, kind, misplaced, stray }: DataEntry, location:
       severity: 'warning',
       message: `ZooKeeper 3.6 and later read this copy as a separate ${kind}; 3.4 and 3.5 ignore it`,
       file,
-      remedy: 'Move the copy out of version-2.',
+      remedy: ASK_DOCTOR,
     })
   }
   return findings

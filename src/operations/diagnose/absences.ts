@@ -19,7 +19,7 @@ export function absences({ members }: Present, hosts: readonly CollectedMember[]
     ...(byCondition.get('down') ?? []).flatMap(notRunning),
     ...(byCondition.get('suspended') ?? []).map(({ id, host }) => {
       const message = `the process of server ${id} on ${host} is suspended`
-      const remedy = 'Resume it with "kill -CONT PID", or restart the server.'
+      const remedy = 'Resume it with "kill -CONT PID".'
       return collectFinding('diagnose.not-running', 'error', message, { member: String(id), remedy })
     }),
     ...unreachableHosts(byCondition.get('dark') ?? [], members.length),

@@ -8,7 +8,7 @@ import { incidentsOf } from './recency.ts'
 import { rootCauseText } from './unexplained.ts'
 
 const RESYNC =
-  'If the other members have a quorum, resync this one from them with zkops data repair --remedy data.resync, which first checks that nothing is lost. Otherwise, if its logs begin with the first transaction, run zkops data seed.'
+  'If the other members have a quorum, resync this one with zkops data repair --remedy data.resync, which first checks that nothing is lost. Otherwise, if its logs begin with the first transaction, run zkops data seed.'
 
 export const START_FAILURES: Readonly<Record<string, string>> = {
   'data.acl-missing': 'a znode has an ACL that the snapshot does not define',

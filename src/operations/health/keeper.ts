@@ -4,6 +4,7 @@ import { isKeeper, KEEPER } from '../../net/observe/keeper.ts'
 import type { Finding } from '../../support/finding.ts'
 import { plural } from '../../support/plural.ts'
 import type { Rule } from './rule.ts'
+import { ASK_DIAGNOSE } from '../../support/advice.ts'
 
 interface Applicable {
   /** Replaces a remedy that names ZooKeeper's settings or a command that does not apply. */
@@ -15,7 +16,8 @@ interface Applicable {
 const RAFT = 'keeper_server.raft_configuration'
 const SERVER_ID = `Compare keeper_server.server_id with the ids in ${RAFT}, and list each member once.`
 const POSITIONS = 'Compare the Raft log positions with the four-letter command lgif.'
-const RESYNC = `${POSITIONS} If the difference persists at equal positions, resync the member that differs.`
+const RESYNC = `${POSITIONS} If the difference persists at equal positions, keep the data of every member.`
+const READ_LOG = 'Check the process and the end of its log.'
 const START =
   'Start the voters that are down. Do not delete log_storage_path or snapshot_storage_path to make a server start.'
 
@@ -29,7 +31,7 @@ const APPLICABLE: Readonly<Record<string, Applicable>> = {
   },
   'two-leaders': { remedy: `Compare ${RAFT} and server_id on all members before allowing any writes.` },
   'no-spare': {},
-  standalone: { remedy: `Stop the server so that no client writes to it, and correct its ${RAFT}.` },
+  standalone: { remedy: `Keep clients away from it, and compare its ${RAFT} and its data with those of the others.` },
   'member-down': {},
   'member-unreachable': {
     remedy: "List every member's tcp_port in --connect or zkops.yaml, or check the member on its own host.",
@@ -92,7 +94,7 @@ export function applicableRules(rules: readonly Rule[], { members }: Members): r
 export function forKeeper(findings: readonly Finding[], rules: readonly Rule[], overview: Members): readonly Finding[] {
   if (!overview.members.some(isKeeper)) return findings
   const reworded = findings.map((finding) => {
-    const remedy = entryOf(finding.code)?.remedy
+    const remedy = entryOf(finding.code)?.remedy ?? finding.remedy?.replace(ASK_DIAGNOSE, READ_LOG)
     return remedy === undefined ? finding : { ...finding, remedy }
   })
   const applied = applicableRules(rules, overview)

@@ -198,6 +198,6 @@ export function noDynamicConfigRefusal(
   const why =
     old === undefined
       ? `${name} is a standalone server or has no dynamic configuration. Reconfig needs a server.N entry, reconfigEnabled=true, standaloneEnabled=false and a superuser (superDigest). To set what is missing, run "${enableCommand(target)}"`
-      : `${name} runs ${old}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and restart one member at a time: see "zkops help add-a-member"`
+      : `${name} runs ${old}, and reconfig needs 3.5.5 or later. Upgrade, or edit the server lists and run zkops roll restart: see "zkops help add-a-member"`
   return refusedChange(plan, { code: 'refused.not-kept', why, counterexample: null }, findings)
 }

@@ -8,7 +8,7 @@ export const RECONFIG_FINDINGS = {
       'The member missed a membership change and has not caught up, its files were edited, or it belongs to another ensemble.',
     evidence: 'The version of the member, the newest version, and the entries that differ.',
     remedy:
-      'Make sure that the member runs and can reach the leader. If it does not adopt the newest configuration, restart it. Never edit its dynamic file: a higher version spreads to all members.',
+      'Make sure that the member runs and can reach the leader. If it does not adopt the newest configuration, run zkops roll restart for it. Never edit its dynamic file: a higher version spreads to all members.',
     source: 'zkops help reconfig; Learner.syncWithLeader, FastLeaderElection',
   },
   'reconfig.not-seen': {

@@ -187,7 +187,9 @@ export async function storedCheck(
   const [check, stored] = ['POST6 files on disk', version === 0n ? 'the server list' : `version ${hex64(version)}`]
   if (names(false).length > 0) {
     const remedy =
-      version === 0n ? 'Restore its entries' : 'Make the directory of zoo.cfg writable for the server, and restart it'
+      version === 0n
+        ? 'Restore its entries'
+        : 'Make the directory of zoo.cfg writable for the server, and run zkops roll restart'
     const detail = `${stored} was not stored by ${nameList(names(false))}, so a stop of all members would undo the change. ${remedy}`
     return { check, ok: false, detail }
   }

@@ -223,5 +223,8 @@ function refusedLeader(path: Path, currentState: CurrentState): Refusal | undefi
           : undefined
   if (what === undefined) return undefined
   const why = `server ${leader} is the leader and would be ${what}: the leadership handover disconnects its clients and this request`
-  return refuse('leader', `${why}. Restart it first so that another member leads, or pass --accept leader`)
+  return refuse(
+    'leader',
+    `${why}. Restart it first with zkops roll restart so that another member leads, or pass --accept leader`,
+  )
 }

@@ -189,7 +189,7 @@ function memberFindings({ id, member, membership }: MemberConfig, newest: Member
   const what = entries.length === 0 ? '' : `: ${entries.join('; ')}`
   const message = `server ${id} has ${isStatic ? 'a different server list than the other members' : versions}${what}`
   const remedy = isStatic
-    ? `Correct the server.N entries in the configuration of server ${id}, then restart it.`
+    ? `Correct the server.N entries in the configuration of server ${id}, then run zkops roll restart.`
     : undefined
   const evidence = { differences: entries }
   return [reconfigFinding('reconfig.members-differ', 'error', message, { member: key, evidence, remedy })]

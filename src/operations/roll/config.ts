@@ -16,6 +16,7 @@ import { requireReadable } from '../../config/files/read-member.ts'
 import { type PropertiesFile, parseProperties } from '../../config/java/properties.ts'
 import { type Member, memberId } from '../../config/member.ts'
 import { rewriteProperties } from '../../config/rewrite.ts'
+import { whileStopped } from '../../support/advice.ts'
 import type { Refusal } from '../../support/change.ts'
 import { ZkopsError } from '../../support/errors.ts'
 import type { Finding } from '../../support/finding.ts'
@@ -217,7 +218,7 @@ function dataDirChangeRefusal(drafts: readonly MemberDraft[], { members }: RollE
   const voters = new Set(members.flatMap(({ id, role }) => (role === 'participant' ? [id] : [])))
   const draft = drafts.find((one) => voters.has(one.id) && directories(one.before) !== directories(one.after))
   if (draft === undefined) return null
-  const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Move the data manually, one member at a time: stop the server, move its directories (only log.* for a new dataLogDir), edit its zoo.cfg, and start it`
+  const why = `server ${draft.id} would switch from ${directories(draft.before)} to ${directories(draft.after)}, and lose the transactions it acknowledged. Change one member at a time. ${whileStopped('move its directories (only log.* for a new dataLogDir), edit its zoo.cfg').slice(0, -1)}`
   return refusal('forgetful', why, draft)
 }
 

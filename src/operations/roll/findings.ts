@@ -93,7 +93,7 @@ export const ROLL_FINDINGS = {
     cause: '3.4 takes no snapshot before snapCount transactions, and 3.5 treats a missing snapshot as data loss.',
     evidence: 'The releases. Local data directories are checked.',
     remedy:
-      'If "zkops data doctor --server 3.5" reports this, fix one member at a time: stop it, create a snapshot from the logs with "zkops data seed", and start it with 3.4. A restart alone creates no snapshot.',
+      'If "zkops data doctor --server 3.5" reports this, create a snapshot from the logs with "zkops data seed --member ID", one member at a time and still on 3.4. A restart alone creates no snapshot.',
     source: 'ZOOKEEPER-2325, -3056; FileTxnSnapLog.restore',
   },
   'roll.upgrade-words': {

@@ -22,7 +22,7 @@ export const BIND_ADVICE: readonly Advice[] = [
       when,
       subject: LISTEN_ADDRESS,
       phrase: `found its ${name} port[ {}] in use`,
-      remedy: `Find the process with "ss -ltnp"; it may be an earlier server that is still running. Stop it, or change ${setting}.`,
+      remedy: `Find the process with "ss -ltnp"; it may be an earlier server that is still running. If it is another program, free the port, or change ${setting}.`,
     })),
   ),
   ...refine(

@@ -48,8 +48,7 @@ export const MEMORY_ADVICE: readonly Advice[] = refine(
       code: 'diagnose.out-of-memory',
       when: /at \S*QuorumCnxManager\S*\.(?:handle|receive)Connection/,
       phrase: 'ran out of memory while reading from the election port',
-      remedy:
-        'Keep scanners and clients away from the election port: old releases take their bytes for a length. Then restart the server.',
+      remedy: 'Keep scanners and clients away from the election port: old releases take their bytes for a length.',
     },
   ],
 )

@@ -162,7 +162,7 @@ const REQUESTS: readonly ClientFault[] = [
     when: /NoAuth|Insufficient permission|Authentication is not valid/,
     phrase: 'was denied access by an ACL',
     remedy:
-      "Compare the ACL of the znode (zkops znode get) with the client's identity. For create and delete, the ACL of the parent counts. A failed SASL login leaves the client anonymous.",
+      "Compare the ACL of the znode (zkops snapshot dump --path reads it from the files) with the client's identity. For create and delete, the ACL of the parent counts. A failed SASL login leaves the client anonymous.",
   },
   {
     code: 'server.invalid-acl',

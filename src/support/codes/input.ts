@@ -159,7 +159,7 @@ export const INPUT_ERRORS = errorCatalogue(SHARED, {
   'input.too-damaged': {
     summary: 'The log is too fragmented to salvage.',
     cause: 'Its valid records form too many separate runs.',
-    remedy: 'Resync the member from the leader, or restore a backup.',
+    remedy: 'Resync the member with "zkops data repair --remedy data.resync", or restore a backup.',
   },
   'input.too-large': {
     summary: 'The data does not fit in memory.',

@@ -25,7 +25,7 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.exists': {
     summary: 'The directory is already initialized.',
     cause: 'It contains a myid file, data files or an initialize marker.',
-    remedy: 'Use an empty directory. Move existing data elsewhere only if the member should resync.',
+    remedy: 'Use an empty directory. If the member should resync, run "zkops data repair --remedy data.resync".',
   },
   'refused.foreign-inventory': {
     summary: 'An inventory that was found automatically is not trusted.',
@@ -40,7 +40,7 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.incomplete': {
     summary: 'The logs do not contain the complete history.',
     cause: 'They begin after the first transaction, so a snapshot built from them would lack data.',
-    remedy: 'Restore a snapshot from a backup, or resync the member from the leader.',
+    remedy: 'Restore a snapshot from a backup, or resync the member with "zkops data repair --remedy data.resync".',
   },
   'refused.inventory-alias': {
     summary: 'The inventory entry is a YAML alias.',
@@ -130,7 +130,8 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.running-server': {
     summary: 'A server appears to be using the directory.',
     cause: 'A process, an open port or a changing file suggests that a server is running.',
-    remedy: 'Stop the server and retry. For output, choose a directory that no server uses.',
+    remedy:
+      'Pass --member, which stops the server only if that is safe; without an inventory, see "zkops help doctor". For output, choose a directory that no server uses.',
   },
   'refused.secret': {
     summary: 'The value is redacted.',
@@ -160,6 +161,6 @@ export const FILE_REFUSALS = errorCatalogue(SHARED, {
   'refused.unproven': {
     summary: 'The correct epoch cannot be determined from the data.',
     cause: 'The directory is empty or damaged, or its logs do not match its snapshots.',
-    remedy: 'Run "zkops data doctor" and repair the data first, or resync the member.',
+    remedy: 'Run "zkops data doctor" and repair the data first.',
   },
 })

@@ -51,7 +51,7 @@ export const HISTORY_REFUSALS = errorCatalogue(SHARED, {
   'refused.no-match': {
     summary: 'No peer log can supply the missing records.',
     cause: 'No peer has them together with matching records around the damage.',
-    remedy: 'Supply the logs of another member, or resync this member from the leader.',
+    remedy: 'Supply the logs of another member, or resync this one with "zkops data repair --remedy data.resync".',
   },
   'refused.no-such-znode': {
     summary: 'The selected znode is not in the snapshot.',
@@ -106,7 +106,7 @@ export const HISTORY_REFUSALS = errorCatalogue(SHARED, {
   'refused.same-name': {
     summary: 'Two logs would have the same file name.',
     cause: 'They begin with the same zxid.',
-    remedy: 'Compare them with "zkops log diff", and move one of them elsewhere.',
+    remedy: 'Compare them with "zkops log diff", and pass only one of them.',
   },
   'refused.time-zone': {
     summary: 'The time zone of the restore point is ambiguous.',

@@ -41,7 +41,7 @@ export const JOINER_REFUSALS = errorCatalogue(SHARED, {
   'refused.no-reconfig': {
     summary: 'The release does not support dynamic reconfiguration.',
     cause: 'ZooKeeper 3.4 reads its members only from zoo.cfg.',
-    remedy: 'Add the server.N entry to every zoo.cfg, and restart the members one at a time.',
+    remedy: 'Add the server.N entry to every zoo.cfg, and run zkops roll restart.',
   },
   'refused.other-ensemble': {
     summary: 'The new server does not follow this ensemble.',

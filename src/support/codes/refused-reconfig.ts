@@ -45,7 +45,7 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   'refused.leader': {
     summary: 'The change removes, demotes or moves the leader.',
     cause: 'Handing over leadership disconnects clients.',
-    remedy: 'Restart the leader first so that another member leads, or pass --accept leader.',
+    remedy: 'Restart the leader first with zkops roll restart so that another member leads, or pass --accept leader.',
   },
   'refused.keeper': {
     summary: 'The command does not apply to ClickHouse Keeper.',
@@ -65,7 +65,8 @@ export const RECONFIG_REFUSALS = errorCatalogue(SHARED, {
   'refused.members-differ': {
     summary: 'The members have different configurations.',
     cause: 'A member missed a change, or its files were edited.',
-    remedy: 'Align the static server lists, or restart the member whose dynamic configuration is outdated.',
+    remedy:
+      'Align the static server lists, or run "zkops roll restart" for the member whose dynamic configuration is outdated.',
   },
   'refused.moved': {
     summary: 'The state changed after planning.',

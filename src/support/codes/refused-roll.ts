@@ -41,7 +41,8 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.quorum-tls': {
     summary: 'Members cannot complete a quorum TLS handshake.',
     cause: 'A certificate has expired, is not trusted or lacks a key usage, or sslQuorum differs between the members.',
-    remedy: 'Correct the stores, and restart the member that the refusal names. To override, pass --accept quorum-tls.',
+    remedy:
+      'Correct the stores, and run "zkops roll restart --servers ID" for the member that the refusal names. To override, pass --accept quorum-tls.',
   },
   'refused.downgrade': {
     summary: 'The target release is older than that of a member.',
@@ -116,7 +117,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
   'refused.regenerated': {
     summary: 'The edited zoo.cfg would not survive a restart.',
     cause: 'A container or start script generates the file.',
-    remedy: 'Change its source and restart the members. If the detection is wrong, pass --accept regenerated.',
+    remedy: 'Change its source, and run "zkops roll restart". If the detection is wrong, pass --accept regenerated.',
   },
   'refused.stores': {
     summary: 'The key store or trust store of a member is unusable.',
@@ -133,7 +134,7 @@ export const ROLL_REFUSALS = errorCatalogue(SHARED, {
     summary: 'A member may be unable to run the new release.',
     cause: 'ZooKeeper 3.10 requires Java 17. The member runs an older Java, or its version could not be read.',
     remedy:
-      'Restart the member on Java 17, and make the version visible through the AdminServer, envi, or exec and config in zkops.yaml. If the upgrade itself brings Java 17, pass --accept java-version.',
+      'Restart the member on Java 17 with "zkops roll restart", and make the version visible through the AdminServer, envi, or exec and config in zkops.yaml. If the upgrade itself brings Java 17, pass --accept java-version.',
   },
   'refused.unknown-release': {
     summary: 'A downgrade cannot be ruled out.',

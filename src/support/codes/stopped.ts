@@ -1,4 +1,6 @@
 /* Changes that stopped before they were complete. */
+
+import { ASK_DIAGNOSE, SET_ASIDE } from '../advice.ts'
 import { errorCatalogue } from '../finding.ts'
 
 const SHARED = {
@@ -115,7 +117,7 @@ export const STOPPED_ERRORS = errorCatalogue(SHARED, {
   'stopped.standalone': {
     summary: 'A member came back as a standalone server.',
     cause: 'The zoo.cfg that it started with has no server.N entries, or its start script reads another file.',
-    remedy: `Stop the server at once. ${AFTER_STANDALONE}`,
+    remedy: `${SET_ASIDE} ${ASK_DIAGNOSE}`,
   },
   'stopped.sync': {
     summary: 'The output is complete, but may not be durable.',

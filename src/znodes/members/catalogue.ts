@@ -22,7 +22,7 @@ export const DIVERGENCE_FINDINGS = {
     cause: 'A member lost or altered a transaction, or was started with the data of another ensemble.',
     evidence: 'The number of znodes that differ. Each was read three times, with a sync in between.',
     remedy:
-      'Resync a member only if zkops reports that it has no write that the others lack. Otherwise save the znodes that only some members have, and decide which history to keep.',
+      'If a member has no write that the others lack, resync it with zkops data repair --remedy data.resync. Otherwise save the znodes that only some members have, and decide which history to keep.',
     source: 'getACL, getChildren and getData in one session per member',
   },
   'divergence.exclusive': {

@@ -89,7 +89,7 @@ function differenceFindings(comparison: MemberComparison, target: Target): reado
     const key = memberKey(member)
     const others = verdict.majority.join(', ')
     const command = memberCommand('data repair --remedy data.resync', target, idOf(member))
-    const manually = `Stop it, move all files out of version-2 in its dataDir and dataLogDir, and start it while servers ${others} are serving and one of them leads.`
+    const manually = `On its host, run "zkops data repair ZOO_CFG --remedy data.resync" with --connect and the addresses of servers ${others}.`
     const resync = `Resync ${memberName(member)}, which has no write that the others lack. ${command ? `Run: ${command}` : manually}`
     const compareLogsAdvice = `Keep the data of every member: ${memberName(member)} either missed or deleted the znodes that it lacks, and only its logs show which. Compare the members' directories with "zkops data compare": see "zkops help ensembles".`
     const fallbackAdvice = isFullComparison && !trees.exclusive.has(key) ? compareLogsAdvice : advice

@@ -182,7 +182,7 @@ export function wrongWinner(winner: ComparedDirectory, chosen: ComparedDirectory
       remedy:
         chosen.role === 'observer'
           ? `Keep this member stopped. ${chosenDirectory} is an observer and cannot lead: to continue with its data, see "zkops help recover".`
-          : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'wipe and resync it' : 'run "zkops data doctor" on it'}.`,
+          : `Keep this member stopped until ${chosenDirectory} is the leader, then ${differs ? 'resync it with "zkops data repair --remedy data.resync"' : 'run "zkops data doctor" on it'}.`,
     },
   ]
 }

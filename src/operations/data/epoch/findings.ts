@@ -60,7 +60,7 @@ export const EPOCH_FINDINGS = {
     summary: 'currentEpoch was kept, but the data is gone.',
     cause: 'The directory was wiped except for its epoch files, or a disk is not mounted.',
     evidence: 'The file exists, but there are no snapshots or logs.',
-    remedy: 'Do not start the member. If a healthy quorum has the data, remove both epoch files as well.',
+    remedy: 'Do not start the member. If a healthy quorum has the data, run zkops data repair --remedy data.resync.',
     source: 'FastLeaderElection.totalOrderPredicate',
   },
   'epoch.accepted-ahead': {
@@ -68,7 +68,7 @@ export const EPOCH_FINDINGS = {
     cause: 'Failed elections, or the other members were wiped or restored.',
     evidence: 'The acceptedEpoch of all specified members.',
     remedy:
-      'Run zkops epoch check on all members. Restart the leader only if it advises that: this member must not win the election. Never lower acceptedEpoch.',
+      'Run zkops epoch check on all members. Restart the leader with zkops roll restart only if it advises that: this member must not win the election. Never lower acceptedEpoch.',
     source: 'Learner.registerWithLeader, "Leaders epoch, … is less than accepted epoch, …"',
   },
   'epoch.foreign-data': {
@@ -83,7 +83,7 @@ export const EPOCH_FINDINGS = {
     summary: 'A temporary epoch file was left over.',
     cause: 'A crash while the epoch file was being written.',
     evidence: 'The file name.',
-    remedy: 'No action is needed. The file can be removed while the server is stopped.',
+    remedy: 'No action is needed.',
     source: 'AtomicFileOutputStream',
   },
 } satisfies FindingCatalogue

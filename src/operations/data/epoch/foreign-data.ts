@@ -27,7 +27,7 @@ export function foreignDataFindings(
   if (acceptance.answer !== 'no') return []
   const remedy =
     acceptance.source === 'files'
-      ? 'Do not raise the epoch files. Quarantine the data or resync the member, as zkops data doctor proposes.'
+      ? 'Do not raise the epoch files. Run zkops data doctor for the repairs.'
       : 'Run zkops data compare on the directories of all members before you start this member or restart another.'
   return [
     {

@@ -204,7 +204,7 @@ export function suspiciousEpochs(member: JudgedEpochs, others: readonly MemberEp
       file,
       remedy: others.every((other) => outranks(member, other))
         ? 'Do not restart the leader: this member would win the election and replace the data of the others. Run zkops data compare on all directories.'
-        : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader while this member is running, so that the next epoch is higher.",
+        : "If the other members were wiped or restored, keep this member's data. Otherwise restart the leader with zkops roll restart while this member is running, so that the next epoch is higher.",
     })
   }
   return findings

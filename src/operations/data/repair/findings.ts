@@ -46,7 +46,7 @@ export const REPAIR_FINDINGS = {
     cause: 'The snapshot was renamed, restored under another name, or overwritten.',
     evidence: "The zxid in the snapshot's digest or last-zxid block.",
     remedy:
-      'Rename the snapshot to the zxid that it contains. Servers skip every transaction up to the zxid in the name.',
+      'Rename the snapshot to the zxid that it contains with zkops data repair. Servers skip every transaction up to the zxid in the name.',
     source: 'FileSnap.deserialize takes the zxid from the name',
   },
   'log.mend': {
@@ -102,7 +102,7 @@ export const REPAIR_FINDINGS = {
     cause: 'An operator error or a faulty restore.',
     evidence: 'The directory.',
     remedy:
-      'Move the directory out of version-2. Servers skip it when loading, but treat its name as a zxid when counting snapshots.',
+      'Quarantine the directory with zkops data repair. Servers skip it when loading, but treat its name as a zxid when counting snapshots.',
     source: 'FileSnap.findNValidSnapshots',
   },
   'snapshot.rebuild': {

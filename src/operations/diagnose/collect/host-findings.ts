@@ -30,7 +30,7 @@ const REMEDIES: readonly (readonly [problem: RegExp, remedy: string])[] = [
   [/^no configuration|does not exist$|^exec and config/, 'Check exec and config of this server in the inventory.'],
   [/^cannot read .*denied$/, 'Use an exec that can read the files, such as "ssh {host} sudo -n sh -c {command}".'],
   [/cannot write its log$/, 'Free space on that disk. Faults since it filled up were not logged.'],
-  [/cannot write to it$/, "Make the server's user the owner of the file, and restart the server."],
+  [/cannot write to it$/, "Make the server's user the owner of the file. The server opens it at its next start."],
   [/^the inventory has no exec/, 'Set exec for this server in the inventory.'],
   [/Forbidden/, POD_PERMISSIONS],
   [/quoting/, 'For ssh, use "exec: ssh {host}" or "exec: ssh {host} sudo -n sh -c {command}".'],
@@ -104,7 +104,7 @@ function duplicateIds(bundle: Bundle): readonly Finding[] {
     const expected = listText(wrong.map(({ id, host }) => `${host} as server ${id}`))
     const message = `the myid files of ${listText(duplicates.map(({ host }) => host))} have the same id, ${myid}; the inventory lists ${expected}`
     const corrections = wrong.map((one) => `${one.id} to ${sourceOf(one, 'myid')} on ${one.host}`)
-    const remedy = `If the inventory is right, stop the server, write ${listText(corrections)}, and start it again.`
+    const remedy = `If the inventory is right, write ${listText(corrections)}.`
     const member = String(wrong[0]?.id ?? myid)
     return [knownFinding('diagnose.duplicate-id', 'error', message, { member, remedy })]
   })

@@ -19,7 +19,7 @@ export function accessFindings(id: number, { user, dataDir, dataLogDir }: Listed
   const findings = obstacleFindings(obstacles, `server ${id}`, (group) => {
     const commands = user === undefined ? [] : accessCommands(group, user, [dataDir.path, dataLogDir.path])
     if (commands.length === 0) return undefined
-    return `If ${user!.source} is the server's user, run "${commands.join(' && ')}" as root, and start the server.`
+    return `If ${user!.source} is the server's user, run "${commands.join(' && ')}" as root.`
   })
   return [...findings, ...assumptionFindings(user, [dataLogDir, dataDir])].map((finding) => ({
     ...finding,

@@ -1,4 +1,6 @@
 /* The `zkops explain` entries for the findings of `health canary`. */
+
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { type FindingCatalogue, findingFactory } from '../../../support/finding.ts'
 
 export const CANARY_FINDINGS = {
@@ -38,7 +40,7 @@ export const CANARY_FINDINGS = {
     summary: 'A member does not accept client writes.',
     cause: 'The member is down, has no leader, or is in read-only mode because it has no quorum.',
     evidence: 'The state that the member reports, or the connection error.',
-    remedy: 'Start or repair the member. For details, run: zkops health check',
+    remedy: ASK_DIAGNOSE,
     source: 'AdminServer, srvr',
   },
   'canary.parent-left': {

@@ -9,7 +9,7 @@ export const FORECAST_FINDINGS = {
     cause:
       'The counter has 32 bits and grows with every write. On overflow the leader steps down, causing an unplanned election.',
     evidence: RATE,
-    remedy: 'Restart the leader off-peak before the overflow. A new epoch resets the counter to 0.',
+    remedy: 'Run zkops roll restart off-peak before the overflow. A new epoch resets the counter to 0.',
     source: 'ZOOKEEPER-1277, Leader.propose',
   },
   'forecast.sequence': {
@@ -24,7 +24,7 @@ export const FORECAST_FINDINGS = {
     summary: 'The data or transaction log disk will be full soon.',
     cause: 'Old snapshots and logs are not purged, or other files on the disk are growing.',
     evidence: RATE,
-    remedy: 'Purge old snapshots and logs, and set autopurge.purgeInterval. A server stops when its log disk is full.',
+    remedy: 'Run zkops data purge, and set autopurge.purgeInterval. A server stops when its log disk is full.',
     source: 'free space and bytes written per day',
   },
   'forecast.init-limit': {

@@ -1,4 +1,5 @@
 import { memberKey } from '../../../ensemble/overview.ts'
+import { whileStopped } from '../../../support/advice.ts'
 import { rule } from '../rule.ts'
 
 /** If nothing is mounted on an image's VOLUME, Docker, Podman and containerd create a volume with a random name. */
@@ -11,8 +12,7 @@ export const anonymousVolume = rule(
     cause:
       'The image declares a volume, and the deployment mounts nothing there. The official image has two: /data and /datalog.',
     evidence: 'The directory and the path of its volume.',
-    remedy:
-      'One member at a time: stop it, copy the directory to a named volume, and mount that volume in its place. Do not remove the container before.',
+    remedy: `Do not remove the container yet. ${whileStopped('mount a named volume with a copy of the directory')}`,
     source: 'the mounts of the server process, with exec or --local',
     perMember: true,
   },

@@ -1,5 +1,6 @@
 import { differingLists } from '../../../ensemble/overview.ts'
 import { listGroups } from '../../../net/observe/server-lists.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { idsOf, namesOf, rule } from '../rule.ts'
 
@@ -11,8 +12,7 @@ export const configDiffers = rule(
     summary: 'Members disagree about the ensemble membership.',
     cause: 'A reconfiguration has not reached all members, or their configuration files differ.',
     evidence: 'The entries that differ, and the configuration version of each member.',
-    remedy:
-      'After a reconfiguration, wait a minute. Otherwise correct the server.N entries of the members that differ and restart them. To see the membership, run: zkops reconfig show',
+    remedy: `After a reconfiguration, wait a minute. Otherwise a member may have writes that the others lack. ${ASK_DIAGNOSE}`,
     source: 'conf, voting_view or /zookeeper/config of each member',
   },
   function* (view) {

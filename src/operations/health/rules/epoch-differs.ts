@@ -1,6 +1,7 @@
 import { memberKey, memberName } from '../../../ensemble/overview.ts'
 import { counterOf, epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { memberRule } from '../rule.ts'
 
 const ERROR_AFTER_MS = 60_000
@@ -13,7 +14,7 @@ export const epochDiffers = memberRule(
     summary: 'A member is in a different epoch than the leader.',
     cause: 'The member follows another leader, or has not noticed the leader change.',
     evidence: 'Both epochs.',
-    remedy: 'If this lasts longer than a minute, check the log for the leader it follows, and restart the member.',
+    remedy: `This is normal for up to a minute after an election. ${ASK_DIAGNOSE}`,
     source: 'the upper 32 bits of the zxid',
   },
   function* (member, view) {

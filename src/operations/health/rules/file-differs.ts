@@ -8,7 +8,8 @@ export const fileDiffers = memberRule(
     summary: "A member's running settings differ from its configuration file.",
     cause: 'The file was changed without a restart, or settings were changed through JMX.',
     evidence: 'The running and the configured value of each setting.',
-    remedy: 'Restart the member or correct the file. The settings in the file take effect at the next start.',
+    remedy:
+      'Correct the file, or apply it with zkops roll restart. The settings in the file take effect at the next start.',
     source: "the member's conf or configuration response, compared with its zoo.cfg; needs exec or --local",
   },
   function* (member, { local, membership }) {

@@ -1,4 +1,5 @@
 import { platformOf, stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { rule } from '../rule.ts'
 
 export const memberDown = rule(
@@ -7,7 +8,7 @@ export const memberDown = rule(
     summary: 'A member does not respond.',
     cause: 'The server is down or hung, its host, pod or container is down, or the network path is blocked.',
     evidence: 'The error from each interface, or the state that kubectl, docker or podman reports.',
-    remedy: 'Check the process and the end of the server log on that host, and confirm that clients use this address.',
+    remedy: ASK_DIAGNOSE,
     source: 'no timely response from the AdminServer, srvr, mntr or a client session',
     perMember: true,
   },

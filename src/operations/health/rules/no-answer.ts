@@ -7,9 +7,8 @@ import {
   RECOVER_HINT,
   SINGLE_SERVER_UNRESPONSIVE,
 } from '../../../ensemble/outage.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { rule } from '../rule.ts'
-
-const REMEDY = 'Log in to one member, check that the server is running, and read the end of its log.'
 
 export const noAnswer = rule(
   {
@@ -17,7 +16,7 @@ export const noAnswer = rule(
     summary: 'No member responds.',
     cause: 'All servers are down or unreachable because of DNS, a firewall, TLS settings or wrong ports.',
     evidence: 'The error from each interface of each member.',
-    remedy: REMEDY,
+    remedy: ASK_DIAGNOSE,
     source: 'no response from the AdminServer, srvr, mntr or a client session',
     expectedInMaintenance: false,
     perMember: true,
@@ -37,7 +36,7 @@ export const noAnswer = rule(
         remedy: 'Check that server and the end of its log. List all members in --connect to check the others.',
       }
     }
-    const remedy = isEnsemble && !expected.singleMember ? `${REMEDY} ${RECOVER_HINT}` : REMEDY
+    const remedy = isEnsemble && !expected.singleMember ? `${RECOVER_HINT} ${ASK_DIAGNOSE}` : ASK_DIAGNOSE
     const subject = expected.singleMember ? 'the server does not respond' : cutOff ? CUT_OFF : 'no member responds'
     yield {
       severity: 'error',

@@ -1,6 +1,7 @@
 import { noQuorumHint, unreachedVoters } from '../../../ensemble/outage.ts'
 import { neededText } from '../../../ensemble/quorum.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { idsOf, namesOf, rule } from '../rule.ts'
 
 const ASSUMED = " (counted from the inventory: the members' own server lists may differ)"
@@ -11,8 +12,7 @@ export const noQuorum = rule(
     summary: 'The quorum is lost or in doubt. Without one, the ensemble accepts no writes.',
     cause: 'Too many voters are down, partitioned, or unable to agree on a leader.',
     evidence: 'The number of voters, the number serving, and the quorum size.',
-    remedy:
-      'Start the voters that are down, beginning with those that ran most recently. Do not wipe a data directory to make a server start. If a majority is lost for good, use the recover commands.',
+    remedy: `Do not wipe a data directory to make a server start. ${ASK_DIAGNOSE}`,
     source: 'QuorumMaj.containsQuorum, QuorumHierarchical.containsQuorum',
     expectedInMaintenance: false,
   },

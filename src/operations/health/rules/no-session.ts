@@ -30,9 +30,7 @@ export const noSession = memberRule(
       message: `the server makes no progress: with ${plural(outstanding, 'request')} outstanding, it completed no write and granted no session in ${secondsText(waitedMs)}`,
       evidence: { state, waitedMs, outstanding },
       remedy:
-        state === 'standalone'
-          ? 'Check the transaction log device for hung I/O, and take a thread dump before you restart the server.'
-          : undefined,
+        state === 'standalone' ? 'Check the transaction log device for hung I/O, and take a thread dump.' : undefined,
     }
   },
 )

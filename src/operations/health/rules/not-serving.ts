@@ -1,5 +1,6 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { rule } from '../rule.ts'
 
 const ERROR_AFTER_MS = 30_000
@@ -11,8 +12,7 @@ export const notServing = rule(
     cause:
       'The member is in leader election, is still loading or syncing, or has lost a critical thread. A leader with leaderServes=no gives the same response, and is recognized only by its AdminServer or if the other members can be queried.',
     evidence: 'The duration and, if reported, the ZAB state.',
-    remedy:
-      'If the other members are serving, check the log of this one. Wait if it is receiving a snapshot, because a restart begins the transfer again; otherwise restart only this member.',
+    remedy: `Wait if it is receiving a snapshot, because a restart begins the transfer again. ${ASK_DIAGNOSE}`,
     source: 'ZooKeeperServer.isRunning; four-letter commands return "not currently serving requests"',
     perMember: true,
   },

@@ -4,7 +4,7 @@ import { memberRule } from '../rule.ts'
 
 const HOUR_MS = 3_600_000
 
-const ADVICE = 'Restart the member if autopurge was enabled after it started; otherwise check its log.'
+const ADVICE = 'Run zkops roll restart if autopurge was enabled after the member started; otherwise check its log.'
 
 export const purge = memberRule(
   {

@@ -1,4 +1,5 @@
 import { memberKey } from '../../../ensemble/overview.ts'
+import { whileStopped } from '../../../support/advice.ts'
 import { memberRule } from '../rule.ts'
 
 const ERROR_AFTER_MS = 5 * 60_000
@@ -9,8 +10,7 @@ export const reconfigPending = memberRule(
     summary: 'A membership change was proposed but not committed.',
     cause: 'The change is in progress, or it missed a quorum and the next leader that has it will apply it.',
     evidence: 'The file and its modification time.',
-    remedy:
-      'If the change is no longer wanted, remove the file while the member is stopped. Compare it with the current membership: zkops reconfig show',
+    remedy: `To discard the change: ${whileStopped('remove the file')} Compare it with the current membership: zkops reconfig show`,
     source: '<zoo.cfg>.dynamic.next, with exec or --local; QuorumPeer.setLastSeenQuorumVerifier',
   },
   function* (member, { at, local }) {

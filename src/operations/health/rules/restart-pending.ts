@@ -5,7 +5,7 @@ import { memberRule } from '../rule.ts'
 /** The kernel reports the start time in whole seconds, and a startup script may write the file. */
 const SLACK_MS = 60_000
 
-const ADVICE = 'Restart the member off-peak, or restore the previous file.'
+const ADVICE = 'Run zkops roll restart off-peak, or restore the previous file.'
 
 export const restartPending = memberRule(
   {

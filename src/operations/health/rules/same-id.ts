@@ -8,7 +8,7 @@ export const sameId = rule(
     summary: 'Two addresses report the same server id.',
     cause: 'One server is listed twice (an alias or a load balancer), or two servers share a myid.',
     evidence: 'The id and the addresses that report it.',
-    remedy: 'List each member once. If these are two processes, stop one and assign it a unique id.',
+    remedy: 'List each member once. If these are two processes, correct the myid of one.',
     source: 'serverId from conf or the AdminServer',
   },
   function* ({ members }) {

@@ -1,5 +1,5 @@
 import { stateOf } from '../../../net/observe/model.ts'
-import { AFTER_STANDALONE } from '../../../support/codes/stopped.ts'
+import { ASK_DIAGNOSE, SET_ASIDE } from '../../../support/advice.ts'
 import { memberRule } from '../rule.ts'
 
 export const standalone = memberRule(
@@ -8,7 +8,7 @@ export const standalone = memberRule(
     summary: 'A member of an ensemble is running in standalone mode.',
     cause: 'The server was started with no other members configured, so it writes to a separate data set.',
     evidence: 'The server mode and the expected number of members.',
-    remedy: `Stop the server immediately so that no client writes to it. ${AFTER_STANDALONE}`,
+    remedy: `${SET_ASIDE} ${ASK_DIAGNOSE}`,
     source: 'ZooKeeperServerMain is started when there is at most one server.N entry',
     expectedInMaintenance: false,
   },

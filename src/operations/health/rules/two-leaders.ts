@@ -1,6 +1,7 @@
 import { memberKey } from '../../../ensemble/overview.ts'
 import { epochOf } from '../../../formats/zxid.ts'
 import { stateOf } from '../../../net/observe/model.ts'
+import { ASK_DIAGNOSE, SET_ASIDE } from '../../../support/advice.ts'
 import { groupBy } from '../../../support/group.ts'
 import { idsOf, namesOf, rule } from '../rule.ts'
 
@@ -11,7 +12,7 @@ export const twoLeaders = rule(
     cause:
       'Members with different server lists or duplicate ids have formed two ensembles (split brain), or an old leader has not noticed yet that it was replaced.',
     evidence: 'The leaders and their epochs.',
-    remedy: 'Compare the server.N entries and myid files of all members before allowing any writes.',
+    remedy: `One of them serves outside the quorum. ${SET_ASIDE} ${ASK_DIAGNOSE}`,
     source: 'two members in the leading state in two consecutive samples',
     expectedInMaintenance: false,
   },

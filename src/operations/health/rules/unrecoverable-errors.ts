@@ -1,3 +1,4 @@
+import { ASK_DIAGNOSE } from '../../../support/advice.ts'
 import { memberRule, metric } from '../rule.ts'
 
 export const unrecoverableErrors = memberRule(
@@ -7,7 +8,7 @@ export const unrecoverableErrors = memberRule(
     cause:
       'An unhandled exception. The server then stops serving, and may rejoin. The count lasts until a restart, so it is only a note unless it has grown since the previous run.',
     evidence: 'The number of threads.',
-    remedy: 'Search the server log for "Severe unrecoverable error", and restart only this member.',
+    remedy: ASK_DIAGNOSE,
     source: 'unrecoverable_error_count (3.6 and later)',
     storedMetrics: ['unrecoverable_error_count'],
     expectedInMaintenance: false,

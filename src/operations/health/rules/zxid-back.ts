@@ -8,7 +8,7 @@ export const zxidBack = memberRule(
     cause: 'The data directory was emptied or restored from a copy, or a different disk is mounted there.',
     evidence: 'The highest zxid that the member has reported, and its current zxid.',
     remedy:
-      'If other members are down, stop this one before it votes: a voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: zkops ensemble divergence',
+      'A voter without its history can lose acknowledged writes. If it was restored on purpose, delete the state file. To compare the members, run: zkops ensemble divergence',
     source: 'the highest zxid of each member, kept in the state file',
     expectedInMaintenance: false,
     event: true,

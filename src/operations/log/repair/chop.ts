@@ -168,7 +168,8 @@ function newerSnapshotFindings(snapshots: readonly bigint[], toZxid: bigint): Fi
       severity: 'warning',
       message: `${makeSnapshotName(snapshot)} is newer than the truncation point: loading it restores the dropped transactions`,
       zxid: snapshot,
-      remedy: 'Move the snapshot out of the data directory before starting a server on the result.',
+      remedy:
+        'Do not start a server on the result together with this snapshot. zkops snapshot build --at writes a complete directory.',
     }))
 }
 

@@ -79,7 +79,7 @@ const MAX_RUNS = 1_000_000
 function tooManyPieces(file: string): ZkopsError {
   return new ZkopsError('input.too-damaged', `cannot salvage ${file}: it has more than ${MAX_RUNS} fragments`, {
     file,
-    hint: 'Resync the member or restore a backup. This file has no continuous sequence of transactions.',
+    hint: 'Run zkops data doctor, or restore a backup. This file has no continuous sequence of transactions.',
   })
 }
 

@@ -41,7 +41,7 @@ export async function enableKind(restarts: readonly Restart[], env: RollEnv, opt
   const warnings = restartWarnings(restarts, view)
   const downtime = warnings.some(({ code }) => code === 'reconfig.downtime')
   const data: EnableData = { ...base.data!, downtime, myid: myid.create ?? null }
-  const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and restart its server`
+  const restore = `before any membership change, restore each zoo.cfg from ${data.folder}/old and run zkops roll restart`
   return {
     ...extend(base, data, env, options.sessions),
     refused: myid.refused ?? base.refused ?? null,
@@ -160,7 +160,7 @@ async function verifyEnabled(env: RollEnv, sessions: Sessions): Promise<readonly
       'membership stored in a dynamic file',
       members,
       files.map((keys) => keys.has(DYNAMIC_FILE)),
-      'make the directory of zoo.cfg writable for the server, and restart it',
+      'make the directory of zoo.cfg writable for the server, and run zkops roll restart',
     ),
     { check: 'standaloneEnabled', ok: null, detail: `false in zoo.cfg; ${SETUP_GAPS.unreported}` },
   ]

@@ -46,7 +46,7 @@ export function planServerList(own: MemberSurvey, survey: Survey, listed: readon
   const fixable = wildcardEntries(resolved).length === 0 && !file?.has(DYNAMIC_FILE) && known.every(keepsListPrivate)
   if (wildcards.length > 0 && !fixable) {
     const { key, value } = wildcards[0]!.setting
-    const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and restart the members one at a time first`
+    const why = `${member.name} has ${key}=${value}, and with reconfigEnabled it would send that wildcard host to all members. Replace it with the real host, set quorumListenOnAllIPs=true and run zkops roll restart first`
     return refuse('refused.wildcard-host', why)
   }
   for (const other of known) {

@@ -1,0 +1,18 @@
+/*
+ * Shared sentences of remedies. A sentence cannot check whether it is safe to stop a server or to change its files, so a
+ * remedy names the command that does. test/contract/advice.test.ts enforces this.
+ */
+
+/** Comes last in a remedy, so that the flags of the target can be appended. */
+export const ASK_DIAGNOSE = 'For the cause and the steps, run: zkops diagnose --collect'
+
+export const ASK_DOCTOR = 'Run zkops data doctor on the directory: it shows the effect on a start, and the repairs.'
+
+/** For a member that has served outside the quorum. */
+export const SET_ASIDE =
+  'Keep clients away from it. Corrected server.N entries are not enough: it would rejoin with a different tree.'
+
+/** For the few changes that no command makes. `action` is a verb phrase. */
+export function whileStopped(action: string): string {
+  return `If "zkops health check --local" on its host reports no other error, stop the server, ${action}, and start it.`
+}

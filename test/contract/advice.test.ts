@@ -1,0 +1,69 @@
+/*
+ * No message tells the operator to stop, restart or empty a ZooKeeper server, or to move or delete its files, unless the
+ * same clause names the zkops command that does it after its checks. The sources are searched, so that this also covers
+ * the sentences that are built at run time.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { ROOT } from '../helpers/cli/run.ts'
+
+const CLAUSE_START = /(?<=['"`]|[.,;:] |\b(?:then|and|or|first|otherwise|must|should) )/.source
+const SERVER =
+  /(?:stop|restart|kill|reboot|shut down|wipe|empty|resync) (?:[\w-]+ ){0,3}?(?:(?:servers?|members?|leader|followers?|observers?|voters?|survivors|ensemble|service|pods?|sides?|one|it|them)\b|\$\{)/
+const FILES =
+  /(?:move|delete|remove|rename|quarantine|truncate|purge|wipe|empty) (?:[\w'-]+ ){0,4}?(?:files?|logs?|snapshots?|director(?:y|ies)|data|version-2|myid)\b|quarantine (?:it|them)\b/
+const INSTRUCTION = new RegExp(`${CLAUSE_START}(?:${SERVER.source}|${FILES.source})(?:(?![.,;] ).)*`, 'gi')
+const GATED = /(?:with |: |\()"?zkops (?:data|epoch|roll|reconfig|recover|sandbox|snapshot build)\b/
+/** Comments and descriptions give no advice, and neither do prohibitions. */
+const NOT_ADVICE =
+  /^\s*(?:\/?\*|\/\/).*|\b(?:summary|cause|evidence|source):\s+['"`].*|\b(?:do not|never|cannot|could|before you|(?:wipe|delete) (?:no|none)|a new or) (?:(?![.,;:] ).)*|whileStopped\('.*?'\)/gim
+
+/** Each pattern is matched against "FILE: CLAUSE". */
+const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
+  'The help of a command describes what the command itself does.': /^(?:commands|cli\/flags)\//,
+  'These are the servers of applications, or throwaway ones.': /^(?:apps|sandbox|operations\/demo)\//,
+  'The object is not a server or its data, but a file of zkops, a setting, a znode or another run of zkops.':
+    /the state file|Remove snapshot\.\w|data in the subtree|unneeded data|another extension|the new files|(?:existing )?file elsewhere\.|^(?:change\/ensemble\/findings|config\/profiles\/|znodes\/stream\/|operations\/(?:znode\/|backup\/verify|health\/state-file))/,
+  'No command moves a data directory, so the sentence names the check that must pass first.': /^support\/advice/,
+  'A change has passed its checks, and cannot move this file itself.': /: move the \w+ (?:elsewhere )?manually/i,
+  'zkops has made the checks, and the gated command follows.': /: resync the member: \$\{|^znodes\/members\/\S+ Resync \$\{/,
+  'A roll or a membership change has checked this member, and holds the lock that another command would need.':
+    /^(?:change\/restart\/|operations\/(?:roll\/(?:failure|traps)|reconfig\/verify)|support\/codes\/stopped)/,
+  'These are the ordered steps of a planned deployment that zkops cannot carry out itself.':
+    /^operations\/(?:config\/(?:generate|joiner)\/|reconfig\/(?:refusals|enable\/manual)|roll\/config)/,
+  'The operator has asked to replace the data, which needs stopped servers.':
+    /^(?:operations\/(?:backup\/restore|recover\/|snapshot\/build\/)|change\/files\/\S+ stop it first)/,
+  'Only a person can choose between two histories in one directory.': /logs and snapshots of the other/,
+}
+
+function ungated(source: string): readonly string[] {
+  return (source.replace(NOT_ADVICE, '').match(INSTRUCTION) ?? []).filter((clause) => !GATED.test(clause))
+}
+
+test.each([
+  'Otherwise correct the server.N entries of the members that differ and restart them. Run: zkops reconfig show',
+  'Restore the setting, or move the data while the server is stopped',
+  'Stop it, create a snapshot with "zkops data seed", and start it.',
+  'Do not start the server. Move the snapshot out of version-2.',
+  'Wipe and resync the other member.',
+])('%j is rejected', (remedy) => {
+  expect(ungated(`remedy: '${remedy}'`)).not.toEqual([])
+})
+
+test.each([
+  'Quarantine the snapshot with zkops data repair.',
+  'Do not stop or restart the server.',
+  'Restart the clients.',
+])('%j is accepted', (remedy) => {
+  expect(ungated(`remedy: '${remedy}'`)).toEqual([])
+})
+
+test('no message gives ungated advice, and every exception is needed', { tags: ['slow'] }, () => {
+  const found = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts') && !file.includes('generated'))
+    .flatMap((file) => ungated(readFileSync(join(ROOT, 'src', file), 'utf8')).map((clause) => `${file}: ${clause}`))
+  const exceptions = Object.values(EXCEPTIONS)
+  expect(found.filter((one) => !exceptions.some((pattern) => pattern.test(one)))).toEqual([])
+  expect(exceptions.filter((pattern) => !found.some((one) => pattern.test(one)))).toEqual([])
+})
